@@ -7,7 +7,7 @@ import io.claviger.cli.options.ConfigFileReader;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.RemoteConfig;
 import io.claviger.dynamodb.DynamoConfig;
-import io.claviger.dynamodb.items.Seconds;
+import io.claviger.dynamodb.items.SecondsConverter;
 import io.claviger.internal.Booleans;
 import io.claviger.internal.Durations;
 import io.claviger.internal.FileNames;
@@ -94,7 +94,7 @@ class ReadersPropertyTest {
                         RUNS,
                         some -> some.forEach(duration -> {
                             assertThat(List.of(
-                                            Durations.format(duration), Seconds.inWords(duration), duration.toString()))
+                                            Durations.format(duration), SecondsConverter.format(duration), duration.toString()))
                                     .allSatisfy(text ->
                                             assertThat(Durations.parse(text)).isEqualTo(duration));
                             String age = LockFormatter.age(duration);

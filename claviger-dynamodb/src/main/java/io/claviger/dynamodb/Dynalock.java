@@ -4,9 +4,9 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.RecordTable;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.records.DynamoKeyValues;
 import io.claviger.dynamodb.records.Payload;
@@ -55,11 +55,11 @@ public final class Dynalock implements AutoCloseable {
     private static final int PAGE_SIZE = 1_000;
 
     private final DynamoBackend backend;
-    private final RecordTable table;
+    private final KeyValueTable table;
     private final String partition;
     private final LockClient client;
 
-    private Dynalock(DynamoBackend backend, RecordTable table, String partition) {
+    private Dynalock(DynamoBackend backend, KeyValueTable table, String partition) {
         this.backend = backend;
         this.table = table;
         this.partition = partition;
@@ -258,9 +258,9 @@ public final class Dynalock implements AutoCloseable {
         List<KVPair> found = new ArrayList<>();
         Optional<String> after = Optional.of("");
         while (after.isPresent()) {
-            Outcome outcome = UserCallbacks.join(
+            DynamoOutcome outcome = UserCallbacks.join(
                     table.list(prefix, after.get(), PAGE_SIZE, consistency(options), backend.queryNanos()));
-            Outcome.Listed page = (Outcome.Listed) requireSuccess(prefix, outcome);
+            DynamoOutcome.ItemPage page = (DynamoOutcome.ItemPage) requireSuccess(prefix, outcome);
             page.items()
                     .forEach(item ->
                             pair(item.text(DynalockRecord.NAME, ""), item).ifPresent(found::add));
@@ -312,11 +312,11 @@ public final class Dynalock implements AutoCloseable {
     private Optional<KVPair> find(String key, ReadOption... options) {
         requireOpen();
         DynamoKeyValues.checkKey(key);
-        Outcome outcome = UserCallbacks.join(table.read(key, consistency(options), backend.queryNanos()));
-        return ((Outcome.Done) requireSuccess(key, outcome)).item().flatMap(item -> pair(key, item));
+        DynamoOutcome outcome = UserCallbacks.join(table.read(key, consistency(options), backend.queryNanos()));
+        return ((DynamoOutcome.Success) requireSuccess(key, outcome)).item().flatMap(item -> pair(key, item));
     }
 
-    private Optional<KVPair> pair(String key, Item item) {
+    private Optional<KVPair> pair(String key, DynamoItem item) {
         long now = backend.time().wallMillis();
         return DynalockRecord.of(item).filter(record -> !record.hasEnded(now)).map(record -> {
             Optional<Object> payload = Optional.ofNullable(item.attributes().get(DynalockRecord.PAYLOAD));
@@ -328,8 +328,8 @@ public final class Dynalock implements AutoCloseable {
         return options.length == 0 ? ReadConsistency.CONSISTENT : ReadConsistency.EVENTUAL;
     }
 
-    private static Outcome requireSuccess(String key, Outcome outcome) {
-        if (outcome instanceof Outcome.Failed failed) {
+    private static DynamoOutcome requireSuccess(String key, DynamoOutcome outcome) {
+        if (outcome instanceof DynamoOutcome.Failed failed) {
             throw DynamoKeyValues.readFailure(key, failed);
         }
         return outcome;

@@ -5,11 +5,11 @@ import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockOptions;
 import io.claviger.UnavailableException;
-import io.claviger.dynamodb.items.Change;
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.AttributeChange;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoGrant;
 import io.claviger.dynamodb.records.DynamoKeyValues;
@@ -209,15 +209,15 @@ public final class DynalockLocker {
 
     /** Writes the value of the lock's record. The version stays the same, so no conditional write of another client fails because of it. */
     private void writePayload(Lease lease, String payload) {
-        Write write = Write.update(
-                key, List.of(Change.set(DynalockRecord.PAYLOAD, payload)), DynalockLayout.isHeld(lease.key()));
-        Outcome outcome = DynamoKeyValues.tableOf(backend)
+        ConditionalItemWrite write = ConditionalItemWrite.update(
+                key, List.of(AttributeChange.set(DynalockRecord.PAYLOAD, payload)), DynalockItemLayout.isHeld(lease.key()));
+        DynamoOutcome outcome = DynamoKeyValues.tableOf(backend)
                 .write(write, backend.queryNanos())
                 .join();
-        if (!(outcome instanceof Outcome.Done)) {
+        if (!(outcome instanceof DynamoOutcome.Success)) {
             lease.close();
             throw new UnavailableException("'" + key + "' was released: its value could not be written"
-                    + (outcome instanceof Outcome.Failed failed ? ": " + failed.message() : ""));
+                    + (outcome instanceof DynamoOutcome.Failed failed ? ": " + failed.message() : ""));
         }
     }
 

@@ -3,8 +3,8 @@ package io.claviger.dynamodb;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.items.Claim;
-import io.claviger.dynamodb.items.Seconds;
+import io.claviger.dynamodb.items.DynamoLockClaim;
+import io.claviger.dynamodb.items.SecondsConverter;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.internal.ClientLabel;
 import io.claviger.spi.WatchRequest;
@@ -36,7 +36,7 @@ public final class DynamoConfig {
     /**
      * The shortest lease: 200 ms. A renewal takes one or two requests, and must complete within a third of the lease.
      */
-    public static final Duration MIN_LEASE = Claim.MIN_LEASE;
+    public static final Duration MIN_LEASE = DynamoLockClaim.MIN_LEASE;
 
     /** The default limit of requests per second that a client sends for one name while it waits for the lock: 10. */
     public static final double DEFAULT_REQUESTS_PER_SECOND = 10;
@@ -371,7 +371,7 @@ public final class DynamoConfig {
          *     {@link LockOptions#MAX_LEASE}
          */
         public Builder lease(Duration length) {
-            Claim.checkLease(length);
+            DynamoLockClaim.checkLease(length);
             this.lease = length;
             return this;
         }
@@ -401,7 +401,7 @@ public final class DynamoConfig {
             if (limit.compareTo(MIN_CONNECT_TIMEOUT) < 0 || limit.compareTo(MAX_CONNECT_TIMEOUT) > 0) {
                 throw new IllegalArgumentException(
                         "the connect timeout of a table is from 100 ms to 5 min, but this is "
-                                + Seconds.inWords(limit));
+                                + SecondsConverter.format(limit));
             }
             this.connectTimeout = limit;
             return this;
@@ -418,7 +418,7 @@ public final class DynamoConfig {
             if (pause.compareTo(MIN_WATCH_INTERVAL) < 0 || pause.compareTo(MAX_WATCH_INTERVAL) > 0) {
                 throw new IllegalArgumentException(
                         "the interval of a prefix watch is from 10 ms to one day, but this is "
-                                + Seconds.inWords(pause));
+                                + SecondsConverter.format(pause));
             }
             this.prefixWatchInterval = pause;
             return this;

@@ -6,13 +6,13 @@ import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.aws.AwsOptions;
 import io.claviger.dynamodb.aws.AwsDestinationResolver;
 import io.claviger.dynamodb.aws.AwsSetting;
-import io.claviger.dynamodb.items.DynalockLayout;
-import io.claviger.dynamodb.items.Keys;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.LynkLayout;
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.RecordTable;
+import io.claviger.dynamodb.items.DynalockItemLayout;
+import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.LynkItemLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
@@ -70,7 +70,7 @@ final class DynamoTableConnector {
                 config.executor(),
                 config.prefixWatchInterval(),
                 config.warnings());
-        Optional<RecordTable> records = config.layout() == DynamoLayout.DYNALOCK
+        Optional<KeyValueTable> records = config.layout() == DynamoLayout.DYNALOCK
                 ? Optional.of(new SdkRecords(table, config.table(), config.partition()))
                 : Optional.empty();
         DynamoBackend backend = new DynamoBackend(
@@ -97,15 +97,15 @@ final class DynamoTableConnector {
         }
     }
 
-    private static Keys keyMapper(DynamoConfig config) {
-        return config.layout() == DynamoLayout.DYNALOCK ? Keys.locks(config.partition()) : Keys.whole();
+    private static PrimaryKeyMapper keyMapper(DynamoConfig config) {
+        return config.layout() == DynamoLayout.DYNALOCK ? PrimaryKeyMapper.locks(config.partition()) : PrimaryKeyMapper.singleAttribute();
     }
 
-    private static Layout layout(DynamoConfig config) {
+    private static LockItemLayout layout(DynamoConfig config) {
         return switch (config.layout()) {
-            case NATIVE -> new NativeLayout(SystemTime.INSTANCE);
-            case LYNK -> new LynkLayout(SystemTime.INSTANCE, config.tokens());
-            case DYNALOCK -> new DynalockLayout(SystemTime.INSTANCE, config.tokens());
+            case NATIVE -> new NativeItemLayout(SystemTime.INSTANCE);
+            case LYNK -> new LynkItemLayout(SystemTime.INSTANCE, config.tokens());
+            case DYNALOCK -> new DynalockItemLayout(SystemTime.INSTANCE, config.tokens());
         };
     }
 
@@ -161,8 +161,8 @@ final class DynamoTableConnector {
     }
 
     private static RuntimeException toApiException(DynamoConfig config, CompletionException failure) {
-        Outcome.Failed failed = SdkFailures.failed(failure, config.table());
-        if (failed.kind() != Outcome.Kind.HOPELESS) {
+        DynamoOutcome.Failed failed = SdkFailures.failed(failure, config.table());
+        if (failed.effect() != DynamoOutcome.WriteEffect.HOPELESS) {
             return new UnavailableException(failed.message());
         }
         String advice = SdkFailures.isMissingTable(failure)

@@ -12,8 +12,8 @@ import com.google.gson.TypeAdapterFactory;
 import com.google.gson.reflect.TypeToken;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.ItemJson;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.ItemJsonCodec;
 import io.claviger.dynamodb.sdk.Attributes;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -42,20 +42,20 @@ final class GoStructCodec {
     private GoStructCodec() {}
 
     static AttributeValue marshal(Record in) {
-        ItemJson.Document struct;
+        ItemJsonCodec.ParsedDocument struct;
         try {
             refuseNulls(in, in.getClass(), "$");
-            struct = ItemJson.read(GSON.toJson(in));
+            struct = ItemJsonCodec.read(GSON.toJson(in));
         } catch (RuntimeException | ReflectiveOperationException unsupported) {
             throw new IllegalArgumentException(
                     in.getClass().getSimpleName() + " cannot be converted: " + unsupported.getMessage(), unsupported);
         }
-        if (struct.exact() && struct.value() instanceof Item map) {
+        if (struct.exact() && struct.value() instanceof DynamoItem map) {
             return AttributeValue.fromM(Attributes.of(map));
         }
         throw new IllegalArgumentException(in.getClass().getSimpleName()
                 + " cannot be an item's map: DynamoDB has numbers of at most 38 digits, and at most "
-                + ItemJson.MAX_DEPTH + " levels");
+                + ItemJsonCodec.MAX_DEPTH + " levels");
     }
 
     /** Refuses a null that gson would leave out, and that {@link #unmarshal} would not read as null. */
@@ -86,11 +86,11 @@ final class GoStructCodec {
     }
 
     static <T extends Record> T unmarshal(AttributeValue item, Class<T> type) {
-        if (!(Attributes.value(item) instanceof Item map)) {
+        if (!(Attributes.value(item) instanceof DynamoItem map)) {
             throw new IllegalArgumentException(
                     "a " + type.getSimpleName() + " is an M, but this is of type " + item.type());
         }
-        JsonElement normalized = normalize(JsonParser.parseString(ItemJson.write(map)), type, "$");
+        JsonElement normalized = normalize(JsonParser.parseString(ItemJsonCodec.write(map)), type, "$");
         try {
             // As text, because gson does not check the range of numbers in a tree.
             return GSON.fromJson(normalized.toString(), type);

@@ -5,8 +5,8 @@ import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.RejectedException;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.LynkText;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.LynkHandOffCodec;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -134,8 +134,8 @@ public final class Lynk {
         private Lock adopt(String text, LockOptions options) {
             Lease lease;
             try {
-                Layout.HandOff handOff = LynkText.read(text);
-                lease = client.adopt(LynkText.write(handOff.name(), handOff.ticket(), options));
+                LockItemLayout.ParsedHandOff handOff = LynkHandOffCodec.read(text);
+                lease = client.adopt(LynkHandOffCodec.write(handOff.name(), handOff.ticket(), options));
             } catch (IllegalArgumentException malformed) {
                 throw new CannotDeserializeException(String.valueOf(malformed.getMessage()));
             } catch (RejectedException rejected) {

@@ -3,7 +3,7 @@ package io.claviger.dynamodb;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.items.Outcome;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.sdk.SdkFailures;
 import java.time.Duration;
 import java.util.Optional;
@@ -19,8 +19,8 @@ import software.amazon.awssdk.services.dynamodb.model.TableDescription;
 /** Sends requests that manage tables to DynamoDB, and waits for each response. */
 final class TableAdminClient {
     /** The failure for a response without the requested part. The SDK returns null in that case. */
-    private static final Outcome.Failed NOT_DYNAMODB =
-            new Outcome.Failed(Outcome.Kind.HOPELESS, SdkFailures.noDynamo("its response lacks the requested data"));
+    private static final DynamoOutcome.Failed NOT_DYNAMODB =
+            new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.HOPELESS, SdkFailures.noDynamo("its response lacks the requested data"));
 
     private final DynamoDbAsyncClient client;
     private final AwsRequestOverrideConfiguration timeouts;
@@ -46,10 +46,10 @@ final class TableAdminClient {
      * @param code the service's error code, such as {@code ResourceInUseException}; may be empty
      * @param failure the failure, with a message for users
      */
-    record AdminResponse<T>(Optional<T> value, String code, Outcome.Failed failure) {
+    record AdminResponse<T>(Optional<T> value, String code, DynamoOutcome.Failed failure) {
         private static final Set<String> DENIALS =
                 Set.of("AccessDeniedException", "AccessDenied", "UnauthorizedOperation");
-        private static final Outcome.Failed NONE = new Outcome.Failed(Outcome.Kind.NOT_DONE, "");
+        private static final DynamoOutcome.Failed NONE = new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.NOT_DONE, "");
 
         /** Whether the request failed because a permission is missing. */
         boolean isDenied() {
@@ -73,7 +73,7 @@ final class TableAdminClient {
 
         /** Returns the value as {@link #orThrow()} does, and puts a prefix before the message of a failure. */
         T orThrow(String prefix) {
-            return value.orElseThrow(() -> failure.kind() == Outcome.Kind.HOPELESS
+            return value.orElseThrow(() -> failure.effect() == DynamoOutcome.WriteEffect.HOPELESS
                     ? new RejectedException(prefix + failure.message())
                     : new UnavailableException(prefix + failure.message()));
         }
@@ -90,7 +90,7 @@ final class TableAdminClient {
     }
 
     private <T> AdminResponse<T> send(
-            Function<DynamoDbAsyncClient, CompletableFuture<T>> call, Function<Throwable, Outcome.Failed> classifier) {
+            Function<DynamoDbAsyncClient, CompletableFuture<T>> call, Function<Throwable, DynamoOutcome.Failed> classifier) {
         try {
             T value = call.apply(client).join();
             return value == null

@@ -1,7 +1,7 @@
 package io.claviger.dynamodb;
 
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.Table;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -39,7 +39,7 @@ record TableSchema(List<String> key, String timeToLive, Map<String, String> tags
             tags.put(LYNK_TAG, LYNK_VALUE);
         }
         return switch (layout) {
-            case NATIVE, LYNK -> new TableSchema(List.of(Table.KEY), NativeLayout.EXPIRES, tags);
+            case NATIVE, LYNK -> new TableSchema(List.of(DynamoLockTable.KEY), NativeItemLayout.EXPIRES, tags);
             case DYNALOCK -> new TableSchema(List.of("id", "name"), "expires", tags);
         };
     }

@@ -1,6 +1,6 @@
 package io.claviger.dynamodb;
 
-import io.claviger.dynamodb.items.Outcome;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +48,7 @@ final class TableTagClient {
                 // The service for tags sees a new table only after a delay.
                 return TagReadResult.NONE;
             }
-            if (response.value().isEmpty() && response.failure().kind() == Outcome.Kind.HOPELESS) {
+            if (response.value().isEmpty() && response.failure().effect() == DynamoOutcome.WriteEffect.HOPELESS) {
                 return new TagReadResult(Map.of(), response.isDenied() ? TableEntry.Tags.DENIED : TableEntry.Tags.UNSUPPORTED);
             }
             response.orThrow().tags().forEach(tag -> tags.put(tag.key(), tag.value()));

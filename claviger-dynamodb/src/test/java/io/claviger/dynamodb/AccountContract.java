@@ -2,10 +2,10 @@ package io.claviger.dynamodb;
 
 import io.claviger.ClavigerException;
 import io.claviger.dynamodb.aws.AwsOptions;
-import io.claviger.dynamodb.items.DynalockLayout;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.LynkLayout;
-import io.claviger.dynamodb.items.NativeLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.LynkItemLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.local.SystemTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
@@ -162,7 +162,7 @@ final class AccountContract {
         return gone;
     }
 
-    private static ContractBackend space(DynamoLayout kind, Layout layout) {
+    private static ContractBackend space(DynamoLayout kind, LockItemLayout layout) {
         AccountContract account = Objects.requireNonNull(running, "run lab/aws-contract");
         return new EmulatedSpace(account.sdk.client(), account.table(kind), layout) {
             @Override
@@ -184,21 +184,21 @@ final class AccountContract {
     static final class NativeTable extends LockClientContract {
         @Override
         protected ContractBackend openBackend() {
-            return space(DynamoLayout.NATIVE, new NativeLayout(SystemTime.INSTANCE));
+            return space(DynamoLayout.NATIVE, new NativeItemLayout(SystemTime.INSTANCE));
         }
     }
 
     static final class LynkTable extends LockClientContract {
         @Override
         protected ContractBackend openBackend() {
-            return space(DynamoLayout.LYNK, new LynkLayout(SystemTime.INSTANCE, true));
+            return space(DynamoLayout.LYNK, new LynkItemLayout(SystemTime.INSTANCE, true));
         }
     }
 
     static final class DynalockTable extends LockClientContract {
         @Override
         protected ContractBackend openBackend() {
-            return space(DynamoLayout.DYNALOCK, new DynalockLayout(SystemTime.INSTANCE, true));
+            return space(DynamoLayout.DYNALOCK, new DynalockItemLayout(SystemTime.INSTANCE, true));
         }
     }
 }

@@ -10,7 +10,7 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.dynamodb.aws.AwsOptions;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Table;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import java.io.IOException;
@@ -151,7 +151,7 @@ class ConnectE2eTest {
         assertThatThrownBy(() -> LockClient.connect(uri(other, "&region=eu-west-1")))
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("has the key id (S), but locks in the layout native need the key lockKey (S)");
-        String sorted = Emulator.running().newTable(Table.KEY, "name");
+        String sorted = Emulator.running().newTable(DynamoLockTable.KEY, "name");
         assertThatThrownBy(() -> LockClient.connect(uri(sorted, "&region=eu-west-1")))
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("lockKey (S), name (sort key, S)");

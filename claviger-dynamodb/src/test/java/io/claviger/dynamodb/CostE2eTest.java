@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.LynkLayout;
-import io.claviger.dynamodb.items.NativeLayout;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.LynkItemLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
@@ -48,10 +48,10 @@ class CostE2eTest {
     private LockClient client() {
         CountingTable counting = new CountingTable(new SdkTable(emulator.client(), table, () -> {}));
         tables.add(counting);
-        return client(counting, new NativeLayout(SystemTime.INSTANCE));
+        return client(counting, new NativeItemLayout(SystemTime.INSTANCE));
     }
 
-    private static LockClient client(CountingTable counting, Layout layout) {
+    private static LockClient client(CountingTable counting, LockItemLayout layout) {
         DynamoSettings settings = new DynamoSettings(
                 "cost",
                 DynamoConfig.DEFAULT_LEASE.toNanos(),
@@ -63,16 +63,16 @@ class CostE2eTest {
 
     @Test
     void cycleIsTwoWritesAndNoRead() {
-        assertCycleCosts("native", new NativeLayout(SystemTime.INSTANCE), 2);
+        assertCycleCosts("native", new NativeItemLayout(SystemTime.INSTANCE), 2);
     }
 
     @Test
     void cycleInTheLayoutOfLynkIsThreeWritesAndTwoWithoutTokens() {
-        assertCycleCosts("lynk", new LynkLayout(SystemTime.INSTANCE, true), 3);
-        assertCycleCosts("lynk without tokens", new LynkLayout(SystemTime.INSTANCE, false), 2);
+        assertCycleCosts("lynk", new LynkItemLayout(SystemTime.INSTANCE, true), 3);
+        assertCycleCosts("lynk without tokens", new LynkItemLayout(SystemTime.INSTANCE, false), 2);
     }
 
-    private void assertCycleCosts(String what, Layout layout, int writes) {
+    private void assertCycleCosts(String what, LockItemLayout layout, int writes) {
         Bill bill = new Bill();
         CountingTable counting = new CountingTable(new SdkTable(emulator.billed(bill), table, () -> {}));
         try (LockClient client = client(counting, layout)) {

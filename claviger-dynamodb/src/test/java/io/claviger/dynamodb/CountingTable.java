@@ -1,29 +1,29 @@
 package io.claviger.dynamodb;
 
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Table;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A table that counts the client's requests. */
-final class CountingTable implements Table {
+final class CountingTable implements DynamoLockTable {
     final AtomicInteger writes = new AtomicInteger();
     final AtomicInteger reads = new AtomicInteger();
     final AtomicInteger refused = new AtomicInteger();
     private final AtomicInteger underWay = new AtomicInteger();
-    private final Table table;
+    private final DynamoLockTable table;
 
-    CountingTable(Table table) {
+    CountingTable(DynamoLockTable table) {
         this.table = table;
     }
 
     @Override
-    public CompletableFuture<Outcome> write(Write write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos) {
         writes.incrementAndGet();
         underWay.incrementAndGet();
         return table.write(write, timeoutNanos).whenComplete((outcome, never) -> {
-            if (outcome instanceof Outcome.Refused) {
+            if (outcome instanceof DynamoOutcome.ConditionFailed) {
                 refused.incrementAndGet();
             }
             underWay.decrementAndGet();
@@ -31,15 +31,15 @@ final class CountingTable implements Table {
     }
 
     @Override
-    public CompletableFuture<Outcome> read(String key, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> read(String key, long timeoutNanos) {
         reads.incrementAndGet();
         underWay.incrementAndGet();
         return table.read(key, timeoutNanos).whenComplete((outcome, never) -> underWay.decrementAndGet());
     }
 
     @Override
-    public CompletableFuture<Outcome> list(String prefix, String after, long timeoutNanos) {
-        CompletableFuture<Outcome> page = table.list(prefix, after, timeoutNanos);
+    public CompletableFuture<DynamoOutcome> list(String prefix, String after, long timeoutNanos) {
+        CompletableFuture<DynamoOutcome> page = table.list(prefix, after, timeoutNanos);
         reads.incrementAndGet();
         underWay.incrementAndGet();
         return page.whenComplete((outcome, never) -> underWay.decrementAndGet());

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.RejectedException;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.Table;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.sdk.Attributes;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ class DynamoTablesE2eTest {
     @Test
     void create_givesATableThatFitsWhatItLacks_andItemsStay() {
         String name = Emulator.running().newTable();
-        client.putItem(item -> item.tableName(name).item(Attributes.of(new Item(Map.of(Table.KEY, "mine")))))
+        client.putItem(item -> item.tableName(name).item(Attributes.of(new DynamoItem(Map.of(DynamoLockTable.KEY, "mine")))))
                 .join();
         assertThat(tables.find(name).orElseThrow().layout()).isEmpty();
         assertThat(tables.create(name, TableOptions.of(DynamoLayout.LYNK).withDeletionProtection()))

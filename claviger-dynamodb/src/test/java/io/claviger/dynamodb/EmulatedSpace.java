@@ -2,10 +2,10 @@ package io.claviger.dynamodb;
 
 import io.claviger.Capability;
 import io.claviger.LockClient;
-import io.claviger.dynamodb.items.DynalockLayout;
-import io.claviger.dynamodb.items.Keys;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.RecordTable;
+import io.claviger.dynamodb.items.DynalockItemLayout;
+import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
@@ -39,17 +39,17 @@ class EmulatedSpace implements ContractBackend {
 
     private final DynamoDbAsyncClient sdk;
     private final String table;
-    private final Layout layout;
+    private final LockItemLayout layout;
     private final CountingExecutor executor = new CountingExecutor();
     private final List<Client> clients = new CopyOnWriteArrayList<>();
 
     private record Client(DynamoBackend backend, CountingTable table) {}
 
-    EmulatedSpace(Emulator emulator, String table, Layout layout) {
+    EmulatedSpace(Emulator emulator, String table, LockItemLayout layout) {
         this(PatientClient.of(emulator.client(), PATIENCE), table, layout);
     }
 
-    EmulatedSpace(DynamoDbAsyncClient sdk, String table, Layout layout) {
+    EmulatedSpace(DynamoDbAsyncClient sdk, String table, LockItemLayout layout) {
         this.sdk = sdk;
         this.table = table;
         this.layout = layout;
@@ -57,11 +57,11 @@ class EmulatedSpace implements ContractBackend {
 
     @Override
     public LockClient open() {
-        boolean dynalock = layout instanceof DynalockLayout;
-        Keys keys = dynalock ? Keys.locks(PARTITION) : Keys.whole();
+        boolean dynalock = layout instanceof DynalockItemLayout;
+        PrimaryKeyMapper keys = dynalock ? PrimaryKeyMapper.locks(PARTITION) : PrimaryKeyMapper.singleAttribute();
         SdkTable inner = new SdkTable(sdk, table, keys, () -> {});
         CountingTable counting = new CountingTable(inner);
-        Optional<RecordTable> records =
+        Optional<KeyValueTable> records =
                 dynalock ? Optional.of(new SdkRecords(inner, table, PARTITION)) : Optional.empty();
         DynamoSettings settings =
                 new DynamoSettings("client", lease().toNanos(), DynamoConfig.DEFAULT_REQUESTS_PER_SECOND, executor);
@@ -79,7 +79,7 @@ class EmulatedSpace implements ContractBackend {
 
     @Override
     public int maxKeyBytes() {
-        return DynalockLayout.MAX_NAME_BYTES;
+        return DynalockItemLayout.MAX_NAME_BYTES;
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.claviger.dynamodb;
 
-import io.claviger.dynamodb.items.Table;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.testkit.DynamoEmulator;
 import java.net.URI;
 import java.util.List;
@@ -62,7 +62,7 @@ final class Emulator {
 
     /** Creates a table for locks and returns its name. */
     String newTable() {
-        return newTable(Table.KEY);
+        return newTable(DynamoLockTable.KEY);
     }
 
     /** Creates a table with this key and an optional sort key, and returns its name. */

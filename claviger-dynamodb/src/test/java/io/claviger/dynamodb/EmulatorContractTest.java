@@ -1,6 +1,6 @@
 package io.claviger.dynamodb;
 
-import io.claviger.dynamodb.items.NativeLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.local.SystemTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
@@ -17,6 +17,6 @@ class EmulatorContractTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new EmulatedSpace(Emulator.running(), table, new NativeLayout(SystemTime.INSTANCE));
+        return new EmulatedSpace(Emulator.running(), table, new NativeItemLayout(SystemTime.INSTANCE));
     }
 }

@@ -1,6 +1,6 @@
 package io.claviger.dynamodb;
 
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.local.SystemTime;
 import io.claviger.testkit.ContractBackend;
@@ -23,6 +23,6 @@ class EmulatorDynalockContractE2eTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new EmulatedSpace(Emulator.running(), table, new DynalockLayout(SystemTime.INSTANCE, true));
+        return new EmulatedSpace(Emulator.running(), table, new DynalockItemLayout(SystemTime.INSTANCE, true));
     }
 }

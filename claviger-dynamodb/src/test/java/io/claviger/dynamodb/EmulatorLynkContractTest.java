@@ -1,6 +1,6 @@
 package io.claviger.dynamodb;
 
-import io.claviger.dynamodb.items.LynkLayout;
+import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.local.SystemTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
@@ -19,6 +19,6 @@ class EmulatorLynkContractTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new EmulatedSpace(Emulator.running(), table, new LynkLayout(SystemTime.INSTANCE, true));
+        return new EmulatedSpace(Emulator.running(), table, new LynkItemLayout(SystemTime.INSTANCE, true));
     }
 }

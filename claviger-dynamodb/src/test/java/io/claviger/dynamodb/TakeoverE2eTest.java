@@ -7,14 +7,14 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Keys;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.LynkLayout;
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.SharedItems;
-import io.claviger.dynamodb.items.Table;
+import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.LynkItemLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.MultiPermitItemLayout;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.locks.DyingTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
@@ -43,14 +43,14 @@ class TakeoverE2eTest {
     private final Emulator emulator = Emulator.running();
     private final String table = emulator.newTable();
 
-    private LockClient client(Table wire, Layout layout) {
+    private LockClient client(DynamoLockTable wire, LockItemLayout layout) {
         DynamoSettings settings = new DynamoSettings(
                 "client", LEASE.toNanos(), DynamoConfig.DEFAULT_REQUESTS_PER_SECOND, UserCallbacks.defaultExecutor());
         return LockClient.over(
                 new DynamoBackend(settings, wire, layout, SystemTime.INSTANCE, new ThreadLoop(), RandomSource.REAL));
     }
 
-    private void assertFollowed(Layout layout, Function<LockClient, DistributedLock> lock) throws InterruptedException {
+    private void assertFollowed(LockItemLayout layout, Function<LockClient, DistributedLock> lock) throws InterruptedException {
         DyingTable dying = new DyingTable(new SdkTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         Lease lost = lock.apply(dead).acquire();
@@ -71,12 +71,12 @@ class TakeoverE2eTest {
 
     @Test
     void L3_deadHolderOfALockIsFollowed() throws InterruptedException {
-        assertFollowed(new NativeLayout(SystemTime.INSTANCE), client -> client.lock("x"));
+        assertFollowed(new NativeItemLayout(SystemTime.INSTANCE), client -> client.lock("x"));
     }
 
     @Test
     void L3_deadReaderIsFollowedByAWriter() throws InterruptedException {
-        NativeLayout layout = new NativeLayout(SystemTime.INSTANCE);
+        NativeItemLayout layout = new NativeItemLayout(SystemTime.INSTANCE);
         DyingTable dying = new DyingTable(new SdkTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         Lease lost = dead.readWriteLock("x").readLock().acquire();
@@ -91,18 +91,18 @@ class TakeoverE2eTest {
     @Test
     void L3_deadHolderOfPermitsIsFollowed() throws InterruptedException {
         assertFollowed(
-                new NativeLayout(SystemTime.INSTANCE),
+                new NativeItemLayout(SystemTime.INSTANCE),
                 client -> client.semaphore("y", 3).permits(2));
     }
 
     @Test
     void L3_deadHolderInTheLayoutOfLynkIsFollowed() throws InterruptedException {
-        assertFollowed(new LynkLayout(SystemTime.INSTANCE, true), client -> client.lock("z"));
+        assertFollowed(new LynkItemLayout(SystemTime.INSTANCE, true), client -> client.lock("z"));
     }
 
     @Test
     void L3_aClientThatDiesWithHundredsOfPermitsIsFollowed() throws InterruptedException {
-        NativeLayout layout = new NativeLayout(SystemTime.INSTANCE);
+        NativeItemLayout layout = new NativeItemLayout(SystemTime.INSTANCE);
         DyingTable dying = new DyingTable(new SdkTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         for (int i = 0; i < PERMITS; i++) {
@@ -125,20 +125,20 @@ class TakeoverE2eTest {
     private void shortenLeases(String name) {
         Map<String, AttributeValue> item = new HashMap<>(emulator.client()
                 .getItem(get -> get.tableName(table)
-                        .key(Map.of(Table.KEY, AttributeValue.fromS(name)))
+                        .key(Map.of(DynamoLockTable.KEY, AttributeValue.fromS(name)))
                         .consistentRead(true))
                 .join()
                 .item());
         Map<String, AttributeValue> grants = new HashMap<>(
-                Objects.requireNonNull(item.get(SharedItems.GRANTS)).m());
+                Objects.requireNonNull(item.get(MultiPermitItemLayout.GRANTS)).m());
         grants.replaceAll((slot, stored) -> {
             Map<String, AttributeValue> grant = new HashMap<>(stored.m());
             grant.put("lease", AttributeValue.fromN(Long.toString(LEASE.toSeconds())));
-            grant.remove(NativeLayout.LEASE_ENDS);
+            grant.remove(NativeItemLayout.LEASE_ENDS);
             return AttributeValue.fromM(grant);
         });
         assertThat(grants).hasSize(PERMITS);
-        item.put(SharedItems.GRANTS, AttributeValue.fromM(grants));
+        item.put(MultiPermitItemLayout.GRANTS, AttributeValue.fromM(grants));
         emulator.client().putItem(put -> put.tableName(table).item(item)).join();
     }
 
@@ -146,24 +146,24 @@ class TakeoverE2eTest {
     void S15_aNewClientTakesALockWithOneTryWhenItsMinimumTimeHasPassed() {
         String records = emulator.newTable(DynalockRecord.ID, DynalockRecord.NAME);
         assertTakenForAWhile(
-                new NativeLayout(SystemTime.INSTANCE),
+                new NativeItemLayout(SystemTime.INSTANCE),
                 new SdkTable(emulator.client(), table, () -> {}),
                 client -> client.lock("x", MINIMUM));
         assertTakenForAWhile(
-                new NativeLayout(SystemTime.INSTANCE),
+                new NativeItemLayout(SystemTime.INSTANCE),
                 new SdkTable(emulator.client(), table, () -> {}),
                 client -> client.semaphore("y", 3, MINIMUM).permits(2));
         assertTakenForAWhile(
-                new LynkLayout(SystemTime.INSTANCE, true),
+                new LynkItemLayout(SystemTime.INSTANCE, true),
                 new SdkTable(emulator.client(), table, () -> {}),
                 client -> client.lock("z", MINIMUM));
         assertTakenForAWhile(
-                new DynalockLayout(SystemTime.INSTANCE, true),
-                new SdkTable(emulator.client(), records, Keys.locks("p"), () -> {}),
+                new DynalockItemLayout(SystemTime.INSTANCE, true),
+                new SdkTable(emulator.client(), records, PrimaryKeyMapper.locks("p"), () -> {}),
                 client -> client.lock("x", MINIMUM));
     }
 
-    private void assertTakenForAWhile(Layout layout, Table wire, Function<LockClient, DistributedLock> lock) {
+    private void assertTakenForAWhile(LockItemLayout layout, DynamoLockTable wire, Function<LockClient, DistributedLock> lock) {
         long start = System.nanoTime();
         try (LockClient first = client(wire, layout)) {
             lock.apply(first).tryAcquire().orElseThrow().release();

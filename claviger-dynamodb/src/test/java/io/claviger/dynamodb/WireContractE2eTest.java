@@ -2,7 +2,7 @@ package io.claviger.dynamodb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.local.SystemTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
@@ -70,6 +70,6 @@ class WireContractE2eTest extends LockClientContract {
         return new EmulatedSpace(
                 PatientClient.of(client, Duration.ofSeconds(30)),
                 wire.table,
-                new DynalockLayout(SystemTime.INSTANCE, true));
+                new DynalockItemLayout(SystemTime.INSTANCE, true));
     }
 }

@@ -23,7 +23,7 @@ public record DynalockRecord(long version, String write, boolean isFree, long en
     public static final String PAYLOAD = "payload";
 
     /** The id of the newest write by a Claviger client. A client recognises by it a write whose response was lost. */
-    public static final String WRITE = NativeLayout.VERSION;
+    public static final String WRITE = NativeItemLayout.VERSION;
 
     /** The version number that this write gave the record. */
     public static final String WRITTEN = "writtenVersion";
@@ -35,21 +35,21 @@ public record DynalockRecord(long version, String write, boolean isFree, long en
     public static final String FORM = "form";
 
     /** The suffix of the partition that has the token counters. The name of the locks' partition stands before it. */
-    static final String FENCES = "/claviger-fence";
+    static final String COUNTER_PARTITION_SUFFIX = "/claviger-fence";
 
-    public static final Path VERSION_PATH = Path.of(VERSION);
-    static final Path WRITTEN_PATH = Path.of(WRITTEN);
+    public static final AttributePath VERSION_PATH = AttributePath.of(VERSION);
+    static final AttributePath WRITTEN_PATH = AttributePath.of(WRITTEN);
 
     /** The {@code expires} of a deleted record lies this far in the past, so that it has expired by every client's clock. */
     private static final long LONG_AGO_SECONDS = 3_600;
 
-    private static final long MILLIS = 1_000;
+    private static final long MILLIS_PER_SECOND = 1_000;
 
     /** The limit of version numbers. Below it, the next version is a number that every client can represent. */
     static final long MAX_VERSION = Limits.MAX_NUMBER - 1;
 
     /** Reads an item; empty = the item is not a record, since its version is missing or out of range. */
-    public static Optional<DynalockRecord> of(Item item) {
+    public static Optional<DynalockRecord> of(DynamoItem item) {
         BigDecimal version = item.number(VERSION);
         if (version == null
                 || version.signum() <= 0
@@ -60,13 +60,13 @@ public record DynalockRecord(long version, String write, boolean isFree, long en
         BigDecimal written = item.number(WRITTEN);
         String write = item.text(WRITE, "");
         boolean ours = !write.isEmpty() && written != null && written.compareTo(version) == 0;
-        long byDynalock = inMillis(item.whole(EXPIRES, Long.MAX_VALUE));
-        long ends = ours ? item.whole(ENDS, byDynalock) : byDynalock;
+        long byDynalock = inMillis(item.longValue(EXPIRES, Long.MAX_VALUE));
+        long ends = ours ? item.longValue(ENDS, byDynalock) : byDynalock;
         return Optional.of(new DynalockRecord(version.longValue(), ours ? write : "", ours && ends == 0, ends));
     }
 
     private static long inMillis(long seconds) {
-        return seconds > Long.MAX_VALUE / MILLIS ? Long.MAX_VALUE : Math.max(0, seconds) * MILLIS;
+        return seconds > Long.MAX_VALUE / MILLIS_PER_SECOND ? Long.MAX_VALUE : Math.max(0, seconds) * MILLIS_PER_SECOND;
     }
 
     public boolean hasEnded(long nowMillis) {
@@ -75,21 +75,21 @@ public record DynalockRecord(long version, String write, boolean isFree, long en
 
     /** Converts a time to whole seconds for {@code expires}, rounded up. */
     public static BigDecimal secondsUp(long millis) {
-        return BigDecimal.valueOf(Math.floorDiv(millis + MILLIS - 1, MILLIS));
+        return BigDecimal.valueOf(Math.floorDiv(millis + MILLIS_PER_SECOND - 1, MILLIS_PER_SECOND));
     }
 
     /** Returns the {@code expires} of a record that is deleted now. */
     public static BigDecimal longAgo(long nowMillis) {
-        return BigDecimal.valueOf(nowMillis / MILLIS - LONG_AGO_SECONDS);
+        return BigDecimal.valueOf(nowMillis / MILLIS_PER_SECOND - LONG_AGO_SECONDS);
     }
 
     /** Requires that a Claviger client made the newest write. */
-    public static Condition isOurs() {
-        return new Condition.Same(WRITTEN_PATH, VERSION_PATH);
+    public static WriteCondition isOurs() {
+        return new WriteCondition.AttributesEqual(WRITTEN_PATH, VERSION_PATH);
     }
 
     /** Requires that there is no record, or that dynalock made the newest write. */
-    public static Condition isNotOurs() {
-        return Condition.any(new Condition.Absent(WRITTEN_PATH), new Condition.Differ(WRITTEN_PATH, VERSION_PATH));
+    public static WriteCondition isNotOurs() {
+        return WriteCondition.any(new WriteCondition.AttributeAbsent(WRITTEN_PATH), new WriteCondition.AttributesDiffer(WRITTEN_PATH, VERSION_PATH));
     }
 }

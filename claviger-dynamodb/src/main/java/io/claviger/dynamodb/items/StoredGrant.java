@@ -5,12 +5,12 @@ package io.claviger.dynamodb.items;
  *
  * @param slot the key of the grant within the item; empty = the grant is the whole item
  * @param version changed by every write of the holder; a write to the grant must name the current version
- * @param leaseNanos how long another client must see the version unchanged before it may take the grant away; 0 = the
+ * @param leaseNanos how long another client must see the version unchanged before it may remove the grant; 0 = the
  *     grant has ended
  * @param token the fencing token; 0 = none
- * @param label the holder, in words for people; empty while the grant is handed off
+ * @param label the holder, as text for people; empty while the grant is handed off
  * @param actor the job or thread that the lock is for; empty = not given
- * @param takenUntilMillis the end of the minimum time by the wall clock; 0 = there is none
+ * @param takenUntilMillis the end of the minimum hold time by the wall clock; 0 = there is none
  * @param leaseEndsMillis the end of the lease in DynamoDB's time; 0 = unknown
  */
 public record StoredGrant(
@@ -29,7 +29,7 @@ public record StoredGrant(
         leaseEndsMillis = Math.max(0, leaseEndsMillis);
     }
 
-    /** Creates a grant without a minimum time, and with an unknown end of the lease. */
+    /** Creates a grant without a minimum hold time, and with an unknown end of the lease. */
     public StoredGrant(
             String slot, String version, long leaseNanos, int permits, long token, String label, String actor) {
         this(slot, version, leaseNanos, permits, token, label, actor, 0, 0);

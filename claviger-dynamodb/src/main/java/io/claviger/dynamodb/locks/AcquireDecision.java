@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Holding;
+import io.claviger.dynamodb.items.GrantReference;
 import io.claviger.dynamodb.items.StoredGrant;
-import io.claviger.dynamodb.items.View;
+import io.claviger.dynamodb.items.LockItemView;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -73,7 +73,7 @@ final class AcquireDecision {
         if (isBlockedByOwn() || (!head.isTry() && Math.max(polls.pauseLeftNanos(now), polls.restLeftNanos(now)) > 0)) {
             return Next.WAIT;
         }
-        View view = observed.view();
+        LockItemView view = observed.view();
         if (head.conflicted) {
             return Next.READ;
         } else if (view == null) {
@@ -82,13 +82,13 @@ final class AcquireDecision {
             return polls.lookInNanos(now) > 0 ? Next.WAIT : Next.READ;
         } else if (head.isForAll() && (!fresh || !returned.isEmpty())) {
             return Next.ACQUIRE;
-        } else if (view.kind() == View.Kind.FOREIGN) {
+        } else if (view.kind() == LockItemView.ItemKind.EXTERNAL) {
             return fresh ? Next.REJECT_FOREIGN : Next.READ;
         }
         return next(view, fresh);
     }
 
-    private Next next(View view, boolean fresh) {
+    private Next next(LockItemView view, boolean fresh) {
         List<StoredGrant> staying = staying(view).toList();
         if (!staying.isEmpty() && view.capacity() != head.asked.capacity()) {
             return fresh ? Next.REJECT_CAPACITY : Next.READ;
@@ -108,7 +108,7 @@ final class AcquireDecision {
 
     /** Returns why the table could not renew the request's grant beside the others; empty = it could. */
     Optional<String> overload() {
-        View view = observed.view();
+        LockItemView view = observed.view();
         StoredGrant asked = new StoredGrant(
                 RenewalLoad.slotPrefix(head.asked.options()),
                 "",
@@ -128,7 +128,7 @@ final class AcquireDecision {
 
     /** Whether grants of other clients have kept the request waiting for so long that smaller requests behind it may pass. */
     boolean letsOthersPass() {
-        View view = observed.view();
+        LockItemView view = observed.view();
         return patienceLeftNanos() == Long.MAX_VALUE
                 && view != null
                 && view.capacity() == head.asked.capacity()
@@ -143,15 +143,15 @@ final class AcquireDecision {
 
     /** Whether there is room for the request now, by the known state of the item. */
     boolean isFitting() {
-        View view = observed.view();
+        LockItemView view = observed.view();
         return view != null && !isBlockedByOwn() && fitsBeside(staying(view).toList());
     }
 
     /** Returns the grants that may not be taken away. */
-    private Stream<StoredGrant> staying(View view) {
-        List<Holding> overdue = overdue();
+    private Stream<StoredGrant> staying(LockItemView view) {
+        List<GrantReference> overdue = overdue();
         return view.grants().stream()
-                .filter(grant -> !returned.has(grant) && overdue.stream().noneMatch(holding -> holding.is(grant)));
+                .filter(grant -> !returned.has(grant) && overdue.stream().noneMatch(holding -> holding.matches(grant)));
     }
 
     private boolean isOvertaken() {
@@ -177,7 +177,7 @@ final class AcquireDecision {
         return Math.min(polls.lookInNanos(now), observed.nextOverdueNanos(now, this::isOurs));
     }
 
-    private List<Holding> overdue() {
+    private List<GrantReference> overdue() {
         return observed.overdue(now, this::isOurs);
     }
 

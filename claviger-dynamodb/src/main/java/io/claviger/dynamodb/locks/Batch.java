@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Holding;
+import io.claviger.dynamodb.items.GrantReference;
 import io.claviger.dynamodb.items.StoredGrant;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,11 +16,11 @@ final class Batch {
     /** The most versions in one write. Each takes 6 bytes, and all of them may be in one {@code IN}. */
     static final int MAX_VERSIONS = 90;
 
-    private final List<Holding> holdings = new ArrayList<>();
+    private final List<GrantReference> holdings = new ArrayList<>();
     private int versions;
 
     /** Adds a grant if there is room for it. */
-    void add(Holding holding) {
+    void add(GrantReference holding) {
         int more = holding.versions().size();
         if (holdings.size() < MAX_HOLDINGS && versions + more <= MAX_VERSIONS) {
             holdings.add(holding);
@@ -28,16 +28,16 @@ final class Batch {
         }
     }
 
-    List<Holding> holdings() {
+    List<GrantReference> holdings() {
         return List.copyOf(holdings);
     }
 
     boolean takes(StoredGrant grant) {
-        return holdings.stream().anyMatch(holding -> holding.is(grant));
+        return holdings.stream().anyMatch(holding -> holding.matches(grant));
     }
 
     /** Whether this grant was added. */
-    boolean has(Holding holding) {
+    boolean has(GrantReference holding) {
         return holdings.contains(holding);
     }
 }

@@ -1,16 +1,16 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.Outcome;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.spi.SendTime;
 
 /**
- * Keeps the table's time to live from deleting the token counter of a held lock. The counter expires {@link Layout#KEPT}
+ * Keeps the table's time to live from deleting the token counter of a held lock. The counter expires {@link LockItemLayout#TOKEN_RETENTION}
  * after the lease that it was written for. When renewals have used up half of that time, one write moves its expiry.
  * Used on the client's {@link Loop} only.
  */
 final class CounterKeeper {
-    private static final long SPARE_NANOS = Layout.KEPT.toNanos() / 2;
+    private static final long SPARE_NANOS = LockItemLayout.TOKEN_RETENTION.toNanos() / 2;
     private static final long RETRY_NANOS = 60_000_000_000L;
 
     private final DynamoBackend backend;
@@ -35,12 +35,12 @@ final class CounterKeeper {
         if (writing || written.elapsedNanos(backend.time()) + lease - leaseNanos < SPARE_NANOS || !grant.isHeld()) {
             return;
         }
-        backend.layout().tokenItem(grant.name()).ifPresent(counter -> {
+        backend.layout().counterKey(grant.name()).ifPresent(counter -> {
             writing = true;
             SendTime sent = SendTime.now(backend.time());
             backend.write(
-                    backend.layout().keepCounter(counter, grant.key(), lease), backend.callNanos(lease), outcome -> {
-                        if (outcome instanceof Outcome.Failed) {
+                    backend.layout().refreshCounter(counter, grant.key(), lease), backend.callNanos(lease), outcome -> {
+                        if (outcome instanceof DynamoOutcome.Failed) {
                             backend.onLoopAfter(this::retry, RETRY_NANOS);
                         } else {
                             // After a refusal, a copy has taken effect, or the counter is not that of this grant.

@@ -7,12 +7,12 @@ import io.claviger.LockChange;
 import io.claviger.LockOptions;
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.items.Claim;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Table;
-import io.claviger.dynamodb.items.Versions;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoLockClaim;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.GrantVersionCodec;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.ChangeFeed;
@@ -73,8 +73,8 @@ public final class DynamoBackend implements LockBackend {
     private static final int SLOT_FROM = 24;
 
     private final DynamoSettings settings;
-    private final Table table;
-    private final Layout layout;
+    private final DynamoLockTable table;
+    private final LockItemLayout layout;
     private final TimeSource time;
     private final Loop loop;
     private final RandomSource random;
@@ -94,7 +94,7 @@ public final class DynamoBackend implements LockBackend {
     private final Map<String, LockQueue> idle = new LinkedHashMap<>();
 
     public DynamoBackend(
-            DynamoSettings settings, Table table, Layout layout, TimeSource time, Loop loop, RandomSource random) {
+            DynamoSettings settings, DynamoLockTable table, LockItemLayout layout, TimeSource time, Loop loop, RandomSource random) {
         this(settings, table, layout, time, loop, random, Optional.empty());
     }
 
@@ -105,8 +105,8 @@ public final class DynamoBackend implements LockBackend {
      */
     public DynamoBackend(
             DynamoSettings settings,
-            Table table,
-            Layout layout,
+            DynamoLockTable table,
+            LockItemLayout layout,
             TimeSource time,
             Loop loop,
             RandomSource random,
@@ -171,7 +171,7 @@ public final class DynamoBackend implements LockBackend {
         if (wrong.isPresent()) {
             return CompletableFuture.failedFuture(new RejectedException(wrong.get()));
         }
-        asked.options().lease().ifPresent(Claim::checkLease);
+        asked.options().lease().ifPresent(DynamoLockClaim::checkLease);
         DynamoRequest request = new DynamoRequest(asked, leaseNanos(asked.options()));
         request.outcome().whenComplete((lease, failure) -> {
             if (request.outcome().isCancelled()) {
@@ -190,7 +190,7 @@ public final class DynamoBackend implements LockBackend {
 
     @Override
     public CompletableFuture<Lease> adopt(String text) {
-        Layout.HandOff handOff = layout.handOff(text);
+        LockItemLayout.ParsedHandOff handOff = layout.parseHandOff(text);
         CompletableFuture<Lease> outcome = new CompletableFuture<>();
         onLoop(() -> {
             if (closed.get()) {
@@ -256,8 +256,8 @@ public final class DynamoBackend implements LockBackend {
             return Optional.of("a name has at most " + layout.maxNameBytes()
                     + " bytes in a DynamoDB table, but this one has " + bytes);
         }
-        if (name.startsWith(Layout.RESERVED)) {
-            return Optional.of("names that begin with '" + Layout.RESERVED + "' are kept for tokens, so '" + name
+        if (name.startsWith(LockItemLayout.RESERVED)) {
+            return Optional.of("names that begin with '" + LockItemLayout.RESERVED + "' are kept for tokens, so '" + name
                     + "' cannot be locked; choose another name");
         }
         return Optional.empty();
@@ -308,7 +308,7 @@ public final class DynamoBackend implements LockBackend {
         return settings;
     }
 
-    public Layout layout() {
+    public LockItemLayout layout() {
         return layout;
     }
 
@@ -363,31 +363,31 @@ public final class DynamoBackend implements LockBackend {
     }
 
     /** Sends a write. The response arrives on the loop. */
-    void write(Write write, long timeoutNanos, Consumer<Outcome> then) {
+    void write(ConditionalItemWrite write, long timeoutNanos, Consumer<DynamoOutcome> then) {
         SendTime sent = SendTime.now(time);
         table.write(write, timeoutNanos).thenAccept(outcome -> answered(sent, outcome, then));
     }
 
     /** Reads an item. The response arrives on the loop. */
-    public void read(String key, long timeoutNanos, Consumer<Outcome> then) {
+    public void read(String key, long timeoutNanos, Consumer<DynamoOutcome> then) {
         SendTime sent = SendTime.now(time);
         table.read(key, timeoutNanos).thenAccept(outcome -> answered(sent, outcome, then));
     }
 
-    private void answered(SendTime sent, Outcome outcome, Consumer<Outcome> then) {
-        if (!(outcome instanceof Outcome.Failed)) {
+    private void answered(SendTime sent, DynamoOutcome outcome, Consumer<DynamoOutcome> then) {
+        if (!(outcome instanceof DynamoOutcome.Failed)) {
             responseNanos = time.nanoTime() - sent.nanos();
         }
-        if (outcome instanceof Outcome.Done done) {
+        if (outcome instanceof DynamoOutcome.Success done) {
             service.heard(done.serviceMillis(), sent);
-        } else if (outcome instanceof Outcome.Refused refused) {
+        } else if (outcome instanceof DynamoOutcome.ConditionFailed refused) {
             service.heard(refused.serviceMillis(), sent);
         }
         onLoop(() -> then.accept(outcome));
     }
 
     /** Reads an item. The future completes on any thread. */
-    public CompletableFuture<Outcome> read(String key, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> read(String key, long timeoutNanos) {
         return table.read(key, timeoutNanos);
     }
 
@@ -422,14 +422,14 @@ public final class DynamoBackend implements LockBackend {
 
     /** Returns the version for the write that makes a grant. It shows a {@link HoldersQuery} whether a token allocation follows. */
     String firstVersion(String name) {
-        return layout.tokenItem(name).isPresent() ? Versions.drawingToken(random.version()) : random.version();
+        return layout.counterKey(name).isPresent() ? GrantVersionCodec.withAllocationMark(random.version()) : random.version();
     }
 
     /** Creates a claim with a new version. If the name has several permits, the claim gets a new slot as well. */
-    Claim claim(DynamoRequest request) {
+    DynamoLockClaim claim(DynamoRequest request) {
         AcquireRequest asked = request.asked;
         String version = firstVersion(asked.name());
-        return timed(new Claim(
+        return timed(new DynamoLockClaim(
                 asked.name(),
                 request.isForAll() ? "" : RenewalLoad.slotPrefix(asked.options()) + version.substring(SLOT_FROM),
                 version,
@@ -447,12 +447,12 @@ public final class DynamoBackend implements LockBackend {
     }
 
     /** Returns the same claim with the end of a lease that begins now. The caller must count the lease from this moment or earlier. */
-    Claim timed(Claim claim) {
+    DynamoLockClaim timed(DynamoLockClaim claim) {
         return timed(claim, 0);
     }
 
     /** Returns the same claim with the end of a lease that begins at most {@code laterNanos} from now. */
-    Claim timed(Claim claim, long laterNanos) {
+    DynamoLockClaim timed(DynamoLockClaim claim, long laterNanos) {
         if (claim.leaseNanos() == 0) {
             return claim;
         }

@@ -4,8 +4,8 @@ import io.claviger.IndeterminateException;
 import io.claviger.LockOptions;
 import io.claviger.LockOptions.Renewal;
 import io.claviger.LossReason;
-import io.claviger.dynamodb.items.Claim;
-import io.claviger.dynamodb.items.Holding;
+import io.claviger.dynamodb.items.DynamoLockClaim;
+import io.claviger.dynamodb.items.GrantReference;
 import io.claviger.dynamodb.locks.Returned.End;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.BackendLease;
@@ -33,7 +33,7 @@ public final class DynamoGrant implements Grant {
     private final LockOptions options;
     private final Renewer renewer;
     private final CounterKeeper counter;
-    private volatile Claim claim;
+    private volatile DynamoLockClaim claim;
     private volatile Validity validity;
     private volatile boolean renewingStopped;
 
@@ -51,7 +51,7 @@ public final class DynamoGrant implements Grant {
      *
      * @param sent the time at which the granting write was sent
      */
-    DynamoGrant(LockQueue queue, AcquireRequest asked, Claim claim, long token, SendTime sent) {
+    DynamoGrant(LockQueue queue, AcquireRequest asked, DynamoLockClaim claim, long token, SendTime sent) {
         this.queue = queue;
         this.backend = queue.backend();
         this.options = asked.options();
@@ -85,7 +85,7 @@ public final class DynamoGrant implements Grant {
     }
 
     /** Returns the grant as it was first written, but with the newest length of its lease. */
-    Claim claim() {
+    DynamoLockClaim claim() {
         return claim;
     }
 
@@ -95,7 +95,7 @@ public final class DynamoGrant implements Grant {
     }
 
     /** Returns the slot of the grant, with every version that it may have in the table. Called on the loop. */
-    Holding holding() {
+    GrantReference holding() {
         return renewer.holding();
     }
 
@@ -139,7 +139,7 @@ public final class DynamoGrant implements Grant {
 
     @Override
     public void checkLease(Duration length) {
-        Claim.checkLease(length);
+        DynamoLockClaim.checkLease(length);
     }
 
     @Override
@@ -147,7 +147,7 @@ public final class DynamoGrant implements Grant {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         backend.onLoop(() -> {
             if (newNanos != 0) {
-                claim = claim.lasting(newNanos);
+                claim = claim.withLease(newNanos);
             }
             renewer.renew(done);
         });
@@ -301,7 +301,7 @@ public final class DynamoGrant implements Grant {
     }
 
     /** Leaves the grant in the table, without a holder. */
-    private CompletableFuture<End> park(Claim parked, long patienceNanos) {
+    private CompletableFuture<End> park(DynamoLockClaim parked, long patienceNanos) {
         HandOffWriter parking = new HandOffWriter(this, queue, parked, patienceNanos);
         renewer.alsoKnownAs(parked.version());
         return parking.begin().whenComplete((end, never) -> parkingFailure = parking.failure());
@@ -321,7 +321,7 @@ public final class DynamoGrant implements Grant {
         back = CompletableFuture.completedFuture(End.GONE);
         // Retry only while no other client can have taken the grant away.
         long patience = Math.min(backend.patienceNanos(leaseNanos()), leftNanos());
-        Claim parked = backend.timed(claim.handedOff(backend.random().version(), adoptable.toNanos()), patience);
+        DynamoLockClaim parked = backend.timed(claim.handedOff(backend.random().version(), adoptable.toNanos()), patience);
         park(parked, patience).thenAccept(end -> {
             if (end == End.GONE) {
                 outcome.complete(Optional.of(backend.layout().handOffText(name(), parked.version(), options)));

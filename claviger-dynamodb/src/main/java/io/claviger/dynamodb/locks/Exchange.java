@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.View;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.LockItemView;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.ReturnedGrants.Cause;
 import java.util.function.Consumer;
 
@@ -19,7 +19,7 @@ final class Exchange {
     private final LeaseObserver observed;
     private final ReturnedGrants returned;
     private final PollSchedule polls;
-    private final Consumer<Outcome.Failed> onFailure;
+    private final Consumer<DynamoOutcome.Failed> onFailure;
     private final Runnable onEnd;
     private boolean busy;
     private long sentNanos;
@@ -40,7 +40,7 @@ final class Exchange {
             LeaseObserver observed,
             ReturnedGrants returned,
             PollSchedule polls,
-            Consumer<Outcome.Failed> onFailure,
+            Consumer<DynamoOutcome.Failed> onFailure,
             Runnable onEnd) {
         this.backend = backend;
         this.name = name;
@@ -71,9 +71,9 @@ final class Exchange {
         return operation < answeredOperation;
     }
 
-    View viewAfter(Outcome outcome) {
+    LockItemView viewAfter(DynamoOutcome outcome) {
         return backend.layout()
-                .view(outcome instanceof Outcome.Done done ? done.item() : ((Outcome.Refused) outcome).item());
+                .view(outcome instanceof DynamoOutcome.Success done ? done.item() : ((DynamoOutcome.ConditionFailed) outcome).item());
     }
 
     /** Gives back the returned grants, as many as fit into one write. */
@@ -85,76 +85,76 @@ final class Exchange {
         Batch taken = new Batch();
         returned.addTo(taken);
         release(taken, outcome -> {
-            if (outcome instanceof Outcome.Failed failed) {
+            if (outcome instanceof DynamoOutcome.Failed failed) {
                 giveUpIfHopeless(failed);
             }
         });
     }
 
     /** Takes grants away by one write. */
-    void release(Batch taken, Consumer<Outcome> then) {
+    void release(Batch taken, Consumer<DynamoOutcome> then) {
         returned.sent(taken);
         String version = backend.random().version();
-        Write write = backend.layout().release(name, seen(), taken.holdings(), version);
+        ConditionalItemWrite write = backend.layout().release(name, seen(), taken.holdings(), version);
         send(write, callNanos(), (operation, outcome) -> {
-            if (outcome instanceof Outcome.Failed failed) {
+            if (outcome instanceof DynamoOutcome.Failed failed) {
                 failed(failed);
             } else {
-                View found = viewAfter(outcome);
+                LockItemView found = viewAfter(outcome);
                 see(found, operation, found.version().equals(version) ? Cause.WRITE : cause(outcome));
             }
             then.accept(outcome);
         });
     }
 
-    private void giveUpIfHopeless(Outcome.Failed why) {
-        if (why.problem() == Outcome.Problem.PERMANENT) {
+    private void giveUpIfHopeless(DynamoOutcome.Failed why) {
+        if (why.cause() == DynamoOutcome.FailureCause.PERMANENT) {
             returned.giveUpAll();
         }
     }
 
-    private View seen() {
-        View view = observed.view();
-        return view == null ? View.NOTHING : view;
+    private LockItemView seen() {
+        LockItemView view = observed.view();
+        return view == null ? LockItemView.ABSENT : view;
     }
 
     /** Updates the known state from a response, and completes the returned grants that are gone. */
-    void see(View view, long operation, Cause cause) {
+    void see(LockItemView view, long operation, Cause cause) {
         observed.see(view, now());
         answeredOperation = Math.max(answeredOperation, operation);
         polls.answered(now());
         returned.settle(view, operation, cause, now());
     }
 
-    static Cause cause(Outcome outcome) {
-        if (outcome instanceof Outcome.Refused refused) {
+    static Cause cause(DynamoOutcome outcome) {
+        if (outcome instanceof DynamoOutcome.ConditionFailed refused) {
             return refused.repeated() ? Cause.PERHAPS_COPY : Cause.NONE;
         }
         return Cause.WRITE;
     }
 
-    void failed(Outcome.Failed why) {
+    void failed(DynamoOutcome.Failed why) {
         polls.failed(why.message(), now());
         onFailure.accept(why);
     }
 
     /** Receives the response to a request. */
     interface Answer {
-        void arrived(long operation, Outcome outcome);
+        void arrived(long operation, DynamoOutcome outcome);
     }
 
-    void send(Write write, long timeoutNanos, Answer answer) {
+    void send(ConditionalItemWrite write, long timeoutNanos, Answer answer) {
         long operation = begin();
         backend.write(write, timeoutNanos, outcome -> finish(operation, outcome, answer));
     }
 
     /** Reads the item. */
-    void read(Consumer<Outcome.Failed> onFailure) {
+    void read(Consumer<DynamoOutcome.Failed> onFailure) {
         long operation = begin();
         Answer answer = (number, outcome) -> {
-            if (outcome instanceof Outcome.Done done) {
+            if (outcome instanceof DynamoOutcome.Success done) {
                 see(backend.layout().view(done.item()), number, Cause.NONE);
-            } else if (outcome instanceof Outcome.Failed failed) {
+            } else if (outcome instanceof DynamoOutcome.Failed failed) {
                 failed(failed);
                 onFailure.accept(failed);
             }
@@ -178,7 +178,7 @@ final class Exchange {
         return ++operations;
     }
 
-    private void finish(long operation, Outcome outcome, Answer answer) {
+    private void finish(long operation, DynamoOutcome outcome, Answer answer) {
         try {
             answer.arrived(operation, outcome);
         } finally {

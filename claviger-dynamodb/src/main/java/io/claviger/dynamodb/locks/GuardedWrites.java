@@ -2,7 +2,7 @@ package io.claviger.dynamodb.locks;
 
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.items.Outcome;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.Queue;
@@ -31,7 +31,7 @@ public final class GuardedWrites {
     /** Sends the transactions of one write. Thread-safe. */
     public interface Turn {
         /** Sends a transaction when it is this write's turn, and returns at once. */
-        CompletableFuture<Outcome> send(Supplier<CompletableFuture<Outcome>> transaction);
+        CompletableFuture<DynamoOutcome> send(Supplier<CompletableFuture<DynamoOutcome>> transaction);
     }
 
     private final String name;
@@ -122,8 +122,8 @@ public final class GuardedWrites {
         private @Nullable Runnable next;
 
         @Override
-        public CompletableFuture<Outcome> send(Supplier<CompletableFuture<Outcome>> transaction) {
-            CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+        public CompletableFuture<DynamoOutcome> send(Supplier<CompletableFuture<DynamoOutcome>> transaction) {
+            CompletableFuture<DynamoOutcome> outcome = new CompletableFuture<>();
             loop.execute(() -> {
                 next = () -> running = transaction.get().thenAcceptAsync(outcome::complete, loop);
                 line.add(this);

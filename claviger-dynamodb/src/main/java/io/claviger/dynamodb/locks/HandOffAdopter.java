@@ -5,13 +5,13 @@ import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.dynamodb.items.Claim;
-import io.claviger.dynamodb.items.Holding;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.Outcome;
+import io.claviger.dynamodb.items.DynamoLockClaim;
+import io.claviger.dynamodb.items.GrantReference;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.StoredGrant;
-import io.claviger.dynamodb.items.View;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.LockItemView;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.SendTime;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ final class HandOffAdopter {
     private final CompletableFuture<Lease> outcome = new CompletableFuture<>();
     private final DynamoBackend backend;
     private final LockQueue queue;
-    private final Layout.HandOff handOff;
+    private final LockItemLayout.ParsedHandOff handOff;
     private final long leaseNanos;
     private final long giveUpNanos;
 
@@ -37,7 +37,7 @@ final class HandOffAdopter {
 
     private int failures;
 
-    HandOffAdopter(DynamoBackend backend, LockQueue queue, Layout.HandOff handOff) {
+    HandOffAdopter(DynamoBackend backend, LockQueue queue, LockItemLayout.ParsedHandOff handOff) {
         this.backend = backend;
         this.queue = queue;
         this.handOff = handOff;
@@ -60,9 +60,9 @@ final class HandOffAdopter {
         send(new StoredGrant("", handOff.ticket(), 0, 1, 0, "", ""), 1, null);
     }
 
-    private void send(StoredGrant parked, int capacity, @Nullable View seen) {
+    private void send(StoredGrant parked, int capacity, @Nullable LockItemView seen) {
         SendTime sent = SendTime.now(backend.time());
-        Claim claim = backend.timed(new Claim(
+        DynamoLockClaim claim = backend.timed(new DynamoLockClaim(
                 handOff.name(),
                 parked.slot(),
                 backend.firstVersion(handOff.name()),
@@ -73,20 +73,20 @@ final class HandOffAdopter {
                 "",
                 parked.takenUntilMillis(),
                 0));
-        Write write = backend.layout().adopt(claim, new Holding(parked.slot(), versions), seen);
+        ConditionalItemWrite write = backend.layout().adopt(claim, new GrantReference(parked.slot(), versions), seen);
         versions.add(claim.version());
         backend.write(write, backend.callNanos(leaseNanos), answer -> {
-            if (answer instanceof Outcome.Done done) {
+            if (answer instanceof DynamoOutcome.Success done) {
                 decide(claim, sent, backend.layout().view(done.item()), seen);
-            } else if (answer instanceof Outcome.Refused refused) {
+            } else if (answer instanceof DynamoOutcome.ConditionFailed refused) {
                 decide(claim, sent, backend.layout().view(refused.item()), seen);
-            } else if (answer instanceof Outcome.Failed failed) {
+            } else if (answer instanceof DynamoOutcome.Failed failed) {
                 failed(parked, capacity, seen, failed);
             }
         });
     }
 
-    private void decide(Claim claim, SendTime sent, View view, @Nullable View before) {
+    private void decide(DynamoLockClaim claim, SendTime sent, LockItemView view, @Nullable LockItemView before) {
         Optional<StoredGrant> mine = view.grantOf(claim);
         if (mine.isPresent()) {
             if (backend.service().isTooEarly(claim)) {
@@ -113,10 +113,10 @@ final class HandOffAdopter {
                 + "' cannot be adopted: somebody else adopted it, or its time has passed");
     }
 
-    private void adopted(Claim claim, StoredGrant grant, SendTime sent) {
+    private void adopted(DynamoLockClaim claim, StoredGrant grant, SendTime sent) {
         AcquireRequest asked = new AcquireRequest(
                 handOff.name(), claim.permits(), claim.capacity(), handOff.options(), Optional.empty());
-        Claim held = claim.takenUntil(grant.takenUntilMillis());
+        DynamoLockClaim held = claim.takenUntil(grant.takenUntilMillis());
         DynamoGrant lease = new DynamoGrant(queue, asked, held, grant.token(), sent);
         queue.add(lease);
         if (lease.leftNanos() <= 0) {
@@ -125,7 +125,7 @@ final class HandOffAdopter {
             fail(vain());
             return;
         }
-        Optional<String> tokens = backend.layout().tokenItem(handOff.name());
+        Optional<String> tokens = backend.layout().counterKey(handOff.name());
         if (tokens.isPresent()) {
             new TokenDraw(backend, lease, tokens.get(), why -> numbered(lease, why)).begin();
         } else {
@@ -149,15 +149,15 @@ final class HandOffAdopter {
         }
     }
 
-    private void failed(StoredGrant parked, int capacity, @Nullable View seen, Outcome.Failed why) {
+    private void failed(StoredGrant parked, int capacity, @Nullable LockItemView seen, DynamoOutcome.Failed why) {
         long pause = PollBudget.pauseNanos(++failures, backend.random());
-        if (why.kind() == Outcome.Kind.HOPELESS) {
+        if (why.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
             fail(new RejectedException("'" + handOff.name() + "' cannot be adopted: " + why.message()));
         } else if (backend.time().nanoTime() + pause - giveUpNanos < 0) {
             backend.onLoopAfter(() -> send(parked, capacity, seen), pause);
         } else {
             fail(
-                    why.kind() == Outcome.Kind.PERHAPS_DONE
+                    why.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE
                             ? new IndeterminateException("the lease on '" + handOff.name()
                                     + "' was perhaps adopted, and then ends by itself: " + why.message())
                             : new UnavailableException(

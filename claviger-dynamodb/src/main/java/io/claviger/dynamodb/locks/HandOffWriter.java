@@ -1,9 +1,9 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Claim;
-import io.claviger.dynamodb.items.Holding;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoLockClaim;
+import io.claviger.dynamodb.items.GrantReference;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.Returned.End;
 import java.util.concurrent.CompletableFuture;
 
@@ -16,8 +16,8 @@ final class HandOffWriter {
     private final DynamoGrant lease;
     private final LockQueue queue;
     private final DynamoBackend backend;
-    private final Holding held;
-    private final Claim parked;
+    private final GrantReference held;
+    private final DynamoLockClaim parked;
     private final long giveUpNanos;
     private int failures;
     private String failure = "";
@@ -28,7 +28,7 @@ final class HandOffWriter {
      * @param parked the grant after the write
      * @param patienceNanos how long to retry a failed write
      */
-    HandOffWriter(DynamoGrant lease, LockQueue queue, Claim parked, long patienceNanos) {
+    HandOffWriter(DynamoGrant lease, LockQueue queue, DynamoLockClaim parked, long patienceNanos) {
         this.lease = lease;
         this.queue = queue;
         this.backend = queue.backend();
@@ -52,28 +52,28 @@ final class HandOffWriter {
     }
 
     private void send() {
-        Write write = backend.layout().park(parked, held);
+        ConditionalItemWrite write = backend.layout().park(parked, held);
         backend.write(write, backend.callNanos(lease.leaseNanos()), answer -> {
-            if (answer instanceof Outcome.Done || isMine(answer)) {
+            if (answer instanceof DynamoOutcome.Success || isMine(answer)) {
                 end(End.GONE);
-            } else if (answer instanceof Outcome.Refused) {
+            } else if (answer instanceof DynamoOutcome.ConditionFailed) {
                 end(End.WAS_LOST);
             } else {
-                failed((Outcome.Failed) answer);
+                failed((DynamoOutcome.Failed) answer);
             }
         });
     }
 
-    private boolean isMine(Outcome answer) {
-        return answer instanceof Outcome.Refused refused
+    private boolean isMine(DynamoOutcome answer) {
+        return answer instanceof DynamoOutcome.ConditionFailed refused
                 && backend.layout().view(refused.item()).grantOf(parked).isPresent();
     }
 
-    private void failed(Outcome.Failed why) {
+    private void failed(DynamoOutcome.Failed why) {
         failure = why.message();
         long pause = PollBudget.pauseNanos(++failures, backend.random());
         boolean inTime = backend.time().nanoTime() + pause - giveUpNanos < 0;
-        if (why.kind() != Outcome.Kind.HOPELESS && inTime) {
+        if (why.effect() != DynamoOutcome.WriteEffect.HOPELESS && inTime) {
             backend.onLoopAfter(this::send, pause);
         } else {
             end(End.UNKNOWN);

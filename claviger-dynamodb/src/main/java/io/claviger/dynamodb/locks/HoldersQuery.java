@@ -3,12 +3,12 @@ package io.claviger.dynamodb.locks;
 import io.claviger.ClavigerException;
 import io.claviger.FencingToken;
 import io.claviger.Holder;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.Outcome;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.StoredGrant;
-import io.claviger.dynamodb.items.Versions;
-import io.claviger.dynamodb.items.View;
+import io.claviger.dynamodb.items.GrantVersionCodec;
+import io.claviger.dynamodb.items.LockItemView;
 import io.claviger.engine.Limits;
 import java.util.Comparator;
 import java.util.List;
@@ -36,20 +36,20 @@ final class HoldersQuery {
 
     CompletableFuture<List<Holder>> ask() {
         backend.onLoop(() -> backend.layout()
-                .tokenItem(name)
+                .counterKey(name)
                 .ifPresentOrElse(this::readWithCounter, () -> readLock(view -> answer.complete(holders(view, 1)))));
         return answer;
     }
 
     /** Returns the holders in a state that is known already, or asks if their token is in a separate item. */
-    CompletableFuture<List<Holder>> from(View view) {
+    CompletableFuture<List<Holder>> from(LockItemView view) {
         List<Holder> holders = holders(view, 1);
-        return holders.isEmpty() || backend.layout().tokenItem(name).isEmpty()
+        return holders.isEmpty() || backend.layout().counterKey(name).isEmpty()
                 ? CompletableFuture.completedFuture(holders)
                 : ask();
     }
 
-    static ClavigerException failure(String name, Outcome.Failed failed) {
+    static ClavigerException failure(String name, DynamoOutcome.Failed failed) {
         return ReadFailures.of("'" + name + "' could not be looked at", failed);
     }
 
@@ -60,7 +60,7 @@ final class HoldersQuery {
                     List<Holder> holders = holders(view, counter.token());
                     if (holders.isEmpty()) {
                         answer.complete(holders);
-                    } else if (Versions.drawsToken(view.version())) {
+                    } else if (GrantVersionCodec.hasAllocationMark(view.version())) {
                         answer.complete(counter.grant().equals(view.version()) ? holders : List.of());
                     } else {
                         // This holder has renewed or parked its grant, or never allocates. It may have allocated since
@@ -71,7 +71,7 @@ final class HoldersQuery {
                 }));
     }
 
-    private void readLock(Consumer<View> then) {
+    private void readLock(Consumer<LockItemView> then) {
         read(name, found -> then.accept(backend.layout().view(found)));
     }
 
@@ -80,23 +80,23 @@ final class HoldersQuery {
 
     private void readCounter(String key, Consumer<Counter> then) {
         read(key, found -> {
-            Item item = found.orElse(Item.EMPTY);
-            long token = item.whole(NativeLayout.TOKEN, 0);
-            then.accept(new Counter(NativeLayout.isToken(token) ? token : 1, item.text(NativeLayout.KEY, "")));
+            DynamoItem item = found.orElse(DynamoItem.EMPTY);
+            long token = item.longValue(NativeItemLayout.TOKEN, 0);
+            then.accept(new Counter(NativeItemLayout.isToken(token) ? token : 1, item.text(NativeItemLayout.KEY, "")));
         });
     }
 
-    private void read(String key, Consumer<Optional<Item>> then) {
+    private void read(String key, Consumer<Optional<DynamoItem>> then) {
         backend.read(key, backend.queryNanos(), outcome -> {
-            if (outcome instanceof Outcome.Done done) {
+            if (outcome instanceof DynamoOutcome.Success done) {
                 then.accept(done.item());
-            } else if (outcome instanceof Outcome.Failed failed) {
+            } else if (outcome instanceof DynamoOutcome.Failed failed) {
                 answer.completeExceptionally(failure(name, failed));
             }
         });
     }
 
-    private List<Holder> holders(View view, long newestToken) {
+    private List<Holder> holders(LockItemView view, long newestToken) {
         return view.grants().stream()
                 .filter(grant -> grant.leaseNanos() > 0
                         || grant.takenUntilMillis() > backend.time().wallMillis())

@@ -2,11 +2,11 @@ package io.claviger.dynamodb.locks;
 
 import io.claviger.Holder;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Table;
-import io.claviger.dynamodb.items.View;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.LockItemView;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,12 +16,12 @@ import java.util.concurrent.CompletableFuture;
 /** Reads the holders of all names with a prefix, one request at a time. Runs on the client's {@link Loop}. */
 final class HoldersScan {
     private final DynamoBackend backend;
-    private final Table table;
+    private final DynamoLockTable table;
     private final String prefix;
     private final int enough;
     private final Map<String, List<Holder>> found = new HashMap<>();
 
-    HoldersScan(DynamoBackend backend, Table table, String prefix, int enough) {
+    HoldersScan(DynamoBackend backend, DynamoLockTable table, String prefix, int enough) {
         this.backend = backend;
         this.table = table;
         this.prefix = prefix;
@@ -35,16 +35,16 @@ final class HoldersScan {
                 .thenComposeAsync(this::read, backend::onLoop);
     }
 
-    private CompletableFuture<Map<String, List<Holder>>> read(Outcome outcome) {
-        if (outcome instanceof Outcome.Failed failed) {
+    private CompletableFuture<Map<String, List<Holder>>> read(DynamoOutcome outcome) {
+        if (outcome instanceof DynamoOutcome.Failed failed) {
             throw HoldersQuery.failure(prefix, failed);
         }
-        Outcome.Listed page = (Outcome.Listed) outcome;
+        DynamoOutcome.ItemPage page = (DynamoOutcome.ItemPage) outcome;
         CompletableFuture<Void> read = CompletableFuture.completedFuture(null);
-        for (Item item : page.items()) {
-            String name = item.text(Table.KEY, item.text(DynalockRecord.NAME, ""));
-            if (!name.startsWith(Layout.RESERVED)) {
-                View view = backend.layout().view(Optional.of(item));
+        for (DynamoItem item : page.items()) {
+            String name = item.text(DynamoLockTable.KEY, item.text(DynalockRecord.NAME, ""));
+            if (!name.startsWith(LockItemLayout.RESERVED)) {
+                LockItemView view = backend.layout().view(Optional.of(item));
                 read = read.thenCompose(done -> new HoldersQuery(backend, name).from(view))
                         .thenAccept(holders -> {
                             if (!holders.isEmpty()) {

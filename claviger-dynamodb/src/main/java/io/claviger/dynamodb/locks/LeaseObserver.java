@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Holding;
+import io.claviger.dynamodb.items.GrantReference;
 import io.claviger.dynamodb.items.StoredGrant;
-import io.claviger.dynamodb.items.View;
+import io.claviger.dynamodb.items.LockItemView;
 import io.claviger.spi.TimeSource;
 import java.util.HashMap;
 import java.util.List;
@@ -27,9 +27,9 @@ final class LeaseObserver {
     private final ServiceClock service;
 
     /** The time from which each grant may be taken away. */
-    private Map<Holding, Long> endNanos = Map.of();
+    private Map<GrantReference, Long> endNanos = Map.of();
 
-    private @Nullable View view;
+    private @Nullable LockItemView view;
 
     LeaseObserver(TimeSource time, ServiceClock service) {
         this.time = time;
@@ -38,15 +38,15 @@ final class LeaseObserver {
 
     /** Returns the last known state of the item; null = it was never read. */
     @Nullable
-    View view() {
+    LockItemView view() {
         return view;
     }
 
     /** Notes a new state of the item. The leases in it count from now, not from the moment at which the table sent the response. */
-    void see(View now, long nowNanos) {
-        Map<Holding, Long> ends = new HashMap<>();
+    void see(LockItemView now, long nowNanos) {
+        Map<GrantReference, Long> ends = new HashMap<>();
         for (StoredGrant grant : now.grants()) {
-            Holding key = key(grant);
+            GrantReference key = key(grant);
             long left = service.leftNanos(grant);
             Long before = endNanos.get(key);
             ends.put(key, nowNanos + (before == null ? left : Math.min(left, before - nowNanos)));
@@ -62,12 +62,12 @@ final class LeaseObserver {
                     .map(grant -> grant.slot().equals(slot) ? grant.withVersion(version) : grant)
                     .toList();
             String whole = slot.isEmpty() ? version : view.version();
-            see(new View(view.kind(), whole, view.capacity(), view.token(), grants), nowNanos);
+            see(new LockItemView(view.kind(), whole, view.capacity(), view.token(), grants), nowNanos);
         }
     }
 
     /** Returns the grants that may be taken away now. */
-    List<Holding> overdue(long nowNanos, Predicate<StoredGrant> except) {
+    List<GrantReference> overdue(long nowNanos, Predicate<StoredGrant> except) {
         return grants().stream()
                 .filter(grant -> !except.test(grant) && leftNanos(grant, nowNanos) <= 0)
                 .map(LeaseObserver::key)
@@ -102,7 +102,7 @@ final class LeaseObserver {
         return Math.max(end - nowNanos, minimum);
     }
 
-    private static Holding key(StoredGrant grant) {
-        return new Holding(grant.slot(), List.of(grant.version()));
+    private static GrantReference key(StoredGrant grant) {
+        return new GrantReference(grant.slot(), List.of(grant.version()));
     }
 }

@@ -5,12 +5,12 @@ import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.backend.EngineErrorTranslator;
-import io.claviger.dynamodb.items.Claim;
-import io.claviger.dynamodb.items.Holding;
-import io.claviger.dynamodb.items.Outcome;
+import io.claviger.dynamodb.items.DynamoLockClaim;
+import io.claviger.dynamodb.items.GrantReference;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.StoredGrant;
-import io.claviger.dynamodb.items.View;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.LockItemView;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.ReturnedGrants.Cause;
 import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
@@ -247,7 +247,7 @@ final class LockQueue {
                 case REMOVE_EXPIRED -> whenAllowed(() -> sweep(head, decision.removable()));
                 case REJECT_CAPACITY -> reject(head, otherCapacity(head));
                 case REJECT_OVERLOAD -> reject(head, decision.overload().orElseThrow());
-                case REJECT_FOREIGN -> reject(head, backend.layout().foreign(name));
+                case REJECT_FOREIGN -> reject(head, backend.layout().externalItemMessage(name));
                 case WAIT -> {
                     if (!waitForMore(decision, now)) {
                         return;
@@ -351,15 +351,15 @@ final class LockQueue {
         boolean handOver = !returned.isEmpty();
         returned.sent(taken);
         SendTime sent = SendTime.now(backend.time());
-        Claim claim = backend.claim(head);
-        Write write = backend.layout().acquire(claim, observed.view(), taken.holdings());
+        DynamoLockClaim claim = backend.claim(head);
+        ConditionalItemWrite write = backend.layout().acquire(claim, observed.view(), taken.holdings());
         head.sent++;
         table.send(write, backend.callNanos(head.leaseNanos), (operation, outcome) -> {
-            if (outcome instanceof Outcome.Failed failed) {
+            if (outcome instanceof DynamoOutcome.Failed failed) {
                 askFailed(head, claim, failed, operation);
                 return;
             }
-            View view = table.viewAfter(outcome);
+            LockItemView view = table.viewAfter(outcome);
             // If a refusal shows this very claim, an earlier copy of the write has granted it.
             if (view.grantOf(claim).isPresent()) {
                 granted(head, claim, sent, handOver, view, operation);
@@ -373,14 +373,14 @@ final class LockQueue {
     /** Takes away some of the grants that block a request, when there are too many for one write. */
     private void sweep(DynamoRequest head, Batch taken) {
         table.release(taken, outcome -> {
-            if (outcome instanceof Outcome.Refused) {
+            if (outcome instanceof DynamoOutcome.ConditionFailed) {
                 head.sent++;
                 overtaken(head);
             }
         });
     }
 
-    private void granted(DynamoRequest head, Claim claim, SendTime sent, boolean handOver, View view, long operation) {
+    private void granted(DynamoRequest head, DynamoLockClaim claim, SendTime sent, boolean handOver, LockItemView view, long operation) {
         // This write itself has removed the grants that it replaced.
         table.see(view, operation, Cause.WRITE);
         if (!handOver) {
@@ -394,7 +394,7 @@ final class LockQueue {
             giveBack(lease, Math.max(0, lease.leftNanos()));
             return;
         }
-        Optional<String> tokens = backend.layout().tokenItem(name);
+        Optional<String> tokens = backend.layout().counterKey(name);
         if (tokens.isPresent() && waiting.contains(head)) {
             head.drawing = true;
             drawing++;
@@ -447,21 +447,21 @@ final class LockQueue {
         }
     }
 
-    private void askFailed(DynamoRequest head, Claim claim, Outcome.Failed failed, long operation) {
+    private void askFailed(DynamoRequest head, DynamoLockClaim claim, DynamoOutcome.Failed failed, long operation) {
         table.failed(failed);
-        if (failed.kind() == Outcome.Kind.PERHAPS_DONE) {
+        if (failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE) {
             // The grant may exist now or later, but no caller uses it. The next write replaces it.
             returned.add(new Returned(
-                    new Holding(claim.slot(), List.of(claim.version())),
+                    new GrantReference(claim.slot(), List.of(claim.version())),
                     now(),
                     now() + backend.patienceNanos(claim.leaseNanos()),
                     operation));
         }
-        head.conflicted = failed.problem() == Outcome.Problem.CONFLICT;
-        boolean readsNext = head.conflicted && failed.kind() == Outcome.Kind.NOT_DONE && head.sent < MAX_TRIES;
+        head.conflicted = failed.cause() == DynamoOutcome.FailureCause.CONFLICT;
+        boolean readsNext = head.conflicted && failed.effect() == DynamoOutcome.WriteEffect.NOT_DONE && head.sent < MAX_TRIES;
         if (head.isTry() && !readsNext && waiting.remove(head)) {
             head.fail(
-                    failed.kind() == Outcome.Kind.PERHAPS_DONE
+                    failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE
                             ? new IndeterminateException("it is unknown whether '" + name
                                     + "' was granted; if it was, it is released: " + failed.message())
                             : unavailable(failed.message()));
@@ -480,8 +480,8 @@ final class LockQueue {
     }
 
     /** Waiters fail only if the table refuses permanently: throttling passes, but a missing permission does not. */
-    private void failed(Outcome.Failed why) {
-        if (why.kind() == Outcome.Kind.HOPELESS) {
+    private void failed(DynamoOutcome.Failed why) {
+        if (why.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
             // Returned grants are kept: perhaps only the refused request was too long, and they can still be given
             // back.
             failAll(new RejectedException("'" + name + "' cannot be locked: " + why.message()));

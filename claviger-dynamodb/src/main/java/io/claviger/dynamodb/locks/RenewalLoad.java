@@ -1,7 +1,7 @@
 package io.claviger.dynamodb.locks;
 
 import io.claviger.LockOptions;
-import io.claviger.dynamodb.items.SharedItems;
+import io.claviger.dynamodb.items.MultiPermitItemLayout;
 import io.claviger.dynamodb.items.StoredGrant;
 import java.util.List;
 import java.util.Optional;
@@ -29,10 +29,10 @@ final class RenewalLoad {
 
     /** Returns why an item cannot take one more grant; empty = it can. A single holder is always possible. */
     static Optional<String> refusal(String name, List<StoredGrant> present, StoredGrant added) {
-        long bytes = (long) SharedItems.bytesWithoutGrants(name) + SharedItems.bytes(added);
+        long bytes = (long) MultiPermitItemLayout.bytesWithoutGrants(name) + MultiPermitItemLayout.bytes(added);
         double renewals = renewalsPerSecond(added);
         for (StoredGrant grant : present) {
-            bytes += SharedItems.bytes(grant);
+            bytes += MultiPermitItemLayout.bytes(grant);
             renewals += renewalsPerSecond(grant);
         }
         long units = (long) Math.ceil(renewals * Math.ceil((double) bytes / UNIT_BYTES));

@@ -1,13 +1,13 @@
 package io.claviger.dynamodb.locks;
 
 import io.claviger.LossReason;
-import io.claviger.dynamodb.items.Claim;
-import io.claviger.dynamodb.items.Holding;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Outcome.Problem;
+import io.claviger.dynamodb.items.DynamoLockClaim;
+import io.claviger.dynamodb.items.GrantReference;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
 import io.claviger.dynamodb.items.StoredGrant;
-import io.claviger.dynamodb.items.View;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.LockItemView;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.Validity;
@@ -59,9 +59,9 @@ final class Renewer {
     private volatile int failures;
 
     /** The last failure since a renewal was confirmed, and the last one that came with a response. */
-    private Outcome.@Nullable Failed failure;
+    private DynamoOutcome.@Nullable Failed failure;
 
-    private Outcome.@Nullable Failed answeredFailure;
+    private DynamoOutcome.@Nullable Failed answeredFailure;
     private boolean warned;
     private volatile @Nullable String failureText;
 
@@ -73,10 +73,10 @@ final class Renewer {
         this.version = version;
     }
 
-    Holding holding() {
+    GrantReference holding() {
         List<String> versions = new ArrayList<>(unanswered);
         versions.add(version);
-        return new Holding(slot, versions);
+        return new GrantReference(slot, versions);
     }
 
     /** Adds a version that another write may have given the grant. */
@@ -96,7 +96,7 @@ final class Renewer {
 
     /** Whether guarded writes must wait for a renewal. They need not if the table refuses it for good. */
     boolean isDue() {
-        return grant.isHeld() && isInTrouble() && (failure == null || failure.problem() != Problem.PERMANENT);
+        return grant.isHeld() && isInTrouble() && (failure == null || failure.cause() != FailureCause.PERMANENT);
     }
 
     /** Renews the grant. The future completes when a renewal that was sent after this call is confirmed. */
@@ -130,13 +130,13 @@ final class Renewer {
     }
 
     /** Continues after a read. With this many unanswered versions, a new one is sent only if the table answers. */
-    private void looked(Outcome outcome) {
-        if (outcome instanceof Outcome.Done && grant.isHeld()) {
+    private void looked(DynamoOutcome outcome) {
+        if (outcome instanceof DynamoOutcome.Success && grant.isHeld()) {
             send();
             return;
         }
         underWay = false;
-        if (outcome instanceof Outcome.Failed failed) {
+        if (outcome instanceof DynamoOutcome.Failed failed) {
             failed(failed);
         }
         if (grant.isHeld()) {
@@ -148,8 +148,8 @@ final class Renewer {
 
     private void send() {
         SendTime sent = SendTime.now(backend.time());
-        Claim next = backend.timed(grant.claim().renewed(backend.random().version()));
-        Write write = backend.layout().renew(next, holding());
+        DynamoLockClaim next = backend.timed(grant.claim().renewed(backend.random().version()));
+        ConditionalItemWrite write = backend.layout().renew(next, holding());
         grant.renewing(new Validity(sent, next.leaseNanos()));
         unanswered.add(next.version());
         if (unanswered.size() > 2 * MAX_UNANSWERED) {
@@ -164,19 +164,19 @@ final class Renewer {
         return Math.min(backend.callNanos(grant.leaseNanos()), Math.max(1, grant.leftNanos()));
     }
 
-    private void answered(Claim next, SendTime sent, List<CompletableFuture<Boolean>> asked, Outcome outcome) {
+    private void answered(DynamoLockClaim next, SendTime sent, List<CompletableFuture<Boolean>> asked, DynamoOutcome outcome) {
         underWay = false;
-        if (outcome instanceof Outcome.Done || isMine(outcome, next)) {
+        if (outcome instanceof DynamoOutcome.Success || isMine(outcome, next)) {
             renewed(next, sent, asked);
             return;
         }
         asking.addAll(0, asked);
         if (!grant.isHeld()) {
             tellAll();
-        } else if (outcome instanceof Outcome.Refused refused) {
+        } else if (outcome instanceof DynamoOutcome.ConditionFailed refused) {
             refused(backend.layout().view(refused.item()));
-        } else if (outcome instanceof Outcome.Failed failed) {
-            if (failed.kind() != Outcome.Kind.PERHAPS_DONE) {
+        } else if (outcome instanceof DynamoOutcome.Failed failed) {
+            if (failed.effect() != DynamoOutcome.WriteEffect.PERHAPS_DONE) {
                 unanswered.remove(next.version());
             }
             failed(failed);
@@ -184,16 +184,16 @@ final class Renewer {
         }
     }
 
-    private void failed(Outcome.Failed why) {
+    private void failed(DynamoOutcome.Failed why) {
         failure = why;
-        if (why.problem() != Problem.NO_RESPONSE) {
+        if (why.cause() != FailureCause.NO_RESPONSE) {
             answeredFailure = why;
         }
         // The last renewal of a lease has little time, so its timeout must not hide an earlier response.
         failureText = answeredFailure == null || answeredFailure.equals(why)
                 ? why.message()
                 : answeredFailure.message() + "; after that, " + why.message();
-        if (why.problem() == Problem.PERMANENT && !warned && grant.isHeld()) {
+        if (why.cause() == FailureCause.PERMANENT && !warned && grant.isHeld()) {
             warned = true;
             backend.warnings()
                     .warn(
@@ -205,12 +205,12 @@ final class Renewer {
         queue.writes().advance();
     }
 
-    private boolean isMine(Outcome outcome, Claim next) {
-        return outcome instanceof Outcome.Refused refused
+    private boolean isMine(DynamoOutcome outcome, DynamoLockClaim next) {
+        return outcome instanceof DynamoOutcome.ConditionFailed refused
                 && backend.layout().view(refused.item()).grantOf(next).isPresent();
     }
 
-    private void renewed(Claim confirmed, SendTime sent, List<CompletableFuture<Boolean>> asked) {
+    private void renewed(DynamoLockClaim confirmed, SendTime sent, List<CompletableFuture<Boolean>> asked) {
         version = confirmed.version();
         // Later renewals are still unanswered and may take effect.
         unanswered.subList(0, unanswered.indexOf(version) + 1).clear();
@@ -245,7 +245,7 @@ final class Renewer {
      * Ends the lease after a refused renewal, since another client has taken the grant away. If the item still has the
      * grant, an earlier copy of a renewal has caused the refusal.
      */
-    private void refused(View view) {
+    private void refused(LockItemView view) {
         if (view.has(holding())) {
             retry();
             return;
@@ -262,7 +262,7 @@ final class Renewer {
         failures = failed;
         long most = grant.leaseNanos() / MAX_PAUSE_PART;
         // Longer pauses do not help against the guarded writes of other clients.
-        boolean conflict = failure != null && failure.problem() == Problem.CONFLICT;
+        boolean conflict = failure != null && failure.cause() == FailureCause.CONFLICT;
         long pause = Math.min(most, PollBudget.pauseNanos(conflict ? 1 : failed, backend.random()));
         if (retry != null) {
             // Only one retry may be scheduled, even if the holder asks for renewals often.

@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Holding;
+import io.claviger.dynamodb.items.GrantReference;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -21,7 +21,7 @@ public final class Returned {
         UNKNOWN
     }
 
-    final Holding holding;
+    final GrantReference holding;
 
     /** Completes when the grant is gone, or when the client gives up. */
     final CompletableFuture<End> done = new CompletableFuture<>();
@@ -38,7 +38,7 @@ public final class Returned {
     /** How many writes were sent to remove the grant. */
     int writes;
 
-    Returned(Holding holding, long oursUntilNanos, long giveUpNanos, long born) {
+    Returned(GrantReference holding, long oursUntilNanos, long giveUpNanos, long born) {
         this.holding = holding;
         this.oursUntilNanos = oursUntilNanos;
         this.giveUpNanos = giveUpNanos;

@@ -1,7 +1,7 @@
 package io.claviger.dynamodb.locks;
 
 import io.claviger.dynamodb.items.StoredGrant;
-import io.claviger.dynamodb.items.View;
+import io.claviger.dynamodb.items.LockItemView;
 import io.claviger.dynamodb.locks.Returned.End;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,14 +39,14 @@ public final class ReturnedGrants {
     }
 
     boolean has(StoredGrant grant) {
-        return all.stream().anyMatch(back -> back.holding.is(grant));
+        return all.stream().anyMatch(back -> back.holding.matches(grant));
     }
 
     /**
      * Whether a grant with a slot is missing from the known state of the item. Then the item must be read before the
      * grant can be removed.
      */
-    boolean isUnseenIn(View view) {
+    boolean isUnseenIn(LockItemView view) {
         return all.stream().anyMatch(back -> !back.holding.slot().isEmpty() && !view.has(back.holding));
     }
 
@@ -74,7 +74,7 @@ public final class ReturnedGrants {
      * @param operation the number of the request whose response is the view
      * @param cause the reason why grants may be missing
      */
-    void settle(View view, long operation, Cause cause, long nowNanos) {
+    void settle(LockItemView view, long operation, Cause cause, long nowNanos) {
         for (Returned back : List.copyOf(all)) {
             if (back.born < operation && !view.has(back.holding)) {
                 // No other client removes a grant before its lease expires. So an earlier copy of this client's write

@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Claim;
+import io.claviger.dynamodb.items.DynamoLockClaim;
 import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
@@ -72,7 +72,7 @@ public final class ServiceClock {
      * Whether a confirmed write has set the end of the lease too early. Then the holder must not rely on the lease, and
      * must write again.
      */
-    boolean isTooEarly(Claim written) {
+    boolean isTooEarly(DynamoLockClaim written) {
         Answer known = newest;
         long begin = written.leaseEndsMillis() - TimeUnit.NANOSECONDS.toMillis(written.leaseNanos());
         return known != null && written.leaseEndsMillis() != 0 && known.millis - begin > SLACK_MILLIS;

@@ -3,10 +3,10 @@ package io.claviger.dynamodb.locks;
 import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -42,22 +42,22 @@ final class TokenDraw {
                     "no token for '" + lease.name() + "', so its lock is released: " + trouble)));
             return;
         }
-        Write write = backend.layout().drawToken(item, lease.key(), lease.leaseNanos());
+        ConditionalItemWrite write = backend.layout().allocateToken(item, lease.key(), lease.leaseNanos());
         backend.write(write, backend.callNanos(lease.leaseNanos()), this::answered);
     }
 
-    private void answered(Outcome outcome) {
-        Optional<Item> counter = drawn(outcome);
+    private void answered(DynamoOutcome outcome) {
+        Optional<DynamoItem> counter = drawn(outcome);
         if (counter.isPresent() && lease.leftNanos() > 0) {
-            lease.number(counter.get().whole(NativeLayout.TOKEN, 0));
+            lease.number(counter.get().longValue(NativeItemLayout.TOKEN, 0));
             then.accept(Optional.empty());
-        } else if (outcome instanceof Outcome.Refused && counter.isEmpty()) {
+        } else if (outcome instanceof DynamoOutcome.ConditionFailed && counter.isEmpty()) {
             then.accept(Optional.of(
                     new RejectedException("the item '" + item + "' is not one of tokens, so it is left alone")));
-        } else if (outcome instanceof Outcome.Failed failed && failed.kind() == Outcome.Kind.HOPELESS) {
+        } else if (outcome instanceof DynamoOutcome.Failed failed && failed.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
             then.accept(Optional.of(new RejectedException("no token for '" + lease.name() + "': " + failed.message())));
         } else {
-            if (outcome instanceof Outcome.Failed failed) {
+            if (outcome instanceof DynamoOutcome.Failed failed) {
                 trouble = failed.message();
             }
             backend.onLoopAfter(this::begin, PollBudget.pauseNanos(++failures, backend.random()));
@@ -65,10 +65,10 @@ final class TokenDraw {
     }
 
     /** Returns the token counter if this write or an earlier copy of it has allocated the newest token. */
-    private Optional<Item> drawn(Outcome outcome) {
-        if (outcome instanceof Outcome.Refused refused) {
-            return refused.item().filter(counter -> lease.key().equals(counter.text(NativeLayout.KEY)));
+    private Optional<DynamoItem> drawn(DynamoOutcome outcome) {
+        if (outcome instanceof DynamoOutcome.ConditionFailed refused) {
+            return refused.item().filter(counter -> lease.key().equals(counter.text(NativeItemLayout.KEY)));
         }
-        return outcome instanceof Outcome.Done done ? done.item() : Optional.empty();
+        return outcome instanceof DynamoOutcome.Success done ? done.item() : Optional.empty();
     }
 }

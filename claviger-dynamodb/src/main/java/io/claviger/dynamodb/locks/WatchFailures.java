@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Outcome.Problem;
+import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
 import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
 import io.claviger.watch.PollingFeed;
@@ -32,7 +32,7 @@ final class WatchFailures implements PollingFeed.Failures {
 
     @Override
     public synchronized boolean endsWatch(Throwable failure) {
-        if (!Reasons.has(failure, Problem.PERMANENT)) {
+        if (!Reasons.has(failure, FailureCause.PERMANENT)) {
             boolean ends = PollingFeed.isPermanent(failure);
             if (!ends && !failing && !backend.isClosed()) {
                 failing = true;

@@ -2,12 +2,12 @@ package io.claviger.dynamodb.records;
 
 import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.RecordTable;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoGrant;
 import io.claviger.dynamodb.locks.GuardedWrites;
@@ -43,20 +43,20 @@ import java.util.function.Function;
  */
 public final class DynamoKeyValues implements KeyValueBackend {
     private final DynamoBackend backend;
-    private final RecordTable table;
+    private final KeyValueTable table;
 
-    private DynamoKeyValues(DynamoBackend backend, RecordTable table) {
+    private DynamoKeyValues(DynamoBackend backend, KeyValueTable table) {
         this.backend = backend;
         this.table = table;
     }
 
     /** Returns the store of the records in a table, for the constructor of its client. */
-    public static Function<DynamoBackend, KeyValueBackend> over(RecordTable table) {
+    public static Function<DynamoBackend, KeyValueBackend> over(KeyValueTable table) {
         return backend -> new DynamoKeyValues(backend, table);
     }
 
     /** Returns the table with the records of a client in the layout dynalock. */
-    public static RecordTable tableOf(DynamoBackend backend) {
+    public static KeyValueTable tableOf(DynamoBackend backend) {
         return ((DynamoKeyValues) backend.keyValues()).table;
     }
 
@@ -138,7 +138,7 @@ public final class DynamoKeyValues implements KeyValueBackend {
 
     /** Finds the first version of the grant that has the token of a guard. */
     private CompletableFuture<String> grantOf(String key, WriteGuard guard) {
-        Optional<String> tokens = backend.layout().tokenItem(guard.name());
+        Optional<String> tokens = backend.layout().counterKey(guard.name());
         if (tokens.isEmpty()) {
             return CompletableFuture.failedFuture(new UnsupportedOperationException(
                     "without tokens (token=off) no token can be asked for; use the lease itself"));
@@ -146,15 +146,15 @@ public final class DynamoKeyValues implements KeyValueBackend {
         return backend.read(tokens.get(), backend.queryNanos()).thenApply(answer -> drawnBy(key, guard, answer));
     }
 
-    private static String drawnBy(String key, WriteGuard guard, Outcome answer) {
-        if (answer instanceof Outcome.Failed failed) {
+    private static String drawnBy(String key, WriteGuard guard, DynamoOutcome answer) {
+        if (answer instanceof DynamoOutcome.Failed failed) {
             throw new CompletionException(readFailure(key, failed));
         }
-        return ((Outcome.Done) answer)
+        return ((DynamoOutcome.Success) answer)
                 .item()
                 .filter(item ->
-                        item.whole(NativeLayout.TOKEN, 0) == guard.token().value())
-                .map(item -> item.text(NativeLayout.KEY, ""))
+                        item.longValue(NativeItemLayout.TOKEN, 0) == guard.token().value())
+                .map(item -> item.text(NativeItemLayout.KEY, ""))
                 .orElseThrow(() -> notHolding(key, guard.name()));
     }
 
@@ -176,10 +176,10 @@ public final class DynamoKeyValues implements KeyValueBackend {
             return CompletableFuture.failedFuture(closed());
         }
         return table.read(key, consistency, backend.queryNanos()).thenApply(answer -> {
-            if (answer instanceof Outcome.Failed failed) {
+            if (answer instanceof DynamoOutcome.Failed failed) {
                 throw new CompletionException(readFailure(key, failed));
             }
-            return ((Outcome.Done) answer).item().flatMap(item -> entry(key, item));
+            return ((DynamoOutcome.Success) answer).item().flatMap(item -> entry(key, item));
         });
     }
 
@@ -190,16 +190,16 @@ public final class DynamoKeyValues implements KeyValueBackend {
         }
         String after = options.after();
         boolean within = after.startsWith(prefix);
-        boolean tooLong = bytes(prefix) > DynalockLayout.MAX_NAME_BYTES || bytes(after) > DynalockLayout.MAX_NAME_BYTES;
+        boolean tooLong = bytes(prefix) > DynalockItemLayout.MAX_NAME_BYTES || bytes(after) > DynalockItemLayout.MAX_NAME_BYTES;
         if (tooLong || (!within && isBehind(after, prefix))) {
             return CompletableFuture.completedFuture(new Page(List.of(), Optional.empty()));
         }
         return table.list(prefix, within ? after : "", options.limit(), options.consistency(), backend.queryNanos())
                 .thenApply(answer -> {
-                    if (answer instanceof Outcome.Failed failed) {
+                    if (answer instanceof DynamoOutcome.Failed failed) {
                         throw new CompletionException(readFailure(prefix, failed));
                     }
-                    Outcome.Listed listed = (Outcome.Listed) answer;
+                    DynamoOutcome.ItemPage listed = (DynamoOutcome.ItemPage) answer;
                     return new Page(
                             listed.items().stream()
                                     .flatMap(item -> entry(item.text(DynalockRecord.NAME, ""), item).stream())
@@ -215,7 +215,7 @@ public final class DynamoKeyValues implements KeyValueBackend {
     }
 
     /** Reads a record; empty = the item is not a record in dynalock's layout, or has expired. */
-    private Optional<Entry> entry(String key, Item item) {
+    private Optional<Entry> entry(String key, DynamoItem item) {
         long now = backend.time().wallMillis();
         return DynalockRecord.of(item).filter(record -> !record.hasEnded(now)).map(record -> {
             String form = record.write().isEmpty() ? "" : item.text(DynalockRecord.FORM, "");
@@ -229,7 +229,7 @@ public final class DynamoKeyValues implements KeyValueBackend {
 
     // ------------------------------------------------------------------------------------------ messages and checks
 
-    public static RuntimeException readFailure(String key, Outcome.Failed failed) {
+    public static RuntimeException readFailure(String key, DynamoOutcome.Failed failed) {
         return ReadFailures.of("'" + key + "' could not be read", failed);
     }
 
@@ -242,8 +242,8 @@ public final class DynamoKeyValues implements KeyValueBackend {
     }
 
     public static void checkKey(String key) {
-        if (bytes(key) > DynalockLayout.MAX_NAME_BYTES) {
-            throw new IllegalArgumentException("a key has at most " + DynalockLayout.MAX_NAME_BYTES
+        if (bytes(key) > DynalockItemLayout.MAX_NAME_BYTES) {
+            throw new IllegalArgumentException("a key has at most " + DynalockItemLayout.MAX_NAME_BYTES
                     + " bytes in a DynamoDB table, but this one has " + bytes(key));
         }
     }

@@ -1,7 +1,7 @@
 package io.claviger.dynamodb.records;
 
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.ItemJson;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.ItemJsonCodec;
 import io.claviger.engine.Bytes;
 import io.claviger.kv.Value;
 import java.math.BigDecimal;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *       bytes become a B, since an item has at most 400 KB.
  *   <li>Text becomes an S.
  *   <li>A JSON object becomes an M, like dynalock's structs, if DynamoDB can store it: numbers of up to 38 digits, no
- *       empty name, at most {@link ItemJson#MAX_DEPTH} levels. It is read back without white space, with sorted names, and with
+ *       empty name, at most {@link ItemJsonCodec#MAX_DEPTH} levels. It is read back without white space, with sorted names, and with
  *       numbers in plain digits.
  *   <li>Any other JSON document becomes an S.
  * </ul>
@@ -61,8 +61,8 @@ public final class Payload {
     }
 
     private static Object document(String text) {
-        ItemJson.Document document = ItemJson.read(text);
-        return document.exact() && document.value() instanceof Item map ? map : text;
+        ItemJsonCodec.ParsedDocument document = ItemJsonCodec.read(text);
+        return document.exact() && document.value() instanceof DynamoItem map ? map : text;
     }
 
     /**
@@ -75,10 +75,10 @@ public final class Payload {
             return ofText(text, form);
         } else if (payload instanceof Bytes bytes) {
             return Value.bytes(bytes.toArray());
-        } else if (payload == null || payload == Item.OTHER) {
+        } else if (payload == null || payload == DynamoItem.OTHER) {
             return Value.bytes(new byte[0]);
         }
-        return Value.json(ItemJson.write(payload));
+        return Value.json(ItemJsonCodec.write(payload));
     }
 
     private static Value ofText(String text, String form) {

@@ -1,11 +1,11 @@
 package io.claviger.dynamodb.records;
 
-import static io.claviger.dynamodb.items.Change.remove;
-import static io.claviger.dynamodb.items.Change.set;
+import static io.claviger.dynamodb.items.AttributeChange.remove;
+import static io.claviger.dynamodb.items.AttributeChange.set;
 
-import io.claviger.dynamodb.items.Change;
+import io.claviger.dynamodb.items.AttributeChange;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.NativeLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.kv.PutOptions;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -19,7 +19,7 @@ public sealed interface RecordChange {
     boolean isDeletion();
 
     /** Returns the changes of a write that is sent now, without those of the version. */
-    List<Change> changes(long nowMillis);
+    List<AttributeChange> changes(long nowMillis);
 
     /**
      * Sets the value and the time to live.
@@ -34,8 +34,8 @@ public sealed interface RecordChange {
         }
 
         @Override
-        public List<Change> changes(long nowMillis) {
-            List<Change> changes = withoutLock();
+        public List<AttributeChange> changes(long nowMillis) {
+            List<AttributeChange> changes = withoutLock();
             changes.add(set(DynalockRecord.PAYLOAD, payload));
             changes.add(set(DynalockRecord.FORM, form));
             changes.addAll(ending(options.timeToLive(), nowMillis));
@@ -51,8 +51,8 @@ public sealed interface RecordChange {
         }
 
         @Override
-        public List<Change> changes(long nowMillis) {
-            List<Change> changes = withoutLock();
+        public List<AttributeChange> changes(long nowMillis) {
+            List<AttributeChange> changes = withoutLock();
             payload.ifPresent(value -> {
                 changes.add(set(DynalockRecord.PAYLOAD, value));
                 changes.add(remove(DynalockRecord.FORM));
@@ -70,8 +70,8 @@ public sealed interface RecordChange {
         }
 
         @Override
-        public List<Change> changes(long nowMillis) {
-            List<Change> changes = withoutLock();
+        public List<AttributeChange> changes(long nowMillis) {
+            List<AttributeChange> changes = withoutLock();
             changes.add(remove(DynalockRecord.PAYLOAD));
             changes.add(remove(DynalockRecord.FORM));
             changes.add(set(DynalockRecord.ENDS, BigDecimal.ZERO));
@@ -80,7 +80,7 @@ public sealed interface RecordChange {
         }
     }
 
-    private static List<Change> ending(Optional<Duration> life, long nowMillis) {
+    private static List<AttributeChange> ending(Optional<Duration> life, long nowMillis) {
         if (life.isEmpty()) {
             return List.of(remove(DynalockRecord.ENDS), remove(DynalockRecord.EXPIRES));
         }
@@ -91,15 +91,15 @@ public sealed interface RecordChange {
     }
 
     /** Removes the attributes of a lock, in case the record was one. */
-    private static List<Change> withoutLock() {
-        List<Change> changes = new ArrayList<>();
+    private static List<AttributeChange> withoutLock() {
+        List<AttributeChange> changes = new ArrayList<>();
         for (String attribute : List.of(
-                NativeLayout.LEASE,
-                NativeLayout.HOST,
-                NativeLayout.ACTOR,
-                NativeLayout.KEY,
-                NativeLayout.TAKEN_UNTIL,
-                NativeLayout.LEASE_ENDS)) {
+                NativeItemLayout.LEASE,
+                NativeItemLayout.HOST,
+                NativeItemLayout.ACTOR,
+                NativeItemLayout.KEY,
+                NativeItemLayout.TAKEN_UNTIL,
+                NativeItemLayout.LEASE_ENDS)) {
             changes.add(remove(attribute));
         }
         return changes;

@@ -1,19 +1,19 @@
 package io.claviger.dynamodb.records;
 
-import static io.claviger.dynamodb.items.Change.set;
+import static io.claviger.dynamodb.items.AttributeChange.set;
 
 import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.dynamodb.items.Change;
-import io.claviger.dynamodb.items.Condition;
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.AttributeChange;
+import io.claviger.dynamodb.items.WriteCondition;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Path;
-import io.claviger.dynamodb.items.RecordTable;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.AttributePath;
+import io.claviger.dynamodb.items.KeyValueTable;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.GuardedWrites;
 import io.claviger.dynamodb.locks.PollBudget;
@@ -47,7 +47,7 @@ public final class RecordWrite {
     private static final int PATIENCE_CALLS = 2;
 
     private final CompletableFuture<OptionalLong> outcome = new CompletableFuture<>();
-    private final RecordTable table;
+    private final KeyValueTable table;
     private final TimeSource time;
     private final ObjLongConsumer<Runnable> later;
     private final RandomSource random;
@@ -81,7 +81,7 @@ public final class RecordWrite {
             Supplier<? extends RejectedException> refused) {}
 
     public RecordWrite(
-            RecordTable table,
+            KeyValueTable table,
             DynamoBackend backend,
             String key,
             OptionalLong expected,
@@ -118,16 +118,16 @@ public final class RecordWrite {
 
     private void look() {
         table.read(key, ReadConsistency.CONSISTENT, callNanos).thenAccept(answer -> {
-            if (answer instanceof Outcome.Done done) {
+            if (answer instanceof DynamoOutcome.Success done) {
                 decide(done.item());
-            } else if (answer instanceof Outcome.Failed failed) {
+            } else if (answer instanceof DynamoOutcome.Failed failed) {
                 failed(failed, this::look);
             }
         });
     }
 
     /** Takes the next step for the current state of the record. */
-    private void decide(Optional<Item> item) {
+    private void decide(Optional<DynamoItem> item) {
         Optional<DynalockRecord> record = item.flatMap(DynalockRecord::of);
         if (item.isPresent() && record.isEmpty()) {
             fail(new RejectedException("the item '" + key
@@ -141,83 +141,83 @@ public final class RecordWrite {
             create();
         } else {
             long version = record.get().version();
-            send(version + 1, new Condition.Is(DynalockRecord.VERSION_PATH, BigDecimal.valueOf(version)));
+            send(version + 1, new WriteCondition.EqualTo(DynalockRecord.VERSION_PATH, BigDecimal.valueOf(version)));
         }
     }
 
     private void create() {
-        send(Math.max(1, time.wallMillis()), new Condition.Absent(Path.of(DynalockRecord.ID)));
+        send(Math.max(1, time.wallMillis()), new WriteCondition.AttributeAbsent(AttributePath.of(DynalockRecord.ID)));
     }
 
     /** Requires that the record has this version and has not expired. */
-    private Condition isLive(long version) {
+    private WriteCondition isLive(long version) {
         long now = time.wallMillis();
-        Path ends = Path.of(DynalockRecord.ENDS);
-        Path expires = Path.of(DynalockRecord.EXPIRES);
-        Condition exactly = Condition.all(DynalockRecord.isOurs(), new Condition.Above(ends, now));
-        Condition inSeconds = Condition.all(
-                Condition.any(new Condition.Absent(ends), DynalockRecord.isNotOurs()),
-                Condition.any(new Condition.Absent(expires), new Condition.Above(expires, now / 1_000)));
-        return Condition.all(
-                new Condition.Is(DynalockRecord.VERSION_PATH, BigDecimal.valueOf(version)),
-                Condition.any(exactly, inSeconds));
+        AttributePath ends = AttributePath.of(DynalockRecord.ENDS);
+        AttributePath expires = AttributePath.of(DynalockRecord.EXPIRES);
+        WriteCondition exactly = WriteCondition.all(DynalockRecord.isOurs(), new WriteCondition.GreaterThan(ends, now));
+        WriteCondition inSeconds = WriteCondition.all(
+                WriteCondition.any(new WriteCondition.AttributeAbsent(ends), DynalockRecord.isNotOurs()),
+                WriteCondition.any(new WriteCondition.AttributeAbsent(expires), new WriteCondition.GreaterThan(expires, now / 1_000)));
+        return WriteCondition.all(
+                new WriteCondition.EqualTo(DynalockRecord.VERSION_PATH, BigDecimal.valueOf(version)),
+                WriteCondition.any(exactly, inSeconds));
     }
 
-    private void send(long version, Condition condition) {
-        List<Change> changes = new ArrayList<>(change.changes(time.wallMillis()));
+    private void send(long version, WriteCondition condition) {
+        List<AttributeChange> changes = new ArrayList<>(change.changes(time.wallMillis()));
         changes.add(set(DynalockRecord.VERSION, BigDecimal.valueOf(version)));
         changes.add(set(DynalockRecord.WRITTEN, BigDecimal.valueOf(version)));
         changes.add(set(DynalockRecord.WRITE, id));
-        send(Write.update(key, changes, condition), version);
+        send(ConditionalItemWrite.update(key, changes, condition), version);
     }
 
-    private void send(Write write, long version) {
-        CompletableFuture<Outcome> sent = guard.isEmpty() ? table.write(write, callNanos) : inTurn(guard.get(), write);
+    private void send(ConditionalItemWrite write, long version) {
+        CompletableFuture<DynamoOutcome> sent = guard.isEmpty() ? table.write(write, callNanos) : inTurn(guard.get(), write);
         sent.thenAccept(answer -> answered(answer, write, version));
     }
 
-    private CompletableFuture<Outcome> inTurn(Guarded lock, Write write) {
+    private CompletableFuture<DynamoOutcome> inTurn(Guarded lock, ConditionalItemWrite write) {
         long asked = time.nanoTime();
         return lock.turn().send(() -> {
             giveUpNanos += time.nanoTime() - asked;
             // Only the table can tell whether an unanswered copy has taken effect.
             return unanswered || lock.mayBeHeld().getAsBoolean()
-                    ? table.writeIf(lock.name(), DynalockLayout.isHeld(lock.grant()), write, callNanos)
-                    : CompletableFuture.completedFuture(new Outcome.Unguarded(Optional.empty()));
+                    ? table.writeIf(lock.name(), DynalockItemLayout.isHeld(lock.grant()), write, callNanos)
+                    : CompletableFuture.completedFuture(new DynamoOutcome.GuardFailed(Optional.empty()));
         });
     }
 
-    private void answered(Outcome answer, Write write, long version) {
-        if (answer instanceof Outcome.Done) {
+    private void answered(DynamoOutcome answer, ConditionalItemWrite write, long version) {
+        if (answer instanceof DynamoOutcome.Success) {
             outcome.complete(OptionalLong.of(version));
-        } else if (answer instanceof Outcome.Refused refused) {
+        } else if (answer instanceof DynamoOutcome.ConditionFailed refused) {
             unanswered |= refused.repeated();
             if (!isMine(refused.item()) && isSure(refused.item(), version)) {
                 refused(refused.item());
             }
-        } else if (answer instanceof Outcome.Unguarded unguarded) {
+        } else if (answer instanceof DynamoOutcome.GuardFailed unguarded) {
             // If the record met its condition, no copy of this write has taken effect.
             boolean done = unguarded.record().isPresent() && isMine(unguarded.record());
             if (!done && (unguarded.record().isEmpty() || isSure(unguarded.record(), version))) {
                 fail(guard.orElseThrow().refused().get());
             }
-        } else if (answer instanceof Outcome.Failed failed) {
-            unanswered |= failed.kind() == Outcome.Kind.PERHAPS_DONE;
+        } else if (answer instanceof DynamoOutcome.Failed failed) {
+            unanswered |= failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE;
             failed(failed, () -> send(write, version));
         }
     }
 
     /** Whether this write made the newest version of the record. Then the write is complete. */
-    private boolean isMine(Optional<Item> item) {
+    private boolean isMine(Optional<DynamoItem> item) {
         if (item.isEmpty() || !item.get().text(DynalockRecord.WRITE, "").equals(id)) {
             return false;
         }
-        outcome.complete(OptionalLong.of(item.get().whole(DynalockRecord.WRITTEN, 0)));
+        outcome.complete(OptionalLong.of(item.get().longValue(DynalockRecord.WRITTEN, 0)));
         return true;
     }
 
     /** Whether no copy of the write with this version has taken effect. If that is unknown, this method fails the write. */
-    private boolean isSure(Optional<Item> item, long version) {
+    private boolean isSure(Optional<DynamoItem> item, long version) {
         Optional<DynalockRecord> record = item.flatMap(DynalockRecord::of);
         // A version below {@code version - 1} shows that the record was removed and created again, perhaps after this
         // write took effect.
@@ -233,7 +233,7 @@ public final class RecordWrite {
         return false;
     }
 
-    private void refused(Optional<Item> item) {
+    private void refused(Optional<DynamoItem> item) {
         if (expected.isPresent() && expected.getAsLong() != KeyValueStore.ABSENT) {
             outcome.complete(OptionalLong.empty());
             return;
@@ -248,12 +248,12 @@ public final class RecordWrite {
         }
     }
 
-    private void failed(Outcome.Failed why, Runnable again) {
-        if (why.problem() != Outcome.Problem.PERMANENT && !isTimeOver()) {
+    private void failed(DynamoOutcome.Failed why, Runnable again) {
+        if (why.cause() != DynamoOutcome.FailureCause.PERMANENT && !isTimeOver()) {
             later.accept(again, PollBudget.pauseNanos(++failures, random));
         } else if (unanswered) {
             fail(new IndeterminateException("'" + key + "' was perhaps written: " + why.message()));
-        } else if (why.kind() == Outcome.Kind.HOPELESS) {
+        } else if (why.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
             fail(new RejectedException("'" + key + "' was not written: " + why.message()));
         } else {
             fail(new UnavailableException("'" + key + "' was not written: " + why.message()));

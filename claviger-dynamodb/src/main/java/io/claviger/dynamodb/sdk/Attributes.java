@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.sdk;
 
-import io.claviger.dynamodb.items.Item;
+import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.engine.Bytes;
 import java.math.BigDecimal;
 import java.util.HashMap;
@@ -18,7 +18,7 @@ public final class Attributes {
             return AttributeValue.fromS(text);
         } else if (value instanceof BigDecimal number) {
             return AttributeValue.fromN(number.toPlainString());
-        } else if (value instanceof Item map) {
+        } else if (value instanceof DynamoItem map) {
             return AttributeValue.fromM(of(map));
         } else if (value instanceof Bytes bytes) {
             return AttributeValue.fromB(SdkBytes.fromByteArray(bytes.toArray()));
@@ -26,22 +26,22 @@ public final class Attributes {
             return AttributeValue.fromBool(truth);
         } else if (value instanceof List<?> list) {
             return AttributeValue.fromL(list.stream().map(Attributes::of).toList());
-        } else if (value == Item.NULL) {
+        } else if (value == DynamoItem.NULL) {
             return AttributeValue.fromNul(true);
         }
         throw new IllegalArgumentException("no value of an item: " + value.getClass());
     }
 
-    public static Map<String, AttributeValue> of(Item item) {
+    public static Map<String, AttributeValue> of(DynamoItem item) {
         Map<String, AttributeValue> attributes = new HashMap<>();
         item.attributes().forEach((name, value) -> attributes.put(name, of(value)));
         return attributes;
     }
 
-    static Item item(Map<String, AttributeValue> attributes) {
+    static DynamoItem item(Map<String, AttributeValue> attributes) {
         Map<String, Object> item = new HashMap<>();
         attributes.forEach((name, value) -> item.put(name, value(value)));
-        return new Item(item);
+        return new DynamoItem(item);
     }
 
     private static Bytes bytes(SdkBytes bytes) {
@@ -55,12 +55,12 @@ public final class Attributes {
             case M -> item(value.m());
             case B -> bytes(value.b());
             case BOOL -> value.bool();
-            case NUL -> Item.NULL;
+            case NUL -> DynamoItem.NULL;
             case L -> value.l().stream().map(Attributes::value).toList();
             case SS -> List.copyOf(value.ss());
             case NS -> value.ns().stream().map(BigDecimal::new).toList();
             case BS -> value.bs().stream().map(Attributes::bytes).toList();
-            default -> Item.OTHER;
+            default -> DynamoItem.OTHER;
         };
     }
 }

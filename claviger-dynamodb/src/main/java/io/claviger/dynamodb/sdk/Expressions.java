@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.sdk;
 
-import io.claviger.dynamodb.items.Change;
-import io.claviger.dynamodb.items.Condition;
-import io.claviger.dynamodb.items.Path;
+import io.claviger.dynamodb.items.AttributeChange;
+import io.claviger.dynamodb.items.WriteCondition;
+import io.claviger.dynamodb.items.AttributePath;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,53 +29,53 @@ public final class Expressions {
         return values;
     }
 
-    public String condition(Condition condition) {
-        if (condition instanceof Condition.Absent absent) {
+    public String condition(WriteCondition condition) {
+        if (condition instanceof WriteCondition.AttributeAbsent absent) {
             return "attribute_not_exists(" + path(absent.path()) + ")";
-        } else if (condition instanceof Condition.Present present) {
+        } else if (condition instanceof WriteCondition.AttributePresent present) {
             return "attribute_exists(" + path(present.path()) + ")";
-        } else if (condition instanceof Condition.Is is) {
+        } else if (condition instanceof WriteCondition.EqualTo is) {
             return path(is.path()) + " = " + value(is.value());
-        } else if (condition instanceof Condition.IsNot isNot) {
+        } else if (condition instanceof WriteCondition.NotEqualTo isNot) {
             String path = path(isNot.path());
             return "attribute_exists(" + path + ") AND " + path + " <> " + value(isNot.value());
-        } else if (condition instanceof Condition.Same same) {
+        } else if (condition instanceof WriteCondition.AttributesEqual same) {
             return path(same.path()) + " = " + path(same.other());
-        } else if (condition instanceof Condition.Differ differ) {
+        } else if (condition instanceof WriteCondition.AttributesDiffer differ) {
             String path = path(differ.path());
             String other = path(differ.other());
             return "attribute_exists(" + path + ") AND attribute_exists(" + other + ") AND " + path + " <> " + other;
-        } else if (condition instanceof Condition.Above above) {
+        } else if (condition instanceof WriteCondition.GreaterThan above) {
             return path(above.path()) + " > " + value(BigDecimal.valueOf(above.number()));
-        } else if (condition instanceof Condition.Below below) {
+        } else if (condition instanceof WriteCondition.LessThan below) {
             return path(below.path()) + " < " + value(BigDecimal.valueOf(below.number()));
-        } else if (condition instanceof Condition.In in) {
+        } else if (condition instanceof WriteCondition.OneOfValues in) {
             return in.values().stream()
                     .map(this::value)
                     .collect(Collectors.joining(", ", path(in.path()) + " IN (", ")"));
-        } else if (condition instanceof Condition.All all) {
+        } else if (condition instanceof WriteCondition.AllOf all) {
             return joined(all.conditions(), " AND ");
         } else {
-            return joined(((Condition.Any) condition).conditions(), " OR ");
+            return joined(((WriteCondition.AnyOf) condition).conditions(), " OR ");
         }
     }
 
     /** Joins conditions, with parentheses around each unless there is only one: DynamoDB refuses double parentheses. */
-    private String joined(List<Condition> conditions, String word) {
+    private String joined(List<WriteCondition> conditions, String word) {
         if (conditions.size() == 1) {
             return condition(conditions.get(0));
         }
         return conditions.stream().map(this::condition).collect(Collectors.joining(")" + word + "(", "(", ")"));
     }
 
-    public String update(List<Change> changes) {
+    public String update(List<AttributeChange> changes) {
         List<String> set = new ArrayList<>();
         List<String> remove = new ArrayList<>();
-        for (Change change : changes) {
+        for (AttributeChange change : changes) {
             String path = path(change.path());
-            if (change instanceof Change.Set given) {
+            if (change instanceof AttributeChange.Set given) {
                 set.add(path + " = " + value(given.value()));
-            } else if (change instanceof Change.CountUp count) {
+            } else if (change instanceof AttributeChange.Increment count) {
                 set.add(path + " = if_not_exists(" + path(count.from()) + ", "
                         + value(BigDecimal.valueOf(count.otherwise())) + ") + " + value(BigDecimal.ONE));
             } else {
@@ -87,7 +87,7 @@ public final class Expressions {
         return (sets + removes).strip();
     }
 
-    private String path(Path path) {
+    private String path(AttributePath path) {
         return path.steps().stream()
                 .map(step -> names.computeIfAbsent(step, name -> "#n" + names.size()))
                 .collect(Collectors.joining("."));

@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.sdk;
 
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Outcome.Kind;
-import io.claviger.dynamodb.items.Outcome.Problem;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
+import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
 import io.claviger.spi.TimeSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +52,7 @@ public final class Hedging {
      *
      * @param request sends one copy with the given timeout. Its future must not fail, and is cancelled when the call ends
      */
-    public CompletableFuture<Outcome> call(long timeoutNanos, LongFunction<CompletableFuture<Outcome>> request) {
+    public CompletableFuture<DynamoOutcome> call(long timeoutNanos, LongFunction<CompletableFuture<DynamoOutcome>> request) {
         Call call = new Call(timeoutNanos, request);
         call.begin();
         return call.result;
@@ -62,10 +62,10 @@ public final class Hedging {
     private record Copy(int number, long sentNanos, CompletableFuture<Void> ended) {}
 
     private final class Call {
-        final CompletableFuture<Outcome> result = new CompletableFuture<>();
+        final CompletableFuture<DynamoOutcome> result = new CompletableFuture<>();
         private final long timeoutNanos;
         private final long startNanos = time.nanoTime();
-        private final LongFunction<CompletableFuture<Outcome>> request;
+        private final LongFunction<CompletableFuture<DynamoOutcome>> request;
 
         /** All fields below are guarded by this. */
         private final List<Copy> running = new ArrayList<>();
@@ -73,15 +73,15 @@ public final class Hedging {
         private int sent;
         private boolean decided;
         private boolean perhapsDone;
-        private Outcome.@Nullable Failed failure;
+        private DynamoOutcome.@Nullable Failed failure;
 
         /** The newest refusal of a write, and the number of its copy. */
-        private Outcome.@Nullable Refused refusal;
+        private DynamoOutcome.@Nullable ConditionFailed refusal;
 
         private int refusedNumber = -1;
         private TimeSource.@Nullable Timer timer;
 
-        Call(long timeoutNanos, LongFunction<CompletableFuture<Outcome>> request) {
+        Call(long timeoutNanos, LongFunction<CompletableFuture<DynamoOutcome>> request) {
             this.timeoutNanos = timeoutNanos;
             this.request = request;
         }
@@ -98,7 +98,7 @@ public final class Hedging {
         }
 
         private void send(Copy copy) {
-            CompletableFuture<Outcome> response = request.apply(leftNanos());
+            CompletableFuture<DynamoOutcome> response = request.apply(leftNanos());
             copy.ended().thenRun(() -> response.cancel(false));
             response.thenAccept(outcome -> answered(copy, outcome));
         }
@@ -130,13 +130,13 @@ public final class Hedging {
             send(copy);
         }
 
-        private void answered(Copy copy, Outcome outcome) {
-            if (!(outcome instanceof Outcome.Failed failed && failed.problem() == Problem.NO_RESPONSE)) {
+        private void answered(Copy copy, DynamoOutcome outcome) {
+            if (!(outcome instanceof DynamoOutcome.Failed failed && failed.cause() == FailureCause.NO_RESPONSE)) {
                 long took = time.nanoTime() - copy.sentNanos();
                 responseNanos.updateAndGet(before -> Math.max(took, before / 2));
             }
             copy.ended().complete(null);
-            Outcome end;
+            DynamoOutcome end;
             List<Copy> others;
             synchronized (this) {
                 running.remove(copy);
@@ -155,12 +155,12 @@ public final class Hedging {
         }
 
         /** Returns the outcome of the call; null = it depends on a copy that is under way. */
-        private @Nullable Outcome decide(Copy copy, Outcome outcome) {
-            if (outcome instanceof Outcome.Failed failed) {
-                perhapsDone |= failed.kind() == Kind.PERHAPS_DONE;
+        private @Nullable DynamoOutcome decide(Copy copy, DynamoOutcome outcome) {
+            if (outcome instanceof DynamoOutcome.Failed failed) {
+                perhapsDone |= failed.effect() == WriteEffect.PERHAPS_DONE;
                 // A response explains more than a timeout.
-                failure = failure == null || failed.problem() != Problem.NO_RESPONSE ? failed : failure;
-            } else if (!(outcome instanceof Outcome.Refused refused)) {
+                failure = failure == null || failed.cause() != FailureCause.NO_RESPONSE ? failed : failure;
+            } else if (!(outcome instanceof DynamoOutcome.ConditionFailed refused)) {
                 return outcome;
             } else if (copy.number() > refusedNumber) {
                 refusal = refused;
@@ -171,9 +171,9 @@ public final class Hedging {
                 // dropped.
                 return running.stream().anyMatch(other -> other.number() > refusedNumber)
                         ? null
-                        : new Outcome.Refused(refusal.item(), refusal.repeated() || sent > 1, refusal.serviceMillis());
+                        : new DynamoOutcome.ConditionFailed(refusal.item(), refusal.repeated() || sent > 1, refusal.serviceMillis());
             }
-            if (failure == null || (!running.isEmpty() && failure.problem() != Problem.PERMANENT)) {
+            if (failure == null || (!running.isEmpty() && failure.cause() != FailureCause.PERMANENT)) {
                 return null;
             }
             return perhapsDone || !running.isEmpty() ? failure.perhapsDone() : failure;

@@ -1,9 +1,9 @@
 package io.claviger.dynamodb.sdk;
 
 import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Outcome.Kind;
-import io.claviger.dynamodb.items.Outcome.Problem;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
+import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Optional;
@@ -50,7 +50,7 @@ public final class SdkFailures {
         return attempts != null && attempts - 1 > refused;
     }
 
-    public static Outcome.Failed failed(Throwable wrapped, String table) {
+    public static DynamoOutcome.Failed failed(Throwable wrapped, String table) {
         if (isMissingTable(wrapped)) {
             return refused(UserCallbacks.cause(wrapped), "there is no table '" + table + "'");
         }
@@ -62,7 +62,7 @@ public final class SdkFailures {
      *
      * @param place the name of that part within a sentence
      */
-    public static Outcome.Failed failedAt(Throwable wrapped, String place) {
+    public static DynamoOutcome.Failed failedAt(Throwable wrapped, String place) {
         Throwable failure = UserCallbacks.cause(wrapped);
         Optional<SignInException> signIn = SignInException.in(failure);
         if (signIn.isPresent()) {
@@ -74,26 +74,26 @@ public final class SdkFailures {
         } else if (SdkProblem.of(failure) == SdkProblem.NO_CREDENTIALS) {
             return refused(failure, NoCredentials.line(failure));
         } else if (isClosed(failure)) {
-            return new Outcome.Failed(Kind.HOPELESS, "the client of DynamoDB is closed");
+            return new DynamoOutcome.Failed(WriteEffect.HOPELESS, "the client of DynamoDB is closed");
         }
-        return new Outcome.Failed(Kind.PERHAPS_DONE, "no response from " + place + ": " + NoAnswer.reason(failure));
+        return new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, "no response from " + place + ": " + NoAnswer.reason(failure));
     }
 
-    private static Outcome.Failed answered(AwsServiceException answer, String place) {
+    private static DynamoOutcome.Failed answered(AwsServiceException answer, String place) {
         AwsErrorDetails details = answer.awsErrorDetails();
         String code = details == null || details.errorCode() == null ? "" : details.errorCode();
         String given = details == null ? "" : Objects.toString(details.errorMessage(), "");
         String said = given.isEmpty() ? "without a reason" : given;
         if (code.equals(UNDER_WAY)) {
-            return new Outcome.Failed(
-                    Kind.PERHAPS_DONE, Problem.CONFLICT, place + " has not finished yet (" + code + ")");
+            return new DynamoOutcome.Failed(
+                    WriteEffect.PERHAPS_DONE, FailureCause.CONFLICT, place + " has not finished yet (" + code + ")");
         } else if (DENIALS.contains(code)) {
             return refused(answer, "access to " + place + " is denied (" + code + "): " + said);
         } else if (answer.isThrottlingException() || isBusy(code)) {
             return busy(answer, code, place);
         } else if (answer.statusCode() >= 500 && answer.statusCode() < NO_STATUS) {
             String how = given.isEmpty() ? "HTTP status " + answer.statusCode() : given;
-            return new Outcome.Failed(Kind.PERHAPS_DONE, Problem.TRANSIENT, place + " is in trouble: " + how);
+            return new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, FailureCause.TRANSIENT, place + " is in trouble: " + how);
         } else if (code.isEmpty()) {
             return refused(answer, noDynamo("HTTP status " + answer.statusCode()));
         } else if (SdkProblem.of(answer) == SdkProblem.ITEM_TOO_LARGE) {
@@ -103,7 +103,7 @@ public final class SdkFailures {
     }
 
     /** Returns the outcome of a transaction that was cancelled for another reason than its conditions. */
-    static Outcome.Failed cancelled(Throwable failure, String code, String said, String table) {
+    static DynamoOutcome.Failed cancelled(Throwable failure, String code, String said, String table) {
         String place = "the table '" + table + "'";
         return isBusy(code) ? busy(failure, code, place) : refused(failure, place + " refuses (" + code + "): " + said);
     }
@@ -112,24 +112,24 @@ public final class SdkFailures {
         return CONFLICTS.contains(code) || THROTTLING.contains(code);
     }
 
-    private static Outcome.Failed busy(Throwable failure, String code, String place) {
+    private static DynamoOutcome.Failed busy(Throwable failure, String code, String place) {
         // An earlier attempt may have taken effect although its response was lost.
-        Kind kind = mayBeRepeated(failure) ? Kind.PERHAPS_DONE : Kind.NOT_DONE;
+        WriteEffect kind = mayBeRepeated(failure) ? WriteEffect.PERHAPS_DONE : WriteEffect.NOT_DONE;
         return CONFLICTS.contains(code)
-                ? new Outcome.Failed(
-                        kind, Problem.CONFLICT, "another write is using the item in " + place + " (" + code + ")")
-                : new Outcome.Failed(kind, Problem.TRANSIENT, place + " throttles requests (" + code + ")");
+                ? new DynamoOutcome.Failed(
+                        kind, FailureCause.CONFLICT, "another write is using the item in " + place + " (" + code + ")")
+                : new DynamoOutcome.Failed(kind, FailureCause.TRANSIENT, place + " throttles requests (" + code + ")");
     }
 
-    private static Outcome.Failed unsent(Throwable failure, String message) {
-        return new Outcome.Failed(
-                mayBeRepeated(failure) ? Kind.PERHAPS_DONE : Kind.NOT_DONE, Problem.TRANSIENT, message);
+    private static DynamoOutcome.Failed unsent(Throwable failure, String message) {
+        return new DynamoOutcome.Failed(
+                mayBeRepeated(failure) ? WriteEffect.PERHAPS_DONE : WriteEffect.NOT_DONE, FailureCause.TRANSIENT, message);
     }
 
     /** Returns the outcome of a refusal that a retry would not change. The write had no effect, unless an earlier attempt got no response. */
-    private static Outcome.Failed refused(Throwable failure, String message) {
-        return new Outcome.Failed(
-                mayBeRepeated(failure) ? Kind.PERHAPS_DONE : Kind.HOPELESS, Problem.PERMANENT, message);
+    private static DynamoOutcome.Failed refused(Throwable failure, String message) {
+        return new DynamoOutcome.Failed(
+                mayBeRepeated(failure) ? WriteEffect.PERHAPS_DONE : WriteEffect.HOPELESS, FailureCause.PERMANENT, message);
     }
 
     /** Returns the message for a response that does not come from DynamoDB, but from another server or a proxy. */

@@ -1,12 +1,12 @@
 package io.claviger.dynamodb.sdk;
 
-import io.claviger.dynamodb.items.Condition;
+import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.Keys;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.RecordTable;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.KeyValueTable;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.kv.ReadConsistency;
 import java.util.List;
 import java.util.Map;
@@ -26,34 +26,34 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledExcepti
 import software.amazon.awssdk.services.dynamodb.model.Update;
 
 /** Reads and writes the records of a partition with the AWS SDK. */
-public final class SdkRecords implements RecordTable {
+public final class SdkRecords implements KeyValueTable {
     private static final String CONDITION_FAILED = "ConditionalCheckFailed";
     private static final String NO_ERROR = "None";
 
     private final SdkTable table;
     private final String name;
     private final String partition;
-    private final Keys keys;
+    private final PrimaryKeyMapper keys;
 
     public SdkRecords(SdkTable table, String name, String partition) {
         this.table = table;
         this.name = name;
         this.partition = partition;
-        this.keys = Keys.records(partition);
+        this.keys = PrimaryKeyMapper.records(partition);
     }
 
     @Override
-    public CompletableFuture<Outcome> read(String key, ReadConsistency consistency, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> read(String key, ReadConsistency consistency, long timeoutNanos) {
         return table.read(keys.of(key), consistency == ReadConsistency.CONSISTENT, timeoutNanos);
     }
 
     @Override
-    public CompletableFuture<Outcome> write(Write write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos) {
         return table.update(write, timeoutNanos, keys);
     }
 
     @Override
-    public CompletableFuture<Outcome> writeIf(String otherKey, Condition other, Write write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> writeIf(String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos) {
         TransactWriteItemsRequest request = TransactWriteItemsRequest.builder()
                 .transactItems(
                         TransactWriteItem.builder()
@@ -72,7 +72,7 @@ public final class SdkRecords implements RecordTable {
                 answer -> SdkTable.done(false, Map.of(), answer));
     }
 
-    private ConditionCheck check(String key, Condition condition) {
+    private ConditionCheck check(String key, WriteCondition condition) {
         Expressions expressions = new Expressions();
         return ConditionCheck.builder()
                 .tableName(name)
@@ -83,7 +83,7 @@ public final class SdkRecords implements RecordTable {
                 .build();
     }
 
-    private Update update(Write write) {
+    private Update update(ConditionalItemWrite write) {
         Expressions expressions = new Expressions();
         return Update.builder()
                 .tableName(name)
@@ -97,7 +97,7 @@ public final class SdkRecords implements RecordTable {
     }
 
     /** Returns the outcome of a cancelled transaction of {@link #writeIf}. */
-    static Outcome cancelled(TransactionCanceledException cancelled, String table) {
+    static DynamoOutcome cancelled(TransactionCanceledException cancelled, String table) {
         List<CancellationReason> reasons = cancelled.cancellationReasons();
         for (CancellationReason reason : reasons) {
             if (!NO_ERROR.equals(reason.code()) && !CONDITION_FAILED.equals(reason.code())) {
@@ -110,14 +110,14 @@ public final class SdkRecords implements RecordTable {
         }
         boolean held = NO_ERROR.equals(reasons.get(0).code());
         CancellationReason record = reasons.get(reasons.size() - 1);
-        Optional<Item> item = record.hasItem() && !record.item().isEmpty()
+        Optional<DynamoItem> item = record.hasItem() && !record.item().isEmpty()
                 ? Optional.of(Attributes.item(record.item()))
                 : Optional.empty();
-        return held ? new Outcome.Refused(item, SdkFailures.mayBeRepeated(cancelled), 0) : new Outcome.Unguarded(item);
+        return held ? new DynamoOutcome.ConditionFailed(item, SdkFailures.mayBeRepeated(cancelled), 0) : new DynamoOutcome.GuardFailed(item);
     }
 
     @Override
-    public CompletableFuture<Outcome> list(
+    public CompletableFuture<DynamoOutcome> list(
             String prefix, String after, int limit, ReadConsistency consistency, long timeoutNanos) {
         QueryRequest.Builder request = QueryRequest.builder()
                 .tableName(name)
@@ -144,9 +144,9 @@ public final class SdkRecords implements RecordTable {
                 SdkRecords::listed);
     }
 
-    private static Outcome listed(QueryResponse answer) {
+    private static DynamoOutcome listed(QueryResponse answer) {
         AttributeValue last = answer.lastEvaluatedKey().get(DynalockRecord.NAME);
-        return new Outcome.Listed(
+        return new DynamoOutcome.ItemPage(
                 answer.items().stream().map(Attributes::item).toList(),
                 last == null ? Optional.empty() : Optional.of(last.s()));
     }

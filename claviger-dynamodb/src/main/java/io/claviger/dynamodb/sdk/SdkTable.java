@@ -1,13 +1,13 @@
 package io.claviger.dynamodb.sdk;
 
 import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.items.Change;
+import io.claviger.dynamodb.items.AttributeChange;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.Keys;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Table;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.ThreadLoop;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.ReadConsistency;
@@ -44,11 +44,11 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledExcepti
 import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
 
 /** Reads and writes the items of a table with the AWS SDK. */
-public final class SdkTable implements Table {
+public final class SdkTable implements DynamoLockTable {
     private final DynamoDbAsyncClient client;
     private final String name;
     private final Runnable onClose;
-    private final Keys keys;
+    private final PrimaryKeyMapper keys;
     private final List<SdkPlugin> plugins;
     private final Hedging hedging = new Hedging(SystemTime.INSTANCE, new ThreadLoop());
 
@@ -56,14 +56,14 @@ public final class SdkTable implements Table {
     private volatile boolean closed;
 
     public SdkTable(DynamoDbAsyncClient client, String name, Runnable onClose) {
-        this(client, name, Keys.whole(), onClose);
+        this(client, name, PrimaryKeyMapper.singleAttribute(), onClose);
     }
 
-    public SdkTable(DynamoDbAsyncClient client, String name, Keys keys, Runnable onClose) {
+    public SdkTable(DynamoDbAsyncClient client, String name, PrimaryKeyMapper keys, Runnable onClose) {
         this(client, name, keys, onClose, List.of());
     }
 
-    private SdkTable(DynamoDbAsyncClient client, String name, Keys keys, Runnable onClose, List<SdkPlugin> plugins) {
+    private SdkTable(DynamoDbAsyncClient client, String name, PrimaryKeyMapper keys, Runnable onClose, List<SdkPlugin> plugins) {
         this.client = client;
         this.name = name;
         this.keys = keys;
@@ -75,7 +75,7 @@ public final class SdkTable implements Table {
      * Uses a client of the caller, and never closes it. The requests get Claviger's timeouts and retries. With its own
      * defaults, the SDK would retry a throttled request beyond the timeout, and then report only the timeout.
      */
-    public static SdkTable borrowing(DynamoDbAsyncClient client, String name, Keys keys, int attempts) {
+    public static SdkTable borrowing(DynamoDbAsyncClient client, String name, PrimaryKeyMapper keys, int attempts) {
         RetryStrategy retries = retries(attempts);
         SdkPlugin plugin = config -> config.overrideConfiguration(all -> all.retryStrategy(retries));
         return new SdkTable(client, name, keys, () -> {}, List.of(plugin));
@@ -90,7 +90,7 @@ public final class SdkTable implements Table {
     }
 
     @Override
-    public CompletableFuture<Outcome> write(Write write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos) {
         return switch (write.kind()) {
             case UPDATE -> update(write, timeoutNanos, keys);
             case PUT -> put(write, timeoutNanos);
@@ -99,11 +99,11 @@ public final class SdkTable implements Table {
     }
 
     @Override
-    public CompletableFuture<Outcome> read(String key, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> read(String key, long timeoutNanos) {
         return read(keys.of(key), true, timeoutNanos);
     }
 
-    CompletableFuture<Outcome> read(Map<String, AttributeValue> key, boolean consistent, long timeoutNanos) {
+    CompletableFuture<DynamoOutcome> read(Map<String, AttributeValue> key, boolean consistent, long timeoutNanos) {
         return call(
                 timeoutNanos,
                 limits -> client.getItem(GetItemRequest.builder()
@@ -116,7 +116,7 @@ public final class SdkTable implements Table {
     }
 
     @Override
-    public CompletableFuture<Outcome> list(String prefix, String after, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> list(String prefix, String after, long timeoutNanos) {
         AttributeValue partition = keys.of("").get(DynalockRecord.ID);
         if (partition != null) {
             return new SdkRecords(this, name, partition.s())
@@ -136,7 +136,7 @@ public final class SdkTable implements Table {
                 timeoutNanos,
                 limits -> client.scan(
                         scan.toBuilder().overrideConfiguration(limits).build()),
-                answer -> new Outcome.Listed(
+                answer -> new DynamoOutcome.ItemPage(
                         answer.items().stream().map(Attributes::item).toList(),
                         Optional.ofNullable(answer.lastEvaluatedKey().get(KEY)).map(AttributeValue::s)));
     }
@@ -151,7 +151,7 @@ public final class SdkTable implements Table {
     }
 
     /** Updates an item whose primary key comes from another mapping. */
-    CompletableFuture<Outcome> update(Write write, long timeoutNanos, Keys found) {
+    CompletableFuture<DynamoOutcome> update(ConditionalItemWrite write, long timeoutNanos, PrimaryKeyMapper found) {
         Expressions expressions = new Expressions();
         UpdateItemRequest request = UpdateItemRequest.builder()
                 .tableName(name)
@@ -170,10 +170,10 @@ public final class SdkTable implements Table {
                 answer -> done(true, answer.attributes(), answer));
     }
 
-    private CompletableFuture<Outcome> put(Write write, long timeoutNanos) {
+    private CompletableFuture<DynamoOutcome> put(ConditionalItemWrite write, long timeoutNanos) {
         Map<String, AttributeValue> item = new HashMap<>(keys.of(write.key()));
-        for (Change change : write.changes()) {
-            Change.Set set = (Change.Set) change;
+        for (AttributeChange change : write.changes()) {
+            AttributeChange.Set set = (AttributeChange.Set) change;
             item.put(set.path().steps().get(0), Attributes.of(set.value()));
         }
         Expressions expressions = new Expressions();
@@ -194,7 +194,7 @@ public final class SdkTable implements Table {
                 answer -> done(true, item, answer));
     }
 
-    private CompletableFuture<Outcome> delete(Write write, long timeoutNanos) {
+    private CompletableFuture<DynamoOutcome> delete(ConditionalItemWrite write, long timeoutNanos) {
         Expressions expressions = new Expressions();
         DeleteItemRequest request = DeleteItemRequest.builder()
                 .tableName(name)
@@ -211,8 +211,8 @@ public final class SdkTable implements Table {
                 answer -> done(false, Map.of(), answer));
     }
 
-    static Outcome done(boolean found, Map<String, AttributeValue> item, SdkResponse answer) {
-        return new Outcome.Done(
+    static DynamoOutcome done(boolean found, Map<String, AttributeValue> item, SdkResponse answer) {
+        return new DynamoOutcome.Success(
                 found ? Optional.of(Attributes.item(item)) : Optional.empty(), serviceMillis(answer.sdkHttpResponse()));
     }
 
@@ -234,14 +234,14 @@ public final class SdkTable implements Table {
      *
      * @param request sends one copy of the request, with the given timeouts
      */
-    <R> CompletableFuture<Outcome> call(
+    <R> CompletableFuture<DynamoOutcome> call(
             long timeoutNanos,
             Function<AwsRequestOverrideConfiguration, CompletableFuture<R>> request,
-            Function<R, Outcome> reader) {
+            Function<R, DynamoOutcome> reader) {
         return hedging.call(timeoutNanos, leftNanos -> {
             boolean closedBefore = closed;
             CompletableFuture<R> asked = send(request, leftNanos);
-            CompletableFuture<Outcome> outcome = asked.thenApply(reader)
+            CompletableFuture<DynamoOutcome> outcome = asked.thenApply(reader)
                     .exceptionally(failure -> failed(UserCallbacks.cause(failure), closedBefore));
             // Frees the connection of a copy that is no longer needed.
             outcome.whenComplete((any, cancelled) -> asked.cancel(false));
@@ -264,23 +264,23 @@ public final class SdkTable implements Table {
         }
     }
 
-    private Outcome failed(Throwable failure, boolean closedBefore) {
+    private DynamoOutcome failed(Throwable failure, boolean closedBefore) {
         if (failure instanceof ConditionalCheckFailedException refused) {
-            Optional<Item> item = refused.hasItem() ? Optional.of(Attributes.item(refused.item())) : Optional.empty();
+            Optional<DynamoItem> item = refused.hasItem() ? Optional.of(Attributes.item(refused.item())) : Optional.empty();
             SdkHttpResponse answer = refused.awsErrorDetails() == null
                     ? null
                     : refused.awsErrorDetails().sdkHttpResponse();
-            return new Outcome.Refused(item, SdkFailures.mayBeRepeated(refused), serviceMillis(answer));
+            return new DynamoOutcome.ConditionFailed(item, SdkFailures.mayBeRepeated(refused), serviceMillis(answer));
         } else if (failure instanceof TransactionCanceledException cancelled
                 && !cancelled.cancellationReasons().isEmpty()) {
             return SdkRecords.cancelled(cancelled, name);
         }
-        Outcome.Failed failed = SdkFailures.failed(failure, name);
+        DynamoOutcome.Failed failed = SdkFailures.failed(failure, name);
         if (SdkFailures.isClosed(failure)) {
             closed = true;
             // The SDK client was closed during this request, so its first attempt may have arrived. Later requests are
             // not sent at all.
-            return closedBefore ? failed : new Outcome.Failed(Outcome.Kind.PERHAPS_DONE, failed.message());
+            return closedBefore ? failed : new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.PERHAPS_DONE, failed.message());
         }
         return failed;
     }

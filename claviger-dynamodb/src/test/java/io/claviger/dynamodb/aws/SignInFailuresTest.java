@@ -2,9 +2,9 @@ package io.claviger.dynamodb.aws;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Outcome.Kind;
-import io.claviger.dynamodb.items.Outcome.Problem;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
+import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
 import io.claviger.dynamodb.sdk.SdkTable;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -52,19 +52,19 @@ class SignInFailuresTest {
         "503, the role is gone, NOT_DONE, TRANSIENT",
         "0, Connection refused, NOT_DONE, TRANSIENT"
     })
-    void aFailureOfSts(int status, String reason, Kind kind, Problem problem) {
-        assertThat(readWithRole(status)).isEqualTo(new Outcome.Failed(kind, problem, FROM + reason));
+    void aFailureOfSts(int status, String reason, WriteEffect kind, FailureCause problem) {
+        assertThat(readWithRole(status)).isEqualTo(new DynamoOutcome.Failed(kind, problem, FROM + reason));
     }
 
     @Test
     void aMissingTokenFile_isARefusal() throws IOException {
         Files.delete(home.resolve("token"));
-        Outcome.Failed failed = readWithRole(403);
-        assertThat(failed.problem()).isEqualTo(Problem.PERMANENT);
+        DynamoOutcome.Failed failed = readWithRole(403);
+        assertThat(failed.cause()).isEqualTo(FailureCause.PERMANENT);
         assertThat(failed.message()).startsWith(FROM + "cannot read the file");
     }
 
-    private Outcome.Failed readWithRole(int status) {
+    private DynamoOutcome.Failed readWithRole(int status) {
         Map<String, String> variables = Map.of(
                 "HOME", home.toString(),
                 "AWS_WEB_IDENTITY_TOKEN_FILE", home.resolve("token").toString(),
@@ -77,14 +77,14 @@ class SignInFailuresTest {
         }
     }
 
-    private static Outcome.Failed read(AwsCredentialsProvider credentials) {
+    private static DynamoOutcome.Failed read(AwsCredentialsProvider credentials) {
         try (DynamoDbAsyncClient client = DynamoDbAsyncClient.builder()
                 .region(Region.EU_WEST_1)
                 .endpointOverride(URI.create("http://127.0.0.1:1"))
                 .credentialsProvider(credentials)
                 .httpClient(new NoNetwork())
                 .build()) {
-            return (Outcome.Failed) new SdkTable(client, "locks", () -> {})
+            return (DynamoOutcome.Failed) new SdkTable(client, "locks", () -> {})
                     .read("nightly", Duration.ofHours(1).toNanos())
                     .join();
         }

@@ -22,13 +22,13 @@ public final class MemoryItems {
     private static final int MAX_OPERATORS = 300;
     private static final int MAX_IN = 100;
 
-    private final Map<String, Item> items = new TreeMap<>();
+    private final Map<String, DynamoItem> items = new TreeMap<>();
     private final String keyAttribute;
-    private final Map<String, List<Item>> earlier = new HashMap<>();
+    private final Map<String, List<DynamoItem>> earlier = new HashMap<>();
     private final Map<String, Integer> grants = new HashMap<>();
 
     /** The writes that took effect, each with the number of grants that the name had had by then. */
-    private final Map<Write, Integer> done = new HashMap<>();
+    private final Map<ConditionalItemWrite, Integer> done = new HashMap<>();
 
     /** The keys of the items that a running transaction uses. */
     private final Set<String> inTransaction = new HashSet<>();
@@ -42,12 +42,12 @@ public final class MemoryItems {
     private static final long[] HOSTS_AHEAD_MILLIS = {0, 2_000, -2_000};
 
     private @Nullable TimeSource time;
-    private int answers;
+    private int responses;
     private int writes;
     private int reads;
 
     public MemoryItems() {
-        this(Table.KEY);
+        this(DynamoLockTable.KEY);
     }
 
     /** Creates a table whose key attribute has this name. */
@@ -66,7 +66,7 @@ public final class MemoryItems {
         if (time == null) {
             return 0;
         }
-        long host = time.wallMillis() + HOSTS_AHEAD_MILLIS[answers++ % HOSTS_AHEAD_MILLIS.length];
+        long host = time.wallMillis() + HOSTS_AHEAD_MILLIS[responses++ % HOSTS_AHEAD_MILLIS.length];
         return host / 1_000 * 1_000;
     }
 
@@ -90,70 +90,70 @@ public final class MemoryItems {
     }
 
     /** Returns the outcome of a write whose item is used by a transaction. */
-    public static Outcome.Failed conflict(boolean repeated) {
-        return new Outcome.Failed(
-                repeated ? Outcome.Kind.PERHAPS_DONE : Outcome.Kind.NOT_DONE,
-                Outcome.Problem.CONFLICT,
+    public static DynamoOutcome.Failed conflict(boolean repeated) {
+        return new DynamoOutcome.Failed(
+                repeated ? DynamoOutcome.WriteEffect.PERHAPS_DONE : DynamoOutcome.WriteEffect.NOT_DONE,
+                DynamoOutcome.FailureCause.CONFLICT,
                 "another write is using the item (TransactionConflictException)");
     }
 
     /** Makes a write if its condition is met, and another item meets its own condition. */
-    public synchronized Outcome writeIf(String otherKey, Condition other, Write write, boolean repeated) {
+    public synchronized DynamoOutcome writeIf(String otherKey, WriteCondition other, ConditionalItemWrite write, boolean repeated) {
         if (holds(other, items.get(otherKey))) {
             return write(write, repeated);
         }
-        Item before = items.get(write.key());
-        return new Outcome.Unguarded(holds(write.condition(), before) ? Optional.empty() : Optional.ofNullable(before));
+        DynamoItem before = items.get(write.key());
+        return new DynamoOutcome.GuardFailed(holds(write.condition(), before) ? Optional.empty() : Optional.ofNullable(before));
     }
 
     /** Returns the keys with this prefix in the order of their code points, without token counters. */
     public synchronized List<String> keys(String prefix) {
         return items.keySet().stream()
-                .filter(key -> key.startsWith(prefix) && !key.startsWith(Layout.RESERVED))
+                .filter(key -> key.startsWith(prefix) && !key.startsWith(LockItemLayout.RESERVED))
                 .sorted((a, b) ->
                         Arrays.compareUnsigned(a.getBytes(StandardCharsets.UTF_8), b.getBytes(StandardCharsets.UTF_8)))
                 .toList();
     }
 
     /** Makes a write if its condition is met and its expressions are not too long for DynamoDB. */
-    public synchronized Outcome write(Write write, boolean repeated) {
+    public synchronized DynamoOutcome write(ConditionalItemWrite write, boolean repeated) {
         writes++;
         if (!isWithinLimits(write)) {
-            return new Outcome.Failed(
-                    Outcome.Kind.HOPELESS, "the expressions of a write are longer than DynamoDB allows");
+            return new DynamoOutcome.Failed(
+                    DynamoOutcome.WriteEffect.HOPELESS, "the expressions of a write are longer than DynamoDB allows");
         }
         if (inTransaction.contains(write.key())) {
             conflicts++;
             return conflict(repeated);
         }
-        Item before = items.get(write.key());
+        DynamoItem before = items.get(write.key());
         if (!holds(write.condition(), before)) {
-            return new Outcome.Refused(Optional.ofNullable(before), repeated, dateMillis());
+            return new DynamoOutcome.ConditionFailed(Optional.ofNullable(before), repeated, dateMillis());
         }
         noteDone(write);
         writtenMillis.put(write.key(), time == null ? 0 : time.wallMillis());
-        earlier.computeIfAbsent(write.key(), key -> new ArrayList<>()).add(before == null ? Item.EMPTY : before);
-        Item after = after(write, before);
+        earlier.computeIfAbsent(write.key(), key -> new ArrayList<>()).add(before == null ? DynamoItem.EMPTY : before);
+        DynamoItem after = after(write, before);
         if (after == null) {
             items.remove(write.key());
         } else {
             items.put(write.key(), after);
         }
-        return new Outcome.Done(Optional.ofNullable(after), dateMillis());
+        return new DynamoOutcome.Success(Optional.ofNullable(after), dateMillis());
     }
 
     /**
      * Checks that no write takes effect twice. There is one exception: a late copy of an acquire may arrive after other
      * clients have held and released the name. It cannot be distinguished from a new acquire.
      */
-    private void noteDone(Write write) {
-        if (write.key().startsWith(Layout.RESERVED) || write.kind() == Write.Kind.PUT) {
+    private void noteDone(ConditionalItemWrite write) {
+        if (write.key().startsWith(LockItemLayout.RESERVED) || write.kind() == ConditionalItemWrite.WriteKind.PUT) {
             grants.merge(write.key(), 1, Integer::sum);
             // Drawing a token twice only leaves a gap. In a layout without an item for a free lock, a late copy cannot
             // be recognised.
             return;
         }
-        Set<Path> ofGrants = Set.of(Path.of(NativeLayout.TOKEN), Path.of(NativeLayout.KEY));
+        Set<AttributePath> ofGrants = Set.of(AttributePath.of(NativeItemLayout.TOKEN), AttributePath.of(NativeItemLayout.KEY));
         boolean isGrant = write.changes().stream().anyMatch(change -> ofGrants.contains(change.path()));
         int before = grants.getOrDefault(write.key(), 0);
         int after = isGrant ? before + 1 : before;
@@ -164,24 +164,24 @@ public final class MemoryItems {
         }
     }
 
-    public synchronized Optional<Item> read(String key) {
+    public synchronized Optional<DynamoItem> read(String key) {
         reads++;
         return Optional.ofNullable(items.get(key));
     }
 
     /** Returns the item as it was before the last write. An eventually consistent read may return that. */
-    public synchronized Optional<Item> readStale(String key) {
+    public synchronized Optional<DynamoItem> readStale(String key) {
         reads++;
-        List<Item> all = earlier.getOrDefault(key, List.of());
-        Item last = all.isEmpty() ? items.get(key) : all.get(all.size() - 1);
+        List<DynamoItem> all = earlier.getOrDefault(key, List.of());
+        DynamoItem last = all.isEmpty() ? items.get(key) : all.get(all.size() - 1);
         return Optional.ofNullable(last).filter(item -> !item.attributes().isEmpty());
     }
 
-    public synchronized Optional<Item> peek(String key) {
+    public synchronized Optional<DynamoItem> peek(String key) {
         return Optional.ofNullable(items.get(key));
     }
 
-    public synchronized void put(String key, Item item) {
+    public synchronized void put(String key, DynamoItem item) {
         items.put(key, item.with(keyAttribute, key));
     }
 
@@ -196,8 +196,8 @@ public final class MemoryItems {
     public synchronized void forgetReleased(long wallMillis) {
         long longAgo = wallMillis / 1_000 - REQUESTS_LIVE_SECONDS;
         items.values()
-                .removeIf(item -> item.whole(NativeLayout.EXPIRES, Long.MAX_VALUE) - Layout.KEPT.toSeconds() < longAgo
-                        && item.whole(NativeLayout.TAKEN_UNTIL, 0) / 1_000 < longAgo);
+                .removeIf(item -> item.longValue(NativeItemLayout.EXPIRES, Long.MAX_VALUE) - LockItemLayout.TOKEN_RETENTION.toSeconds() < longAgo
+                        && item.longValue(NativeItemLayout.TAKEN_UNTIL, 0) / 1_000 < longAgo);
     }
 
     /**
@@ -205,10 +205,10 @@ public final class MemoryItems {
      * and until then an item can be read and written. So a test calls this at any time, or never.
      */
     public synchronized int deleteExpired(long wallMillis) {
-        String attribute = keyAttribute.equals(Table.KEY) ? NativeLayout.EXPIRES : DynalockRecord.EXPIRES;
+        String attribute = keyAttribute.equals(DynamoLockTable.KEY) ? NativeItemLayout.EXPIRES : DynalockRecord.EXPIRES;
         int before = items.size();
         items.entrySet()
-                .removeIf(item -> item.getValue().whole(attribute, Long.MAX_VALUE) < wallMillis / 1_000
+                .removeIf(item -> item.getValue().longValue(attribute, Long.MAX_VALUE) < wallMillis / 1_000
                         && (wallMillis - writtenMillis.getOrDefault(item.getKey(), 0L)) / 1_000
                                 > REQUESTS_LIVE_SECONDS);
         return before - items.size();
@@ -227,57 +227,57 @@ public final class MemoryItems {
     }
 
     /** DynamoDB accepts expressions of up to 4,096 bytes with up to 300 operators, and up to 100 values in an IN. */
-    private static boolean isWithinLimits(Write write) {
+    private static boolean isWithinLimits(ConditionalItemWrite write) {
         String condition = new Expressions().condition(write.condition());
-        String update = write.kind() == Write.Kind.UPDATE ? new Expressions().update(write.changes()) : "";
+        String update = write.kind() == ConditionalItemWrite.WriteKind.UPDATE ? new Expressions().update(write.changes()) : "";
         return Math.max(condition.length(), update.length()) <= MAX_EXPRESSION_BYTES
                 && condition.split(" (AND|OR|IN|=|<|>|<>) ").length <= MAX_OPERATORS
                 && isWithinLimits(write.condition());
     }
 
-    private static boolean isWithinLimits(Condition condition) {
-        if (condition instanceof Condition.In in) {
+    private static boolean isWithinLimits(WriteCondition condition) {
+        if (condition instanceof WriteCondition.OneOfValues in) {
             return in.values().size() <= MAX_IN;
-        } else if (condition instanceof Condition.All all) {
+        } else if (condition instanceof WriteCondition.AllOf all) {
             return all.conditions().stream().allMatch(MemoryItems::isWithinLimits);
-        } else if (condition instanceof Condition.Any any) {
+        } else if (condition instanceof WriteCondition.AnyOf any) {
             return any.conditions().stream().allMatch(MemoryItems::isWithinLimits);
         }
         return true;
     }
 
-    private static boolean holds(Condition condition, @Nullable Item item) {
-        if (condition instanceof Condition.Absent absent) {
+    private static boolean holds(WriteCondition condition, @Nullable DynamoItem item) {
+        if (condition instanceof WriteCondition.AttributeAbsent absent) {
             return value(item, absent.path()) == null;
-        } else if (condition instanceof Condition.Present present) {
+        } else if (condition instanceof WriteCondition.AttributePresent present) {
             return value(item, present.path()) != null;
-        } else if (condition instanceof Condition.Is is) {
+        } else if (condition instanceof WriteCondition.EqualTo is) {
             return same(value(item, is.path()), is.value());
-        } else if (condition instanceof Condition.IsNot isNot) {
+        } else if (condition instanceof WriteCondition.NotEqualTo isNot) {
             Object value = value(item, isNot.path());
             return value != null && !same(value, isNot.value());
-        } else if (condition instanceof Condition.Same || condition instanceof Condition.Differ) {
+        } else if (condition instanceof WriteCondition.AttributesEqual || condition instanceof WriteCondition.AttributesDiffer) {
             return compares(condition, item);
-        } else if (condition instanceof Condition.Above above) {
+        } else if (condition instanceof WriteCondition.GreaterThan above) {
             return value(item, above.path()) instanceof BigDecimal number
                     && number.compareTo(BigDecimal.valueOf(above.number())) > 0;
-        } else if (condition instanceof Condition.Below below) {
+        } else if (condition instanceof WriteCondition.LessThan below) {
             return value(item, below.path()) instanceof BigDecimal number
                     && number.compareTo(BigDecimal.valueOf(below.number())) < 0;
-        } else if (condition instanceof Condition.In in) {
+        } else if (condition instanceof WriteCondition.OneOfValues in) {
             Object value = value(item, in.path());
             return value != null && in.values().stream().anyMatch(value::equals);
-        } else if (condition instanceof Condition.All all) {
+        } else if (condition instanceof WriteCondition.AllOf all) {
             return all.conditions().stream().allMatch(each -> holds(each, item));
         } else {
-            return ((Condition.Any) condition).conditions().stream().anyMatch(each -> holds(each, item));
+            return ((WriteCondition.AnyOf) condition).conditions().stream().anyMatch(each -> holds(each, item));
         }
     }
 
-    private static boolean compares(Condition condition, @Nullable Item item) {
-        boolean wanted = condition instanceof Condition.Same;
-        Path path = condition instanceof Condition.Same same ? same.path() : ((Condition.Differ) condition).path();
-        Path with = condition instanceof Condition.Same same ? same.other() : ((Condition.Differ) condition).other();
+    private static boolean compares(WriteCondition condition, @Nullable DynamoItem item) {
+        boolean wanted = condition instanceof WriteCondition.AttributesEqual;
+        AttributePath path = condition instanceof WriteCondition.AttributesEqual same ? same.path() : ((WriteCondition.AttributesDiffer) condition).path();
+        AttributePath with = condition instanceof WriteCondition.AttributesEqual same ? same.other() : ((WriteCondition.AttributesDiffer) condition).other();
         Object value = value(item, path);
         Object other = value(item, with);
         return value != null && other != null && same(value, other) == wanted;
@@ -290,47 +290,47 @@ public final class MemoryItems {
         return b.equals(a);
     }
 
-    private static @Nullable Object value(@Nullable Item item, Path path) {
-        Item in = item;
+    private static @Nullable Object value(@Nullable DynamoItem item, AttributePath path) {
+        DynamoItem in = item;
         Object value = null;
         for (String step : path.steps()) {
             if (in == null) {
                 return null;
             }
             value = in.attributes().get(step);
-            in = value instanceof Item map ? map : null;
+            in = value instanceof DynamoItem map ? map : null;
         }
         return value;
     }
 
-    private @Nullable Item after(Write write, @Nullable Item before) {
-        if (write.kind() == Write.Kind.DELETE) {
+    private @Nullable DynamoItem after(ConditionalItemWrite write, @Nullable DynamoItem before) {
+        if (write.kind() == ConditionalItemWrite.WriteKind.DELETE) {
             return null;
         }
-        Item start = before == null || write.kind() == Write.Kind.PUT ? Item.EMPTY : before;
-        Item item = start.with(keyAttribute, write.key());
+        DynamoItem start = before == null || write.kind() == ConditionalItemWrite.WriteKind.PUT ? DynamoItem.EMPTY : before;
+        DynamoItem item = start.with(keyAttribute, write.key());
         requireSeparate(write.changes());
-        for (Change change : write.changes()) {
+        for (AttributeChange change : write.changes()) {
             item = changed(item, change.path().steps(), value(change, start));
         }
         return item;
     }
 
-    private static @Nullable Object value(Change change, Item before) {
-        if (change instanceof Change.Set set) {
+    private static @Nullable Object value(AttributeChange change, DynamoItem before) {
+        if (change instanceof AttributeChange.Set set) {
             return set.value();
-        } else if (change instanceof Change.CountUp count) {
+        } else if (change instanceof AttributeChange.Increment count) {
             BigDecimal number = (BigDecimal) value(before, count.from());
             return (number == null ? BigDecimal.valueOf(count.otherwise()) : number).add(BigDecimal.ONE);
         }
         return null;
     }
 
-    private static Item changed(Item item, List<String> steps, @Nullable Object value) {
+    private static DynamoItem changed(DynamoItem item, List<String> steps, @Nullable Object value) {
         if (steps.size() == 1) {
             return item.with(steps.get(0), value);
         }
-        Item inner = item.map(steps.get(0));
+        DynamoItem inner = item.map(steps.get(0));
         if (inner == null) {
             throw new IllegalStateException("DynamoDB refuses a path through what is no map: " + steps);
         }
@@ -338,9 +338,9 @@ public final class MemoryItems {
     }
 
     /** Like DynamoDB, refuses an update in which two changes have the same path, or one path contains another. */
-    private static void requireSeparate(List<Change> changes) {
-        for (Change a : changes) {
-            for (Change b : changes) {
+    private static void requireSeparate(List<AttributeChange> changes) {
+        for (AttributeChange a : changes) {
+            for (AttributeChange b : changes) {
                 List<String> shorter = a.path().steps();
                 List<String> longer = b.path().steps();
                 if (a != b

@@ -9,8 +9,8 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.dynamodb.DynamoLayout;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.NativeLayout;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.List;
@@ -213,8 +213,8 @@ class CrashedHolderTest {
         take(victim(space), "x").handOff(VirtualFixture.LEASE);
         kill();
         // A refresh of lynk changes these two attributes.
-        Item parked = space.items.peek("x").orElseThrow();
-        space.items.put("x", parked.with(NativeLayout.VERSION, "lynk").with(NativeLayout.HOST, "host"));
+        DynamoItem parked = space.items.peek("x").orElseThrow();
+        space.items.put("x", parked.with(NativeItemLayout.VERSION, "lynk").with(NativeItemLayout.HOST, "host"));
         space.advance(Duration.ofHours(1));
         assertThat(isFree(space)).isFalse();
         try (LockClient process = LockClient.over(space.backend("new"))) {

@@ -8,9 +8,9 @@ import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.LockOptions;
 import io.claviger.RejectedException;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.SharedItems;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.MultiPermitItemLayout;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
 import io.claviger.engine.Rejection;
 import io.claviger.internal.Reasons;
@@ -35,7 +35,7 @@ class CrowdsTest extends VirtualFixture {
     private static final LockOptions LONG_LEASE = LockOptions.lease(Duration.ofMinutes(1));
 
     CrowdsTest() {
-        super(NativeLayout::new);
+        super(NativeItemLayout::new);
     }
 
     /** Creates an item with this many crashed holders, each of one permit. */
@@ -44,7 +44,7 @@ class CrowdsTest extends VirtualFixture {
         for (int i = 0; i < holders; i++) {
             grants.put(
                     "slot-" + i,
-                    new Item(Map.of(
+                    new DynamoItem(Map.of(
                             "version",
                             "dead-" + i,
                             "lease",
@@ -56,19 +56,19 @@ class CrowdsTest extends VirtualFixture {
         }
         space.items.put(
                 "x",
-                new Item(Map.of(
-                        NativeLayout.VERSION,
+                new DynamoItem(Map.of(
+                        NativeItemLayout.VERSION,
                         "dead",
-                        NativeLayout.KEY,
+                        NativeItemLayout.KEY,
                         "dead",
-                        NativeLayout.LEASE,
+                        NativeItemLayout.LEASE,
                         BigDecimal.TEN,
-                        NativeLayout.TOKEN,
+                        NativeItemLayout.TOKEN,
                         BigDecimal.valueOf(7),
-                        SharedItems.CAPACITY,
+                        MultiPermitItemLayout.CAPACITY,
                         BigDecimal.valueOf(capacity),
-                        SharedItems.GRANTS,
-                        new Item(grants))));
+                        MultiPermitItemLayout.GRANTS,
+                        new DynamoItem(grants))));
     }
 
     @Test

@@ -1,16 +1,16 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Table;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import java.util.concurrent.CompletableFuture;
 
 /** The connection of a process that may die. After that, it sends nothing, and no answer arrives. */
-public final class DyingTable implements Table {
-    private final Table table;
+public final class DyingTable implements DynamoLockTable {
+    private final DynamoLockTable table;
     private volatile boolean dead;
 
-    public DyingTable(Table table) {
+    public DyingTable(DynamoLockTable table) {
         this.table = table;
     }
 
@@ -19,12 +19,12 @@ public final class DyingTable implements Table {
     }
 
     @Override
-    public CompletableFuture<Outcome> write(Write write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos) {
         return dead ? new CompletableFuture<>() : table.write(write, timeoutNanos);
     }
 
     @Override
-    public CompletableFuture<Outcome> read(String key, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> read(String key, long timeoutNanos) {
         return dead ? new CompletableFuture<>() : table.read(key, timeoutNanos);
     }
 

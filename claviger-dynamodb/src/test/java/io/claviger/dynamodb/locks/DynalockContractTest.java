@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 
@@ -8,6 +8,6 @@ import io.claviger.testkit.LockClientContract;
 class DynalockContractTest extends LockClientContract {
     @Override
     protected ContractBackend openBackend() {
-        return new VirtualSpace(time -> new DynalockLayout(time, true));
+        return new VirtualSpace(time -> new DynalockItemLayout(time, true));
     }
 }

@@ -8,10 +8,10 @@ import io.claviger.LeaseLostException;
 import io.claviger.LockOptions;
 import io.claviger.LossReason;
 import io.claviger.RejectedException;
-import io.claviger.dynamodb.items.DynalockLayout;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynalockItemLayout;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
 import io.claviger.kv.Value;
 import java.math.BigDecimal;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class DynalockLocksTest extends VirtualFixture {
 
     DynalockLocksTest() {
-        super(time -> new DynalockLayout(time, true));
+        super(time -> new DynalockItemLayout(time, true));
     }
 
     private long nowSeconds() {
@@ -35,8 +35,8 @@ class DynalockLocksTest extends VirtualFixture {
 
     /** Acquires a lock like dynalock: {@code AtomicPut} without a previous record. */
     private boolean dynalockLocks(String name, long seconds) {
-        Optional<Item> before = space.items.peek(name);
-        if (before.isPresent() && before.get().whole("expires", Long.MAX_VALUE) >= nowSeconds()) {
+        Optional<DynamoItem> before = space.items.peek(name);
+        if (before.isPresent() && before.get().longValue("expires", Long.MAX_VALUE) >= nowSeconds()) {
             return false;
         }
         dynalockWrites(name, seconds);
@@ -45,10 +45,10 @@ class DynalockLocksTest extends VirtualFixture {
 
     /** Renews a lock like dynalock: {@code AtomicPut} with the previous record. */
     private boolean dynalockRenews(String name, long version, long seconds) {
-        Optional<Item> before = space.items.peek(name);
+        Optional<DynamoItem> before = space.items.peek(name);
         if (before.isEmpty()
-                || before.get().whole("version", 0) != version
-                || before.get().whole("expires", Long.MAX_VALUE) <= nowSeconds()) {
+                || before.get().longValue("version", 0) != version
+                || before.get().longValue("expires", Long.MAX_VALUE) <= nowSeconds()) {
             return false;
         }
         dynalockWrites(name, seconds);
@@ -56,10 +56,10 @@ class DynalockLocksTest extends VirtualFixture {
     }
 
     private void dynalockWrites(String name, long seconds) {
-        Item before = space.items.peek(name).orElse(Item.EMPTY);
+        DynamoItem before = space.items.peek(name).orElse(DynamoItem.EMPTY);
         space.items.put(
                 name,
-                before.with("version", BigDecimal.valueOf(before.whole("version", 0) + 1))
+                before.with("version", BigDecimal.valueOf(before.longValue("version", 0) + 1))
                         .with("expires", BigDecimal.valueOf(nowSeconds() + seconds)));
     }
 
@@ -68,8 +68,8 @@ class DynalockLocksTest extends VirtualFixture {
         Lease lease = take(a, "job", LockOptions.manualLease(Duration.ofSeconds(3)));
         assertThat(dynalockLocks("job", 30)).isFalse();
         passSeconds(2.999);
-        assertThat(nowSeconds() + DynalockLayout.SKEW_SECONDS)
-                .isLessThanOrEqualTo(item("job").whole("expires", 0));
+        assertThat(nowSeconds() + DynalockItemLayout.SKEW_SECONDS)
+                .isLessThanOrEqualTo(item("job").longValue("expires", 0));
         assertThat(lease.isValid()).isFalse();
     }
 
@@ -77,9 +77,9 @@ class DynalockLocksTest extends VirtualFixture {
     void releaseLetsDynalockInAtOnce_andItsReleaseOrEndLetsUsIn() {
         Lease lease = take(a, "job");
         lease.release();
-        long version = item("job").whole("version", 0);
+        long version = item("job").longValue("version", 0);
         assertThat(dynalockLocks("job", 30)).isTrue();
-        assertThat(item("job").whole("version", 0)).isEqualTo(version + 1);
+        assertThat(item("job").longValue("version", 0)).isEqualTo(version + 1);
         CompletableFuture<Lease> waiting = queue(b, "job");
         passSeconds(20);
         assertThat(dynalockRenews("job", version + 1, 30)).isTrue();
@@ -94,7 +94,7 @@ class DynalockLocksTest extends VirtualFixture {
         assertThat(thief).isNotDone();
         passSeconds(2);
         assertThat(done(thief).isValid()).isTrue();
-        assertThat(dynalockRenews("job", item("job").whole("version", 0) - 1, 5))
+        assertThat(dynalockRenews("job", item("job").longValue("version", 0) - 1, 5))
                 .isFalse();
     }
 
@@ -110,7 +110,7 @@ class DynalockLocksTest extends VirtualFixture {
         assertThat(lease.isValid()).isFalse();
         assertThat(losses).containsExactly(LossReason.EXPIRED);
         assertThatThrownBy(lease::release).isInstanceOf(LeaseLostException.class);
-        assertThat(item("job").whole("version", 0)).isPositive();
+        assertThat(item("job").longValue("version", 0)).isPositive();
         assertThat(b.lock("job").tryAcquire()).isEmpty();
     }
 
@@ -125,7 +125,7 @@ class DynalockLocksTest extends VirtualFixture {
             }
             passSeconds(59.9);
             assertThat(dynalockLocks("job", 1)).isFalse();
-            passSeconds(DynalockLayout.SKEW_SECONDS + 0.1);
+            passSeconds(DynalockItemLayout.SKEW_SECONDS + 0.1);
             assertThat(dynalockLocks("job", 1)).isTrue();
             passSeconds(2);
             tableOfA.silent(false);
@@ -135,9 +135,9 @@ class DynalockLocksTest extends VirtualFixture {
     @Test
     void S8_lateCopyOfAnAcquireIsNotDoneAfterItsRelease() {
         Lease lease = take(a, "job");
-        Write acquire = tableOfA.writes.get(0);
+        ConditionalItemWrite acquire = tableOfA.writes.get(0);
         lease.release();
-        assertThat(space.items.write(acquire, true)).isInstanceOf(Outcome.Refused.class);
+        assertThat(space.items.write(acquire, true)).isInstanceOf(DynamoOutcome.ConditionFailed.class);
         take(b, "job").release();
     }
 

@@ -9,11 +9,11 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.dynamodb.DynamoLayout;
-import io.claviger.dynamodb.items.DynalockLayout;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.LynkLayout;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynalockItemLayout;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.LynkItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -97,8 +97,8 @@ class HolderTokensTest {
     @Test
     void S2_lateCopyOfTheHoldersDrawHasNoEffect() {
         Lease lease = take(next, "x");
-        Write draw = tableOfNext.writes.get(1);
-        assertThat(space.items.write(draw, true)).isInstanceOf(Outcome.Refused.class);
+        ConditionalItemWrite draw = tableOfNext.writes.get(1);
+        assertThat(space.items.write(draw, true)).isInstanceOf(DynamoOutcome.ConditionFailed.class);
         assertThat(holders()).extracting(Holder::token).containsExactly(lease.token());
     }
 
@@ -130,8 +130,8 @@ class HolderTokensTest {
     void holderThatDrawsNoTokenIsListedWithTheNewest() {
         Lease earlier = take(first, "x");
         earlier.release();
-        Layout withoutTokens =
-                layout == DynamoLayout.LYNK ? new LynkLayout(space.time, false) : new DynalockLayout(space.time, false);
+        LockItemLayout withoutTokens =
+                layout == DynamoLayout.LYNK ? new LynkItemLayout(space.time, false) : new DynalockItemLayout(space.time, false);
         VirtualSpace other = new VirtualSpace(time -> withoutTokens);
         try (LockClient client = LockClient.over(other.backend("other", new ScriptedTable(space.items)))) {
             take(client, "x");

@@ -10,7 +10,7 @@ import io.claviger.LockOptions;
 import io.claviger.RejectedException;
 import io.claviger.Watch;
 import io.claviger.dynamodb.DynamoLayout;
-import io.claviger.dynamodb.items.Outcome;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.locks.RoughFixture.Party;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ class LossCausesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void S7_aLossNamesItsCause_evenIfTheLastRenewalTimesOut(boolean throttled) {
-        Outcome.Failed cause = throttled ? RoughTable.THROTTLED : RoughTable.EXPIRED;
+        DynamoOutcome.Failed cause = throttled ? RoughTable.THROTTLED : RoughTable.EXPIRED;
         Lease lease = world.await(party.client()
                 .withListener(request -> new LockListener.Use() {})
                 .lock("job", LockOptions.DEFAULT.withAtMost(Duration.ofHours(1)))

@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.LynkLayout;
+import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 
@@ -8,6 +8,6 @@ import io.claviger.testkit.LockClientContract;
 class LynkContractTest extends LockClientContract {
     @Override
     protected ContractBackend openBackend() {
-        return new VirtualSpace(time -> new LynkLayout(time, true));
+        return new VirtualSpace(time -> new LynkItemLayout(time, true));
     }
 }

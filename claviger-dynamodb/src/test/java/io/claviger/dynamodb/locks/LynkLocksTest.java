@@ -8,9 +8,9 @@ import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.LynkLayout;
-import io.claviger.dynamodb.items.Table;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.LynkItemLayout;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -23,13 +23,13 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("MemberName")
 class LynkLocksTest extends VirtualFixture {
     LynkLocksTest() {
-        super(time -> new LynkLayout(time, true));
+        super(time -> new LynkItemLayout(time, true));
     }
 
     @Test
     void itemHasLynksFourAttributesAndGoesWithTheRelease() {
         Lease lease = take(a, "x");
-        Item item = item("x");
+        DynamoItem item = item("x");
         assertThat(item.attributes()).containsOnlyKeys("lockKey", "versionNumber", "leaseDuration", "hostIdentifier");
         assertThat(item.text("versionNumber")).matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
         assertThat(item.number("leaseDuration")).isEqualByComparingTo("20");
@@ -57,7 +57,7 @@ class LynkLocksTest extends VirtualFixture {
         assertThat(tableOfA.writes).hasSize(3);
         assertThat(tableOfA.reads).isEmpty();
         ScriptedTable table = new ScriptedTable(space.items);
-        VirtualSpace other = new VirtualSpace(time -> new LynkLayout(time, false));
+        VirtualSpace other = new VirtualSpace(time -> new LynkItemLayout(time, false));
         try (LockClient client = LockClient.over(other.backend("c", table))) {
             Lease lease = take(client, "x");
             assertThatThrownBy(lease::token)
@@ -108,9 +108,9 @@ class LynkLocksTest extends VirtualFixture {
         Lease lease = take(a, "x", LockOptions.atLeast(Duration.ofSeconds(60)));
         assertThat(item("x").number("leaseDuration")).isEqualByComparingTo("60");
         passSeconds(40);
-        assertThat(item("x").whole("leaseDuration", 0)).isBetween(20L, 27L);
+        assertThat(item("x").longValue("leaseDuration", 0)).isBetween(20L, 27L);
         lease.release();
-        Item seen = item("x");
+        DynamoItem seen = item("x");
         assertThat(seen.number("leaseDuration")).isEqualByComparingTo("20");
         assertThat(seen.number("expireAt"))
                 .as("the table may delete it then")
@@ -181,7 +181,7 @@ class LynkLocksTest extends VirtualFixture {
         tableOfA.expect(Accident.NONE, Accident.LOST, Accident.DONE_UNANSWERED);
         CompletableFuture<Lease> waiting = queue(a, "x");
         passSeconds(1);
-        assertThat(done(waiting).token().value()).isEqualTo(item("lynk-fence/x").whole("fencingToken", 0));
+        assertThat(done(waiting).token().value()).isEqualTo(item("lynk-fence/x").longValue("fencingToken", 0));
     }
 
     @Test
@@ -194,16 +194,16 @@ class LynkLocksTest extends VirtualFixture {
 
     @Test
     void itemsOfOthersAreLeftAlone() {
-        Item foreign = new Item(Map.of("colour", "green"));
-        Item ours = new Item(
+        DynamoItem foreign = new DynamoItem(Map.of("colour", "green"));
+        DynamoItem ours = new DynamoItem(
                 Map.of("versionNumber", "v", "leaseDuration", BigDecimal.ZERO, "fencingToken", BigDecimal.TEN));
-        for (Item item : List.of(foreign, ours)) {
+        for (DynamoItem item : List.of(foreign, ours)) {
             space.items.put("x", item);
             assertThat(failure(a.lock("x").acquireAsync()))
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("lynk");
             passSeconds(60);
-            assertThat(item("x")).isEqualTo(item.with(Table.KEY, "x"));
+            assertThat(item("x")).isEqualTo(item.with(DynamoLockTable.KEY, "x"));
         }
         space.items.put("lynk-fence/y", foreign);
         assertThatThrownBy(() -> a.lock("y").tryAcquire())
@@ -227,7 +227,7 @@ class LynkLocksTest extends VirtualFixture {
     @Test
     void textOfAnotherTableIsRefused() {
         String text = take(a, "x").handOff(Duration.ofSeconds(5));
-        VirtualSpace other = new VirtualSpace(time -> new LynkLayout(time, true));
+        VirtualSpace other = new VirtualSpace(time -> new LynkItemLayout(time, true));
         try (LockClient client = LockClient.over(other.backend("c"))) {
             assertThatThrownBy(() -> client.adopt(text))
                     .isInstanceOf(RejectedException.class)
@@ -235,8 +235,8 @@ class LynkLocksTest extends VirtualFixture {
         }
     }
 
-    private static Item lynks(String version, int leaseSeconds) {
-        return new Item(Map.of(
+    private static DynamoItem lynks(String version, int leaseSeconds) {
+        return new DynamoItem(Map.of(
                 "versionNumber",
                 version,
                 "leaseDuration",

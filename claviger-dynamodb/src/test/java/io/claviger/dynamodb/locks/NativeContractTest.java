@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.NativeLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 
@@ -8,6 +8,6 @@ import io.claviger.testkit.LockClientContract;
 class NativeContractTest extends LockClientContract {
     @Override
     protected ContractBackend openBackend() {
-        return new VirtualSpace(NativeLayout::new);
+        return new VirtualSpace(NativeItemLayout::new);
     }
 }

@@ -10,10 +10,10 @@ import io.claviger.LockOptions;
 import io.claviger.LossReason;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.SharedItems;
-import io.claviger.dynamodb.items.Table;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.MultiPermitItemLayout;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -30,7 +30,7 @@ class NativeLocksTest extends VirtualFixture {
     private static final BigDecimal ZERO = BigDecimal.ZERO;
 
     NativeLocksTest() {
-        super(NativeLayout::new);
+        super(NativeItemLayout::new);
     }
 
     // ------------------------------------------------------------------------------------------ costs
@@ -119,7 +119,7 @@ class NativeLocksTest extends VirtualFixture {
         }
         assertThat(tableOfA.requests()).isEqualTo(16);
         held.release();
-        assertThat(item("x").number(NativeLayout.LEASE)).isEqualByComparingTo(ZERO);
+        assertThat(item("x").number(NativeItemLayout.LEASE)).isEqualByComparingTo(ZERO);
     }
 
     @Test
@@ -245,11 +245,11 @@ class NativeLocksTest extends VirtualFixture {
         assertThat(losses).isEmpty();
         passSeconds(0.2);
         assertThat(losses).containsExactly(LossReason.EXPIRED);
-        assertThat(item("x").number(NativeLayout.LEASE))
+        assertThat(item("x").number(NativeItemLayout.LEASE))
                 .as("not before the margin")
                 .isEqualByComparingTo("10");
         passSeconds(0.2);
-        assertThat(item("x").number(NativeLayout.LEASE)).as("given back").isEqualByComparingTo(ZERO);
+        assertThat(item("x").number(NativeItemLayout.LEASE)).as("given back").isEqualByComparingTo(ZERO);
     }
 
     @Test
@@ -291,7 +291,7 @@ class NativeLocksTest extends VirtualFixture {
         tableOfA.expect(Accident.REPEATED);
         Lease lease = take(a, "x");
         assertThat(tableOfA.requests()).isEqualTo(1);
-        assertThat(item("x").whole(NativeLayout.TOKEN, 0))
+        assertThat(item("x").longValue(NativeItemLayout.TOKEN, 0))
                 .isEqualTo(lease.token().value());
         lease.release();
     }
@@ -322,7 +322,7 @@ class NativeLocksTest extends VirtualFixture {
         Lease lease = take(a, "x");
         space.items.put("x", held("thief", 20));
         assertThatThrownBy(lease::release).hasMessageContaining("EXPIRED");
-        assertThat(item("x").text(NativeLayout.VERSION)).isEqualTo("thief");
+        assertThat(item("x").text(NativeItemLayout.VERSION)).isEqualTo("thief");
     }
 
     @Test
@@ -420,10 +420,10 @@ class NativeLocksTest extends VirtualFixture {
     void S3_tokenGoesOnFromTheTombstoneAndFromTheClockWhenThatIsForgotten() {
         Lease first = take(a, "x");
         first.release();
-        assertThat(item("x").has(NativeLayout.EXPIRES)).isTrue();
+        assertThat(item("x").has(NativeItemLayout.EXPIRES)).isTrue();
         Lease second = take(b, "x");
         assertThat(second.token().value()).isEqualTo(first.token().value() + 1);
-        assertThat(item("x").has(NativeLayout.EXPIRES))
+        assertThat(item("x").has(NativeItemLayout.EXPIRES))
                 .as("what is held is never forgotten")
                 .isFalse();
         second.release();
@@ -435,10 +435,10 @@ class NativeLocksTest extends VirtualFixture {
 
     @Test
     void itemsOfOthersAreLeftAlone() {
-        Item foreign = new Item(Map.of("colour", "green", NativeLayout.LEASE, ZERO));
-        Item lynk =
-                new Item(Map.of(NativeLayout.VERSION, "v", NativeLayout.LEASE, BigDecimal.ONE, NativeLayout.HOST, "h"));
-        for (Item item : List.of(foreign, lynk)) {
+        DynamoItem foreign = new DynamoItem(Map.of("colour", "green", NativeItemLayout.LEASE, ZERO));
+        DynamoItem lynk =
+                new DynamoItem(Map.of(NativeItemLayout.VERSION, "v", NativeItemLayout.LEASE, BigDecimal.ONE, NativeItemLayout.HOST, "h"));
+        for (DynamoItem item : List.of(foreign, lynk)) {
             space.items.put("x", item);
             assertThat(failure(a.lock("x").acquireAsync()))
                     .isInstanceOf(RejectedException.class)
@@ -446,7 +446,7 @@ class NativeLocksTest extends VirtualFixture {
                     .hasMessageContaining("native");
             passSeconds(60);
             assertThat(failure(a.semaphore("x", 3).acquireAsync())).isInstanceOf(RejectedException.class);
-            assertThat(item("x")).isEqualTo(item.with(Table.KEY, "x"));
+            assertThat(item("x")).isEqualTo(item.with(DynamoLockTable.KEY, "x"));
         }
     }
 
@@ -503,11 +503,11 @@ class NativeLocksTest extends VirtualFixture {
     @Test
     void S10_crashedHolderOfPermitsIsReplacedAlone() {
         Lease alive = done(a.semaphore("x", 2).acquireAsync());
-        Item shared = item("x");
-        Item grants = java.util.Objects.requireNonNull(shared.map(SharedItems.GRANTS));
-        Item dead = new Item(
+        DynamoItem shared = item("x");
+        DynamoItem grants = java.util.Objects.requireNonNull(shared.map(MultiPermitItemLayout.GRANTS));
+        DynamoItem dead = new DynamoItem(
                 Map.of("version", "dead", "lease", BigDecimal.TEN, "permits", BigDecimal.ONE, "token", BigDecimal.ONE));
-        space.items.put("x", shared.with(SharedItems.GRANTS, grants.with("dead", dead)));
+        space.items.put("x", shared.with(MultiPermitItemLayout.GRANTS, grants.with("dead", dead)));
         CompletableFuture<Lease> next = b.semaphore("x", 2).acquireAsync();
         passSeconds(9.9);
         assertThat(next).isNotDone();
@@ -517,17 +517,17 @@ class NativeLocksTest extends VirtualFixture {
         alive.release();
     }
 
-    private static Item held(String version, int leaseSeconds) {
-        return new Item(Map.of(
-                NativeLayout.VERSION,
+    private static DynamoItem held(String version, int leaseSeconds) {
+        return new DynamoItem(Map.of(
+                NativeItemLayout.VERSION,
                 version,
-                NativeLayout.KEY,
+                NativeItemLayout.KEY,
                 version,
-                NativeLayout.LEASE,
+                NativeItemLayout.LEASE,
                 BigDecimal.valueOf(leaseSeconds),
-                NativeLayout.HOST,
+                NativeItemLayout.HOST,
                 "somebody",
-                NativeLayout.TOKEN,
+                NativeItemLayout.TOKEN,
                 BigDecimal.valueOf(7)));
     }
 }

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
-import io.claviger.dynamodb.items.DynalockLayout;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.LynkLayout;
-import io.claviger.dynamodb.items.NativeLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.LynkItemLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.HashMap;
@@ -30,9 +30,9 @@ class OddItemsTest {
 
     private static void assertLeftAlone(VirtualSpace space, Map<String, Object> odd) {
         for (String seen : List.of("never", "before")) {
-            Item item = new Item(odd);
+            DynamoItem item = new DynamoItem(odd);
             space.items.put("x", item);
-            Item before = space.items.peek("x").orElseThrow();
+            DynamoItem before = space.items.peek("x").orElseThrow();
             try (LockClient client = LockClient.over(space.backend(seen))) {
                 CompletableFuture<?> waiting = client.lock("x").acquireAsync();
                 space.advance(Duration.ofSeconds(2));
@@ -51,7 +51,7 @@ class OddItemsTest {
     @Test
     void tokensThatNoneCanBe() {
         for (Object token : List.of(ZERO, BigDecimal.ONE.negate(), HUGE, LAST, "seven")) {
-            assertLeftAlone(new VirtualSpace(NativeLayout::new), tombstone(token));
+            assertLeftAlone(new VirtualSpace(NativeItemLayout::new), tombstone(token));
         }
     }
 
@@ -59,17 +59,17 @@ class OddItemsTest {
     void versionsOfRecordsThatNoneCanBe() {
         for (Object version : List.of(HUGE, LAST, ZERO, BigDecimal.ONE.negate(), "seven")) {
             Map<String, Object> odd = Map.of("version", version, "expires", BigDecimal.ONE);
-            assertLeftAlone(new VirtualSpace(time -> new DynalockLayout(time, true)), odd);
+            assertLeftAlone(new VirtualSpace(time -> new DynalockItemLayout(time, true)), odd);
         }
-        assertLeftAlone(new VirtualSpace(time -> new DynalockLayout(time, true)), Map.of("expires", BigDecimal.ONE));
+        assertLeftAlone(new VirtualSpace(time -> new DynalockItemLayout(time, true)), Map.of("expires", BigDecimal.ONE));
     }
 
     @Test
     void itemsOfTokensThatHaveNone() {
         for (Object token : List.of(ZERO, HUGE, "seven")) {
-            VirtualSpace space = new VirtualSpace(time -> new LynkLayout(time, true));
-            space.items.put("lynk-fence/x", new Item(Map.of("fencingToken", token)));
-            Item before = space.items.peek("lynk-fence/x").orElseThrow();
+            VirtualSpace space = new VirtualSpace(time -> new LynkItemLayout(time, true));
+            space.items.put("lynk-fence/x", new DynamoItem(Map.of("fencingToken", token)));
+            DynamoItem before = space.items.peek("lynk-fence/x").orElseThrow();
             try (LockClient client = LockClient.over(space.backend("a"))) {
                 assertThatThrownBy(() -> client.lock("x").tryAcquire())
                         .isInstanceOf(RejectedException.class)
@@ -79,7 +79,7 @@ class OddItemsTest {
                 assertThat(VirtualFixture.failure(waiting)).isInstanceOf(RejectedException.class);
                 space.items.put(
                         "x",
-                        new Item(Map.of(
+                        new DynamoItem(Map.of(
                                 "versionNumber", "9d3c2c5e", "leaseDuration", BigDecimal.TEN, "hostIdentifier", "h")));
                 CompletableFuture<?> holders = client.holdersAsync("x");
                 space.advance(Duration.ofSeconds(1));

@@ -8,8 +8,8 @@ import io.claviger.LossReason;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.dynamodb.DynamoConfig;
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -37,7 +37,7 @@ class OneClientTest extends VirtualFixture {
     private final LockClient c = LockClient.over(backend);
 
     OneClientTest() {
-        super(NativeLayout::new);
+        super(NativeItemLayout::new);
     }
 
     @Test
@@ -94,7 +94,7 @@ class OneClientTest extends VirtualFixture {
         passSeconds(LEASE.toSeconds() / 3.0 - 2);
         assertThat(failure(trial)).isInstanceOf(UnavailableException.class).hasMessageContaining("unanswered");
         held.renewAsync();
-        assertThat(tableOfA.writes).extracting(Write::key).containsExactly("held");
+        assertThat(tableOfA.writes).extracting(ConditionalItemWrite::key).containsExactly("held");
         for (int i = 0; i < NAMES; i++) {
             tableOfA.arrive();
         }
@@ -152,7 +152,7 @@ class OneClientTest extends VirtualFixture {
         loop.execute(c::close);
         assertThat(adopted).isNotDone();
         table.arrive();
-        assertThat(item("x").number(NativeLayout.LEASE)).isEqualByComparingTo(BigDecimal.ZERO);
+        assertThat(item("x").number(NativeItemLayout.LEASE)).isEqualByComparingTo(BigDecimal.ZERO);
         loop.check();
     }
 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoLayout;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Table;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.records.DynamoKeyValues;
 import io.claviger.dynamodb.records.MemoryRecords;
 import io.claviger.kv.Value;
@@ -47,16 +47,16 @@ class PrefixWatchIntervalTest {
     }
 
     private LockClient watcher(VirtualSpace space, Duration interval) {
-        Table items = new ScriptedTable(space.items);
+        DynamoLockTable items = new ScriptedTable(space.items);
         InvocationHandler countingScans = (proxy, method, arguments) -> {
             if (!method.getName().equals("list")) {
                 return method.invoke(items, arguments);
             }
             scans.incrementAndGet();
-            return CompletableFuture.completedFuture(new Outcome.Listed(List.of(), Optional.empty()));
+            return CompletableFuture.completedFuture(new DynamoOutcome.ItemPage(List.of(), Optional.empty()));
         };
-        Table table = (Table)
-                Proxy.newProxyInstance(Table.class.getClassLoader(), new Class<?>[] {Table.class}, countingScans);
+        DynamoLockTable table = (DynamoLockTable)
+                Proxy.newProxyInstance(DynamoLockTable.class.getClassLoader(), new Class<?>[] {DynamoLockTable.class}, countingScans);
         return LockClient.over(new DynamoBackend(
                 new DynamoSettings(
                         "watcher", Duration.ofSeconds(20).toNanos(), 10, Runnable::run, interval, warning -> {}),

@@ -3,10 +3,10 @@ package io.claviger.dynamodb.locks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockOptions;
-import io.claviger.dynamodb.items.DynalockLayout;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.LynkLayout;
-import io.claviger.dynamodb.items.NativeLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.LynkItemLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.locks.RoughTable.Fate;
 import io.claviger.dynamodb.locks.SimulatedWorld.Client;
 import io.claviger.dynamodb.locks.SimulatedWorld.Name;
@@ -91,25 +91,25 @@ class RandomSchedulesTest {
 
     @Test
     void S1_S3_S8_S15_mutexesInARoughWorld() {
-        check(NativeLayout::new, MUTEXES, SCHEDULES * 4 / 20);
+        check(NativeItemLayout::new, MUTEXES, SCHEDULES * 4 / 20);
     }
 
     @Test
     void S1_S10_S11_S15_semaphoresAndReadersAndWritersInARoughWorld() {
-        check(NativeLayout::new, SEMAPHORES, SCHEDULES * 3 / 20);
+        check(NativeItemLayout::new, SEMAPHORES, SCHEDULES * 3 / 20);
     }
 
     @Test
     void S1_S3_S15_locksInTheLayoutOfLynkInARoughWorld() {
-        check(time -> new LynkLayout(time, true), MUTEXES, SCHEDULES * 2 / 20);
+        check(time -> new LynkItemLayout(time, true), MUTEXES, SCHEDULES * 2 / 20);
     }
 
     @Test
     void S1_S3_S8_S15_locksInTheLayoutOfDynalockInARoughWorld() {
-        check(time -> new DynalockLayout(time, true), MUTEXES, SCHEDULES / 20);
+        check(time -> new DynalockItemLayout(time, true), MUTEXES, SCHEDULES / 20);
     }
 
-    static void check(Function<TimeSource, Layout> layout, List<Name> names, int runs) {
+    static void check(Function<TimeSource, LockItemLayout> layout, List<Name> names, int runs) {
         AtomicLong grants = new AtomicLong();
         Map<Fate, Integer> accidents = new EnumMap<>(Fate.class);
         Property.of(RandomSchedulesTest.class, STEPS.lists(5, 40)).check(runs, steps -> {

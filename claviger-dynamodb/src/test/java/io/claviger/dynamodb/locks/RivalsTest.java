@@ -3,36 +3,36 @@ package io.claviger.dynamodb.locks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Table;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Other clients that constantly acquire and release the lock, so that requests lose the race for free permits. */
 class RivalsTest extends VirtualFixture {
     RivalsTest() {
-        super(NativeLayout::new);
+        super(NativeItemLayout::new);
     }
 
     /** A table in which another client changes the item before each write. */
-    private final class Bustle implements Table {
+    private final class Bustle implements DynamoLockTable {
         private final ScriptedTable table = new ScriptedTable(space.items);
         private int number;
 
         @Override
-        public CompletableFuture<Outcome> write(Write write, long timeoutNanos) {
-            Item item = space.items.peek("x").orElseThrow();
+        public CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos) {
+            DynamoItem item = space.items.peek("x").orElseThrow();
             if (number < 10_000) {
-                space.items.put("x", item.with(NativeLayout.VERSION, "rival-" + number++));
+                space.items.put("x", item.with(NativeItemLayout.VERSION, "rival-" + number++));
             }
             return table.write(write, timeoutNanos);
         }
 
         @Override
-        public CompletableFuture<Outcome> read(String key, long timeoutNanos) {
+        public CompletableFuture<DynamoOutcome> read(String key, long timeoutNanos) {
             return table.read(key, timeoutNanos);
         }
 

@@ -6,7 +6,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoConfig;
 import io.claviger.dynamodb.DynamoLayout;
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.MemoryItems;
 import io.claviger.dynamodb.records.DynamoKeyValues;
 import io.claviger.dynamodb.records.RoughRecords;
@@ -57,7 +57,7 @@ final class RoughFixture implements AutoCloseable {
                 space.time,
                 loop,
                 new SeededRandom(loops.size()),
-                space.layout instanceof DynalockLayout
+                space.layout instanceof DynalockItemLayout
                         ? Optional.of(DynamoKeyValues.over(new RoughRecords(table, items)))
                         : Optional.empty());
         backend.service().heard(items.dateMillis(), SendTime.now(space.time));

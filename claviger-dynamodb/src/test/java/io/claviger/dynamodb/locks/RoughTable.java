@@ -1,12 +1,12 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Condition;
+import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Outcome.Kind;
-import io.claviger.dynamodb.items.Outcome.Problem;
-import io.claviger.dynamodb.items.Table;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
+import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.sdk.Hedging;
 import io.claviger.test.VirtualTime;
 import java.time.Duration;
@@ -26,16 +26,16 @@ import org.jspecify.annotations.Nullable;
  * Like the SDK, it makes up to three attempts after errors; above that lies the real {@link Hedging}. A transaction takes
  * some time, in which its items refuse other writes. A read may return an old state.
  */
-public final class RoughTable implements Table {
-    public static final Outcome.Failed EXPIRED =
-            new Outcome.Failed(Kind.HOPELESS, "access to the table is denied (ExpiredTokenException)");
+public final class RoughTable implements DynamoLockTable {
+    public static final DynamoOutcome.Failed EXPIRED =
+            new DynamoOutcome.Failed(WriteEffect.HOPELESS, "access to the table is denied (ExpiredTokenException)");
 
-    public static final Outcome.Failed THROTTLED =
-            new Outcome.Failed(Kind.NOT_DONE, "the table throttles requests (ThrottlingException)");
+    public static final DynamoOutcome.Failed THROTTLED =
+            new DynamoOutcome.Failed(WriteEffect.NOT_DONE, "the table throttles requests (ThrottlingException)");
 
-    private static final Outcome.Failed TIMED_OUT = new Outcome.Failed(Kind.PERHAPS_DONE, "the request timed out");
-    private static final Outcome.Failed ERROR =
-            new Outcome.Failed(Kind.PERHAPS_DONE, Problem.TRANSIENT, "the table is in trouble");
+    private static final DynamoOutcome.Failed TIMED_OUT = new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, "the request timed out");
+    private static final DynamoOutcome.Failed ERROR =
+            new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, FailureCause.TRANSIENT, "the table is in trouble");
     private static final long MILLI = 1_000_000;
     private static final long TRANSACTION_NANOS = 20 * MILLI;
     private static final int ATTEMPTS = 3;
@@ -51,7 +51,7 @@ public final class RoughTable implements Table {
     private boolean readsAreConsistent;
     private long thereNanos;
     private long backNanos;
-    private Outcome.@Nullable Failed refusal;
+    private DynamoOutcome.@Nullable Failed refusal;
     private boolean silent;
     private int writes;
 
@@ -91,7 +91,7 @@ public final class RoughTable implements Table {
     }
 
     /** Answers every request with a failure from now on; null = no longer. */
-    public void refuse(Outcome.@Nullable Failed why) {
+    public void refuse(DynamoOutcome.@Nullable Failed why) {
         refusal = why;
     }
 
@@ -145,7 +145,7 @@ public final class RoughTable implements Table {
     }
 
     @Override
-    public CompletableFuture<Outcome> write(Write write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos) {
         return call(timeoutNanos, (repeated, answer) -> {
             writes++;
             answer.accept(items.write(write, repeated));
@@ -153,45 +153,45 @@ public final class RoughTable implements Table {
     }
 
     /** Makes a write in a transaction. */
-    public CompletableFuture<Outcome> writeIf(String otherKey, Condition other, Write write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> writeIf(String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos) {
         return call(timeoutNanos, new Transaction(otherKey, other, write));
     }
 
     @Override
-    public CompletableFuture<Outcome> read(String key, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> read(String key, long timeoutNanos) {
         return readsAreConsistent
-                ? ask(timeoutNanos, () -> new Outcome.Done(items.read(key), items.dateMillis()))
+                ? ask(timeoutNanos, () -> new DynamoOutcome.Success(items.read(key), items.dateMillis()))
                 : readEventually(key, timeoutNanos);
     }
 
     /** Reads the current state or that before the last write. */
-    public CompletableFuture<Outcome> readEventually(String key, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> readEventually(String key, long timeoutNanos) {
         boolean stale = random.nextInt(100) < roughness / 3;
         if (stale) {
             happened.merge(Fate.STALE, 1, Integer::sum);
         }
         return ask(
                 timeoutNanos,
-                () -> new Outcome.Done(stale ? items.readStale(key) : items.read(key), items.dateMillis()));
+                () -> new DynamoOutcome.Success(stale ? items.readStale(key) : items.read(key), items.dateMillis()));
     }
 
     /** Makes a call that changes nothing. */
-    public CompletableFuture<Outcome> ask(long timeoutNanos, Supplier<Outcome> query) {
+    public CompletableFuture<DynamoOutcome> ask(long timeoutNanos, Supplier<DynamoOutcome> query) {
         return call(timeoutNanos, (repeated, answer) -> answer.accept(query.get()));
     }
 
     @Override
-    public CompletableFuture<Outcome> list(String prefix, String after, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> list(String prefix, String after, long timeoutNanos) {
         return ask(
                 timeoutNanos,
-                () -> new Outcome.Listed(
+                () -> new DynamoOutcome.ItemPage(
                         items.keys(prefix).stream()
                                 .map(key -> items.peek(key).orElseThrow().with(KEY, key))
                                 .toList(),
                         Optional.empty()));
     }
 
-    private CompletableFuture<Outcome> call(long timeoutNanos, Server server) {
+    private CompletableFuture<DynamoOutcome> call(long timeoutNanos, Server server) {
         return hedging.call(timeoutNanos, leftNanos -> {
             SdkCall call = new SdkCall(server);
             time.schedule(() -> call.outcome.complete(TIMED_OUT), leftNanos);
@@ -204,29 +204,29 @@ public final class RoughTable implements Table {
     public void close() {}
 
     private interface Server {
-        void does(boolean repeated, Consumer<Outcome> answer);
+        void does(boolean repeated, Consumer<DynamoOutcome> answer);
     }
 
     /** All copies of a transaction have the same idempotency token, so at most one of them takes effect. */
     private final class Transaction implements Server {
         private final String otherKey;
-        private final Condition other;
-        private final Write write;
+        private final WriteCondition other;
+        private final ConditionalItemWrite write;
         private boolean running;
         private boolean done;
 
-        Transaction(String otherKey, Condition other, Write write) {
+        Transaction(String otherKey, WriteCondition other, ConditionalItemWrite write) {
             this.otherKey = otherKey;
             this.other = other;
             this.write = write;
         }
 
         @Override
-        public void does(boolean repeated, Consumer<Outcome> answer) {
+        public void does(boolean repeated, Consumer<DynamoOutcome> answer) {
             writes++;
             List<String> keys = List.of(otherKey, write.key());
             if (done) {
-                answer.accept(new Outcome.Done(Optional.empty(), 0));
+                answer.accept(new DynamoOutcome.Success(Optional.empty(), 0));
             } else if (running || !items.beginTransaction(keys)) {
                 answer.accept(MemoryItems.conflict(running || repeated));
             } else {
@@ -234,9 +234,9 @@ public final class RoughTable implements Table {
                 time.schedule(
                         () -> {
                             items.endTransaction(keys);
-                            Outcome outcome = items.writeIf(otherKey, other, write, repeated);
+                            DynamoOutcome outcome = items.writeIf(otherKey, other, write, repeated);
                             running = false;
-                            done = outcome instanceof Outcome.Done;
+                            done = outcome instanceof DynamoOutcome.Success;
                             answer.accept(outcome);
                         },
                         TRANSACTION_NANOS);
@@ -246,7 +246,7 @@ public final class RoughTable implements Table {
 
     /** A call of the SDK, with its attempts. */
     private final class SdkCall {
-        final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+        final CompletableFuture<DynamoOutcome> outcome = new CompletableFuture<>();
         private final Server server;
         private int attempts;
 
@@ -258,7 +258,7 @@ public final class RoughTable implements Table {
             boolean repeated = ++attempts > 1;
             long there = thereNanos + latencyNanos();
             long back = backNanos + latencyNanos();
-            Outcome.Failed refused = refusal;
+            DynamoOutcome.Failed refused = refusal;
             Fate fate = fate();
             if (refused != null && !silent) {
                 fail(refused, there + back);
@@ -298,10 +298,10 @@ public final class RoughTable implements Table {
             time.schedule(() -> server.does(true, lost -> {}), there);
         }
 
-        private void fail(Outcome.Failed why, long afterNanos) {
+        private void fail(DynamoOutcome.Failed why, long afterNanos) {
             time.schedule(
                     () -> {
-                        if (why.problem() != Problem.TRANSIENT || attempts == ATTEMPTS) {
+                        if (why.cause() != FailureCause.TRANSIENT || attempts == ATTEMPTS) {
                             outcome.complete(attempts > 1 ? why.perhapsDone() : why);
                         } else if (!outcome.isDone()) {
                             attempt();

@@ -1,9 +1,9 @@
 package io.claviger.dynamodb.locks;
 
 import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Table;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 
 /** A table in memory that answers before the call returns. It records its requests, and simulates the failures that a test sets. */
-public final class ScriptedTable implements Table {
+public final class ScriptedTable implements DynamoLockTable {
     /** The fate of a write. */
     public enum Accident {
         NONE,
@@ -28,7 +28,7 @@ public final class ScriptedTable implements Table {
         HELD_UP
     }
 
-    final List<Write> writes = new ArrayList<>();
+    final List<ConditionalItemWrite> writes = new ArrayList<>();
     final List<String> reads = new ArrayList<>();
     private final Queue<Accident> accidents = new ArrayDeque<>();
     private final Queue<Runnable> heldUp = new ArrayDeque<>();
@@ -77,10 +77,10 @@ public final class ScriptedTable implements Table {
     }
 
     @Override
-    public synchronized CompletableFuture<Outcome> write(Write write, long timeoutNanos) {
+    public synchronized CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos) {
         writes.add(write);
         if (silent) {
-            return failed(Outcome.Kind.PERHAPS_DONE);
+            return failed(DynamoOutcome.WriteEffect.PERHAPS_DONE);
         }
         Accident accident = Optional.ofNullable(accidents.poll()).orElse(Accident.NONE);
         return switch (accident) {
@@ -91,14 +91,14 @@ public final class ScriptedTable implements Table {
             }
             case DONE_UNANSWERED -> {
                 items.write(write, false);
-                yield failed(Outcome.Kind.PERHAPS_DONE);
+                yield failed(DynamoOutcome.WriteEffect.PERHAPS_DONE);
             }
-            case LOST -> failed(Outcome.Kind.PERHAPS_DONE);
-            case THROTTLED -> failed(Outcome.Kind.NOT_DONE);
-            case DENIED -> failed(Outcome.Kind.HOPELESS);
+            case LOST -> failed(DynamoOutcome.WriteEffect.PERHAPS_DONE);
+            case THROTTLED -> failed(DynamoOutcome.WriteEffect.NOT_DONE);
+            case DENIED -> failed(DynamoOutcome.WriteEffect.HOPELESS);
             case HELD_UP -> {
-                Outcome outcome = items.write(write, false);
-                CompletableFuture<Outcome> later = new CompletableFuture<>();
+                DynamoOutcome outcome = items.write(write, false);
+                CompletableFuture<DynamoOutcome> later = new CompletableFuture<>();
                 heldUp.add(() -> later.complete(outcome));
                 yield later;
             }
@@ -106,22 +106,22 @@ public final class ScriptedTable implements Table {
     }
 
     @Override
-    public synchronized CompletableFuture<Outcome> read(String key, long timeoutNanos) {
+    public synchronized CompletableFuture<DynamoOutcome> read(String key, long timeoutNanos) {
         reads.add(key);
         if (silent) {
-            return failed(Outcome.Kind.PERHAPS_DONE);
+            return failed(DynamoOutcome.WriteEffect.PERHAPS_DONE);
         }
-        Outcome found = new Outcome.Done(items.read(key), items.dateMillis());
+        DynamoOutcome found = new DynamoOutcome.Success(items.read(key), items.dateMillis());
         afterRead.run();
         return answered(found);
     }
 
-    private static CompletableFuture<Outcome> answered(Outcome outcome) {
+    private static CompletableFuture<DynamoOutcome> answered(DynamoOutcome outcome) {
         return CompletableFuture.completedFuture(outcome);
     }
 
-    private static CompletableFuture<Outcome> failed(Outcome.Kind kind) {
-        return answered(new Outcome.Failed(kind, "an accident"));
+    private static CompletableFuture<DynamoOutcome> failed(DynamoOutcome.WriteEffect kind) {
+        return answered(new DynamoOutcome.Failed(kind, "an accident"));
     }
 
     @Override

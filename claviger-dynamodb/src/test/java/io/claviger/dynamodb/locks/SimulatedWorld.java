@@ -2,9 +2,9 @@ package io.claviger.dynamodb.locks;
 
 import io.claviger.Lease;
 import io.claviger.LockOptions;
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Layout;
+import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.MemoryItems;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.SendTime;
@@ -43,7 +43,7 @@ public final class SimulatedWorld {
     private final List<Held> held = new ArrayList<>();
     private final List<Lasting> lasting = new ArrayList<>();
     private final List<String> violations = new ArrayList<>();
-    private final Function<TimeSource, Layout> layout;
+    private final Function<TimeSource, LockItemLayout> layout;
     private final List<Name> names;
     final List<Client> clients = new ArrayList<>();
     private final List<RoughTable> tables = new ArrayList<>();
@@ -116,11 +116,11 @@ public final class SimulatedWorld {
         }
     }
 
-    SimulatedWorld(Function<TimeSource, Layout> layout, List<Name> names, long salt) {
+    SimulatedWorld(Function<TimeSource, LockItemLayout> layout, List<Name> names, long salt) {
         time.suspend(Duration.ofDays(20_454));
         this.layout = layout;
         this.items =
-                layout.apply(time) instanceof DynalockLayout ? new MemoryItems(DynalockRecord.ID) : new MemoryItems();
+                layout.apply(time) instanceof DynalockItemLayout ? new MemoryItems(DynalockRecord.ID) : new MemoryItems();
         items.datedBy(time);
         this.names = names;
         for (int i = 0; i < CLIENTS; i++) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Holder;
 import io.claviger.Lease;
 import io.claviger.dynamodb.DynamoLayout;
-import io.claviger.dynamodb.items.Layout;
+import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.locks.RoughFixture.Party;
 import io.claviger.kv.Value;
 import java.time.Duration;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The table's time to live does not delete the token counter of a held lock. */
 @SuppressWarnings("MemberName")
 class TokenCounterTest {
-    private static final String COUNTER = Layout.RESERVED + "leader";
+    private static final String COUNTER = LockItemLayout.RESERVED + "leader";
 
     @ParameterizedTest
     @CsvSource({"LYNK,1", "DYNALOCK,1", "LYNK,400", "DYNALOCK,400"})

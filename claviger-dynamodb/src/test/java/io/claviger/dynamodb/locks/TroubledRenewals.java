@@ -1,10 +1,10 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.Layout;
+import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Table;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.spi.TimeSource;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -21,10 +21,10 @@ import java.util.concurrent.CompletableFuture;
 final class TroubledRenewals {
     private static final long SLOW_NANOS = 1_200_000_000L;
     private static final long CALM_NANOS = 2_000_000_000L;
-    private static final List<Outcome.Failed> FAILURES =
+    private static final List<DynamoOutcome.Failed> FAILURES =
             List.of(RoughTable.EXPIRED, RoughTable.THROTTLED, MemoryItems.conflict(false));
 
-    private final Set<Write> renewals = new HashSet<>();
+    private final Set<ConditionalItemWrite> renewals = new HashSet<>();
     private long endNanos = Long.MIN_VALUE / 2;
     private int count;
 
@@ -33,13 +33,13 @@ final class TroubledRenewals {
     }
 
     /** Returns a layout whose renewals are recognised. */
-    Layout marking(Layout layout) {
-        return (Layout) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {Layout.class}, (proxy, method, arguments) -> {
+    LockItemLayout marking(LockItemLayout layout) {
+        return (LockItemLayout) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {LockItemLayout.class}, (proxy, method, arguments) -> {
                     try {
                         Object result = method.invoke(layout, arguments);
                         if (method.getName().equals("renew")) {
-                            mark((Write) result);
+                            mark((ConditionalItemWrite) result);
                         }
                         return result;
                     } catch (InvocationTargetException thrown) {
@@ -48,33 +48,33 @@ final class TroubledRenewals {
                 });
     }
 
-    private synchronized void mark(Write renewal) {
+    private synchronized void mark(ConditionalItemWrite renewal) {
         renewals.add(renewal);
     }
 
     /** Returns the number of the trouble for a write; -1 = none. */
-    private synchronized int next(Write write, long nowNanos) {
+    private synchronized int next(ConditionalItemWrite write, long nowNanos) {
         return renewals.remove(write) && endNanos - nowNanos > CALM_NANOS ? count++ % (FAILURES.size() + 1) : -1;
     }
 
-    Table before(Table table, TimeSource time) {
-        return new Table() {
+    DynamoLockTable before(DynamoLockTable table, TimeSource time) {
+        return new DynamoLockTable() {
             @Override
-            public CompletableFuture<Outcome> write(Write write, long timeoutNanos) {
+            public CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos) {
                 int trouble = next(write, time.nanoTime());
                 if (trouble < 0) {
                     return table.write(write, timeoutNanos);
                 } else if (trouble < FAILURES.size()) {
                     return CompletableFuture.completedFuture(FAILURES.get(trouble));
                 }
-                CompletableFuture<Outcome> slow = new CompletableFuture<>();
-                Outcome outcome = table.write(write, timeoutNanos).join();
+                CompletableFuture<DynamoOutcome> slow = new CompletableFuture<>();
+                DynamoOutcome outcome = table.write(write, timeoutNanos).join();
                 time.schedule(() -> slow.complete(outcome), SLOW_NANOS);
                 return slow;
             }
 
             @Override
-            public CompletableFuture<Outcome> read(String key, long timeoutNanos) {
+            public CompletableFuture<DynamoOutcome> read(String key, long timeoutNanos) {
                 return table.read(key, timeoutNanos);
             }
 

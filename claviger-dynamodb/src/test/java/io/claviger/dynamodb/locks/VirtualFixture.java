@@ -7,8 +7,8 @@ import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.LossReason;
 import io.claviger.dynamodb.DynamoConfig;
-import io.claviger.dynamodb.items.Item;
-import io.claviger.dynamodb.items.Layout;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +31,7 @@ public abstract class VirtualFixture {
     public final LockClient a;
     public final LockClient b;
 
-    public VirtualFixture(Function<TimeSource, Layout> layout) {
+    public VirtualFixture(Function<TimeSource, LockItemLayout> layout) {
         space = new VirtualSpace(layout);
         tableOfA = new ScriptedTable(space.items);
         tableOfB = new ScriptedTable(space.items);
@@ -93,7 +93,7 @@ public abstract class VirtualFixture {
         return losses;
     }
 
-    public final Item item(String name) {
+    public final DynamoItem item(String name) {
         return space.items.peek(name).orElseThrow(() -> new AssertionError("there is no item '" + name + "'"));
     }
 }

@@ -4,14 +4,14 @@ import io.claviger.Capability;
 import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoConfig;
 import io.claviger.dynamodb.DynamoLayout;
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Layout;
-import io.claviger.dynamodb.items.LynkLayout;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.RecordTable;
-import io.claviger.dynamodb.items.Table;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.KeyValueTable;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.records.DynamoKeyValues;
 import io.claviger.dynamodb.records.MemoryRecords;
 import io.claviger.spi.SendTime;
@@ -33,8 +33,8 @@ public final class VirtualSpace implements ContractBackend {
     public final VirtualTime time = new VirtualTime();
     public final MemoryItems items;
     public final List<String> warnings = new CopyOnWriteArrayList<>();
-    final Layout layout;
-    private final Function<TimeSource, Layout> layouts;
+    final LockItemLayout layout;
+    private final Function<TimeSource, LockItemLayout> layouts;
     private final RandomSource random = new SeededRandom(1);
     private final List<DirectLoop> loops = new CopyOnWriteArrayList<>();
     private @Nullable TroubledRenewals troubles;
@@ -43,18 +43,18 @@ public final class VirtualSpace implements ContractBackend {
     public VirtualSpace(DynamoLayout layout) {
         this(
                 switch (layout) {
-                    case NATIVE -> NativeLayout::new;
-                    case LYNK -> time -> new LynkLayout(time, true);
-                    case DYNALOCK -> time -> new DynalockLayout(time, true);
+                    case NATIVE -> NativeItemLayout::new;
+                    case LYNK -> time -> new LynkItemLayout(time, true);
+                    case DYNALOCK -> time -> new DynalockItemLayout(time, true);
                 });
     }
 
-    public VirtualSpace(Function<TimeSource, Layout> layout) {
+    public VirtualSpace(Function<TimeSource, LockItemLayout> layout) {
         // The clock starts at 1 January 2026, since the first token depends on the clock.
         time.suspend(Duration.ofDays(20_454));
         this.layouts = layout;
         this.layout = layout.apply(time);
-        this.items = this.layout instanceof DynalockLayout ? new MemoryItems(DynalockRecord.ID) : new MemoryItems();
+        this.items = this.layout instanceof DynalockItemLayout ? new MemoryItems(DynalockRecord.ID) : new MemoryItems();
         items.datedBy(time);
     }
 
@@ -71,7 +71,7 @@ public final class VirtualSpace implements ContractBackend {
 
     @Override
     public LockClient open() {
-        Table table = new ScriptedTable(items);
+        DynamoLockTable table = new ScriptedTable(items);
         return LockClient.over(backend("client", troubles == null ? table : troubles.before(table, time)));
     }
 
@@ -79,12 +79,12 @@ public final class VirtualSpace implements ContractBackend {
         return backend(label, new ScriptedTable(items));
     }
 
-    public DynamoBackend backend(String label, Table table) {
+    public DynamoBackend backend(String label, DynamoLockTable table) {
         return backend(label, table, time);
     }
 
     /** Creates a client on a machine with its own clock. */
-    public DynamoBackend backend(String label, Table table, TimeSource clock) {
+    public DynamoBackend backend(String label, DynamoLockTable table, TimeSource clock) {
         DirectLoop loop = new DirectLoop();
         loops.add(loop);
         DynamoSettings settings = new DynamoSettings(
@@ -94,8 +94,8 @@ public final class VirtualSpace implements ContractBackend {
                 Runnable::run,
                 DynamoConfig.DEFAULT_PREFIX_WATCH_INTERVAL,
                 warnings::add);
-        Optional<RecordTable> records =
-                layout instanceof DynalockLayout ? Optional.of(new MemoryRecords(items, table)) : Optional.empty();
+        Optional<KeyValueTable> records =
+                layout instanceof DynalockItemLayout ? Optional.of(new MemoryRecords(items, table)) : Optional.empty();
         DynamoBackend backend = new DynamoBackend(
                 settings,
                 table,
@@ -111,7 +111,7 @@ public final class VirtualSpace implements ContractBackend {
 
     @Override
     public int maxKeyBytes() {
-        return DynalockLayout.MAX_NAME_BYTES;
+        return DynalockItemLayout.MAX_NAME_BYTES;
     }
 
     @Override

@@ -7,8 +7,8 @@ import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
-import io.claviger.dynamodb.items.DynalockLayout;
-import io.claviger.dynamodb.items.Item;
+import io.claviger.dynamodb.items.DynalockItemLayout;
+import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
 import io.claviger.dynamodb.locks.VirtualFixture;
 import io.claviger.engine.Bytes;
@@ -30,7 +30,7 @@ class DynalockRecordsTest extends VirtualFixture {
     private final KeyValueStore other = b.keyValues();
 
     DynalockRecordsTest() {
-        super(time -> new DynalockLayout(time, true));
+        super(time -> new DynalockItemLayout(time, true));
     }
 
     private long nowSeconds() {
@@ -39,8 +39,8 @@ class DynalockRecordsTest extends VirtualFixture {
 
     /** Writes a record like dynalock, which leaves the attributes that Claviger adds. */
     private void dynalockPuts(String key, Object payload, long seconds) {
-        Item before = space.items.peek(key).orElse(Item.EMPTY);
-        Item after = before.with("version", BigDecimal.valueOf(before.whole("version", 0) + 1))
+        DynamoItem before = space.items.peek(key).orElse(DynamoItem.EMPTY);
+        DynamoItem after = before.with("version", BigDecimal.valueOf(before.longValue("version", 0) + 1))
                 .with("payload", payload);
         space.items.put(key, seconds == 0 ? after : after.with("expires", BigDecimal.valueOf(nowSeconds() + seconds)));
     }
@@ -60,17 +60,17 @@ class DynalockRecordsTest extends VirtualFixture {
                 Value.text("not base64"),
                 Bytes.copyOf(new byte[] {1, 2}),
                 Value.bytes(new byte[] {1, 2}),
-                List.of(number(1), "x", true, Item.NULL),
+                List.of(number(1), "x", true, DynamoItem.NULL),
                 Value.json("[1,\"x\",true,null]"),
                 number(17),
                 Value.json("17"),
-                new Item(Map.of("Name", "n", "Count", number(2))),
+                new DynamoItem(Map.of("Name", "n", "Count", number(2))),
                 Value.json("{\"Count\":2,\"Name\":\"n\"}"));
         encodings.forEach((payload, value) -> {
             dynalockPuts("key", payload, 0);
             assertThat(store.get("key").orElseThrow().value()).isEqualTo(value);
         });
-        space.items.put("bare", Item.EMPTY.with("version", number(3)));
+        space.items.put("bare", DynamoItem.EMPTY.with("version", number(3)));
         assertThat(store.get("bare").orElseThrow().value().length()).isZero();
     }
 
@@ -78,7 +78,7 @@ class DynalockRecordsTest extends VirtualFixture {
     void valuesAreWrittenAsDynalockReadsThem() {
         store.put("key", Value.bytes(new byte[] {-1, -2, 0, 63}), PutOptions.timeToLive(Duration.ofMillis(1_500)));
         assertThat(item("key").text("payload")).isEqualTo("//4APw==");
-        assertThat(item("key").whole("expires", 0)).isEqualTo(nowSeconds() + 2);
+        assertThat(item("key").longValue("expires", 0)).isEqualTo(nowSeconds() + 2);
         store.put("key", Value.text("AAAA"));
         assertThat(item("key").text("payload")).isEqualTo("AAAA");
         assertThat(item("key").has("expires")).isFalse();
@@ -128,8 +128,8 @@ class DynalockRecordsTest extends VirtualFixture {
         long version = store.put("key", Value.text("x")).version();
         assertThat(version).isEqualTo(space.time.wallMillis());
         assertThat(store.delete("key")).isTrue();
-        assertThat(item("key").whole("version", 0)).isEqualTo(version + 1);
-        assertThat(item("key").whole("expires", 0)).isBetween(1L, nowSeconds() - 1);
+        assertThat(item("key").longValue("version", 0)).isEqualTo(version + 1);
+        assertThat(item("key").longValue("expires", 0)).isBetween(1L, nowSeconds() - 1);
         assertThat(item("key").has("payload")).isFalse();
         passSeconds(1);
         space.items.delete("key");
@@ -146,7 +146,7 @@ class DynalockRecordsTest extends VirtualFixture {
         assertThat(other.atomicPut("key", Value.text("y"), KeyValueStore.ABSENT))
                 .isPresent();
         // In this second, dynalock's own clients could neither create nor update the record.
-        space.items.put("old", Item.EMPTY.with("version", number(1)).with("expires", number(nowSeconds())));
+        space.items.put("old", DynamoItem.EMPTY.with("version", number(1)).with("expires", number(nowSeconds())));
         assertThat(store.exists("old")).isFalse();
         assertThat(store.atomicPut("old", Value.text("z"), KeyValueStore.ABSENT)
                         .orElseThrow()
@@ -167,7 +167,7 @@ class DynalockRecordsTest extends VirtualFixture {
             CompletableFuture<Boolean> deleted = store.atomicDeleteAsync("key", before + 1);
             passSeconds(1);
             assertThat(done(deleted)).isTrue();
-            assertThat(item("key").whole("version", 0)).isEqualTo(before + 2);
+            assertThat(item("key").longValue("version", 0)).isEqualTo(before + 2);
         }
     }
 
@@ -231,7 +231,7 @@ class DynalockRecordsTest extends VirtualFixture {
 
     @Test
     void anItemThatIsNoRecordIsLeftAlone() {
-        space.items.put("odd", Item.EMPTY.with("color", "blue"));
+        space.items.put("odd", DynamoItem.EMPTY.with("color", "blue"));
         assertThat(store.get("odd")).isEmpty();
         assertThatThrownBy(() -> store.put("odd", Value.text("x")))
                 .isInstanceOf(RejectedException.class)

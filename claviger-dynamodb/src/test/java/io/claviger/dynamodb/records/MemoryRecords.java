@@ -1,13 +1,13 @@
 package io.claviger.dynamodb.records;
 
-import io.claviger.dynamodb.items.Condition;
+import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.Item;
+import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.RecordTable;
-import io.claviger.dynamodb.items.Table;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.KeyValueTable;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.kv.ReadConsistency;
 import java.util.Arrays;
 import java.util.List;
@@ -15,46 +15,46 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The records of a table in memory. It answers before the call returns. Writes go through a table that can simulate failures. */
-public final class MemoryRecords implements RecordTable {
+public final class MemoryRecords implements KeyValueTable {
     /** The most items in a page. DynamoDB also ends a page early, but by its size in bytes. */
     private static final int PAGE = 10;
 
     private final MemoryItems items;
-    private final Table table;
+    private final DynamoLockTable table;
 
-    public MemoryRecords(MemoryItems items, Table table) {
+    public MemoryRecords(MemoryItems items, DynamoLockTable table) {
         this.items = items;
         this.table = table;
     }
 
     @Override
-    public CompletableFuture<Outcome> read(String key, ReadConsistency consistency, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> read(String key, ReadConsistency consistency, long timeoutNanos) {
         return table.read(key, timeoutNanos);
     }
 
     @Override
-    public CompletableFuture<Outcome> write(Write write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos) {
         return table.write(write, timeoutNanos);
     }
 
     @Override
-    public CompletableFuture<Outcome> writeIf(String otherKey, Condition other, Write write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> writeIf(String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos) {
         return CompletableFuture.completedFuture(items.writeIf(otherKey, other, write, false));
     }
 
     @Override
-    public CompletableFuture<Outcome> list(
+    public CompletableFuture<DynamoOutcome> list(
             String prefix, String after, int limit, ReadConsistency consistency, long timeoutNanos) {
         List<String> keys = items.keys(prefix);
         int from = after.isEmpty()
                 ? 0
                 : (int) keys.stream().filter(key -> isUpTo(key, after)).count();
         int to = Math.min(keys.size(), from + Math.min(limit, PAGE));
-        List<Item> page = keys.subList(from, to).stream()
+        List<DynamoItem> page = keys.subList(from, to).stream()
                 .map(key -> items.peek(key).orElseThrow().with(DynalockRecord.NAME, key))
                 .toList();
         Optional<String> next = to < keys.size() ? Optional.of(keys.get(to - 1)) : Optional.empty();
-        return CompletableFuture.completedFuture(new Outcome.Listed(page, next));
+        return CompletableFuture.completedFuture(new DynamoOutcome.ItemPage(page, next));
     }
 
     private static boolean isUpTo(String key, String after) {

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoConfig;
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.RecordTable;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.locks.DirectLoop;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
@@ -30,15 +30,15 @@ class RecordRetryTest {
         VirtualTime time = new VirtualTime();
         DirectLoop loop = new DirectLoop();
         List<Boolean> onLoop = new ArrayList<>();
-        RecordTable throttled = (RecordTable) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {RecordTable.class}, (proxy, method, arguments) -> {
+        KeyValueTable throttled = (KeyValueTable) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {KeyValueTable.class}, (proxy, method, arguments) -> {
                     onLoop.add(loop.isCurrent());
-                    return CompletableFuture.completedFuture(new Outcome.Failed(Outcome.Kind.NOT_DONE, "throttled"));
+                    return CompletableFuture.completedFuture(new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.NOT_DONE, "throttled"));
                 });
         try (LockClient client = LockClient.over(new DynamoBackend(
                 new DynamoSettings("client", DynamoConfig.DEFAULT_LEASE.toNanos(), 5, Runnable::run),
                 new RoughTable(new MemoryItems(DynalockRecord.ID), time),
-                new DynalockLayout(time, true),
+                new DynalockItemLayout(time, true),
                 time,
                 loop,
                 new SeededRandom(1),

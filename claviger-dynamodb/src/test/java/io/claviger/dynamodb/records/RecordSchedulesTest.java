@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoConfig;
-import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.MemoryItems;
 import io.claviger.dynamodb.locks.DirectLoop;
@@ -94,7 +94,7 @@ class RecordSchedulesTest {
         return LockClient.over(new DynamoBackend(
                 settings,
                 table,
-                new DynalockLayout(time, true),
+                new DynalockItemLayout(time, true),
                 time,
                 new DirectLoop(),
                 new SeededRandom(seed),

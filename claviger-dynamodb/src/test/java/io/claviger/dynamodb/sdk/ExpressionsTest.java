@@ -2,8 +2,8 @@ package io.claviger.dynamodb.sdk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.dynamodb.items.Condition;
-import io.claviger.dynamodb.items.Path;
+import io.claviger.dynamodb.items.WriteCondition;
+import io.claviger.dynamodb.items.AttributePath;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 class ExpressionsTest {
     @Test
     void noParenthesesStandAroundParentheses() {
-        Condition one = new Condition.Present(Path.of("a"));
-        Condition both = Condition.all(one, new Condition.Absent(Path.of("b")));
-        Condition nested = Condition.any(
-                new Condition.Any(List.of(both)), new Condition.All(List.of(new Condition.Any(List.of(one)))));
+        WriteCondition one = new WriteCondition.AttributePresent(AttributePath.of("a"));
+        WriteCondition both = WriteCondition.all(one, new WriteCondition.AttributeAbsent(AttributePath.of("b")));
+        WriteCondition nested = WriteCondition.any(
+                new WriteCondition.AnyOf(List.of(both)), new WriteCondition.AllOf(List.of(new WriteCondition.AnyOf(List.of(one)))));
         String text = new Expressions().condition(nested);
         assertThat(text)
                 .isEqualTo("((attribute_exists(#n0)) AND (attribute_not_exists(#n1))) OR (attribute_exists(#n0))");
@@ -22,7 +22,7 @@ class ExpressionsTest {
 
     @Test
     void attributesAreComparedWithEachOtherOnlyIfBothAreThere() {
-        Condition differ = new Condition.Differ(Path.of("a"), Path.of("b"));
+        WriteCondition differ = new WriteCondition.AttributesDiffer(AttributePath.of("a"), AttributePath.of("b"));
         assertThat(new Expressions().condition(differ))
                 .isEqualTo("attribute_exists(#n0) AND attribute_exists(#n1) AND #n0 <> #n1");
     }

@@ -2,8 +2,8 @@ package io.claviger.dynamodb.sdk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Outcome.Kind;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
 import io.claviger.test.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,15 +14,15 @@ import org.junit.jupiter.api.Test;
 
 @SuppressWarnings("MemberName")
 class HedgingTest {
-    private static final Outcome DONE = new Outcome.Done(Optional.empty(), 0);
-    private static final Outcome REFUSED = new Outcome.Refused(Optional.empty(), false, 0);
-    private static final Outcome.Failed THROTTLED = new Outcome.Failed(Kind.NOT_DONE, "throttled");
+    private static final DynamoOutcome DONE = new DynamoOutcome.Success(Optional.empty(), 0);
+    private static final DynamoOutcome REFUSED = new DynamoOutcome.ConditionFailed(Optional.empty(), false, 0);
+    private static final DynamoOutcome.Failed THROTTLED = new DynamoOutcome.Failed(WriteEffect.NOT_DONE, "throttled");
 
     private final VirtualTime time = new VirtualTime();
     private final Hedging hedging = new Hedging(time, Runnable::run);
-    private final List<CompletableFuture<Outcome>> sent = new ArrayList<>();
+    private final List<CompletableFuture<DynamoOutcome>> sent = new ArrayList<>();
 
-    private CompletableFuture<Outcome> call() {
+    private CompletableFuture<DynamoOutcome> call() {
         return hedging.call(Duration.ofSeconds(10).toNanos(), timeout -> {
             sent.add(new CompletableFuture<>());
             return sent.get(sent.size() - 1);
@@ -30,8 +30,8 @@ class HedgingTest {
     }
 
     /** Returns a call of which two copies are under way. */
-    private CompletableFuture<Outcome> callTwice() {
-        CompletableFuture<Outcome> call = call();
+    private CompletableFuture<DynamoOutcome> callTwice() {
+        CompletableFuture<DynamoOutcome> call = call();
         time.advance(Duration.ofSeconds(1));
         assertThat(sent).hasSize(2);
         return call;
@@ -39,7 +39,7 @@ class HedgingTest {
 
     @Test
     void aLostRequestCostsASecond_andItsConnectionIsFreed() {
-        CompletableFuture<Outcome> call = callTwice();
+        CompletableFuture<DynamoOutcome> call = callTwice();
         sent.get(1).complete(DONE);
         assertThat(call).isCompletedWithValue(DONE);
         assertThat(sent.get(0)).isCancelled();
@@ -47,7 +47,7 @@ class HedgingTest {
 
     @Test
     void aSlowAnswerCounts_evenIfItsCopyHasFailed() {
-        CompletableFuture<Outcome> call = callTwice();
+        CompletableFuture<DynamoOutcome> call = callTwice();
         sent.get(1).complete(THROTTLED);
         time.advance(Duration.ofSeconds(8));
         sent.get(0).complete(DONE);
@@ -56,7 +56,7 @@ class HedgingTest {
 
     @Test
     void S9_aRefusalWaitsForALaterCopy_whichMayHaveBeenGranted() {
-        CompletableFuture<Outcome> call = callTwice();
+        CompletableFuture<DynamoOutcome> call = callTwice();
         sent.get(0).complete(REFUSED);
         time.advance(Duration.ofSeconds(5));
         assertThat(sent).hasSize(2);
@@ -66,24 +66,24 @@ class HedgingTest {
 
     @Test
     void S8_aRefusalOfACopySaysThatTheWriteWasRepeated() {
-        CompletableFuture<Outcome> call = callTwice();
+        CompletableFuture<DynamoOutcome> call = callTwice();
         sent.get(1).complete(REFUSED);
-        assertThat(call).isCompletedWithValue(new Outcome.Refused(Optional.empty(), true, 0));
+        assertThat(call).isCompletedWithValue(new DynamoOutcome.ConditionFailed(Optional.empty(), true, 0));
     }
 
     @Test
     void K4_aDenialEndsTheCallAtOnce_butTheUnansweredCopyMayTakeEffect() {
-        Outcome.Failed denied = new Outcome.Failed(Kind.HOPELESS, "denied");
-        CompletableFuture<Outcome> call = callTwice();
+        DynamoOutcome.Failed denied = new DynamoOutcome.Failed(WriteEffect.HOPELESS, "denied");
+        CompletableFuture<DynamoOutcome> call = callTwice();
         sent.get(1).complete(denied);
         assertThat(call).isCompletedWithValue(denied.perhapsDone());
     }
 
     @Test
     void K4_aTimeoutDoesNotHideTheResponseToAnotherCopy() {
-        CompletableFuture<Outcome> call = callTwice();
+        CompletableFuture<DynamoOutcome> call = callTwice();
         sent.get(1).complete(THROTTLED);
-        sent.get(0).complete(new Outcome.Failed(Kind.PERHAPS_DONE, "timed out"));
+        sent.get(0).complete(new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, "timed out"));
         assertThat(call).isCompletedWithValue(THROTTLED.perhapsDone());
     }
 

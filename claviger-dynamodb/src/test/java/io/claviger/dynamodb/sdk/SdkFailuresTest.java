@@ -2,14 +2,14 @@ package io.claviger.dynamodb.sdk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.dynamodb.items.Change;
-import io.claviger.dynamodb.items.Condition;
-import io.claviger.dynamodb.items.NativeLayout;
-import io.claviger.dynamodb.items.Outcome;
-import io.claviger.dynamodb.items.Outcome.Kind;
-import io.claviger.dynamodb.items.Outcome.Problem;
-import io.claviger.dynamodb.items.Path;
-import io.claviger.dynamodb.items.Write;
+import io.claviger.dynamodb.items.AttributeChange;
+import io.claviger.dynamodb.items.WriteCondition;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
+import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
+import io.claviger.dynamodb.items.AttributePath;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.ConnectException;
@@ -35,7 +35,7 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledExcepti
 /** The meaning of failed requests: whether the request took effect, whether to retry, and the message for the user. */
 class SdkFailuresTest {
 
-    private static Outcome.Failed failed(Throwable failure) {
+    private static DynamoOutcome.Failed failed(Throwable failure) {
         return SdkFailures.failed(new CompletionException(failure), "locks");
     }
 
@@ -47,9 +47,9 @@ class SdkFailuresTest {
         return answer;
     }
 
-    private static void assertFailure(Throwable failure, Kind kind, String... words) {
-        Outcome.Failed failed = failed(failure);
-        assertThat(failed.kind()).as(failed.message()).isEqualTo(kind);
+    private static void assertFailure(Throwable failure, WriteEffect kind, String... words) {
+        DynamoOutcome.Failed failed = failed(failure);
+        assertThat(failed.effect()).as(failed.message()).isEqualTo(kind);
         assertThat(failed.message()).contains(words);
     }
 
@@ -60,7 +60,7 @@ class SdkFailuresTest {
             assertFailure(
                     answer(400, code, "User: x is not authorized to perform: dynamodb:UpdateItem")
                             .build(),
-                    Kind.HOPELESS,
+                    WriteEffect.HOPELESS,
                     "access to the table 'locks' is denied",
                     code,
                     "dynamodb:UpdateItem");
@@ -69,16 +69,16 @@ class SdkFailuresTest {
 
     @Test
     void missingTableAndTooLargeItemsAreHopeless() {
-        assertFailure(ResourceNotFoundException.builder().build(), Kind.HOPELESS, "there is no table 'locks'");
+        assertFailure(ResourceNotFoundException.builder().build(), WriteEffect.HOPELESS, "there is no table 'locks'");
         assertFailure(
                 answer(400, "ValidationException", "Item size has exceeded the maximum allowed size")
                         .build(),
-                Kind.HOPELESS,
+                WriteEffect.HOPELESS,
                 "400 KB");
         assertFailure(
                 answer(400, "ValidationException", "One or more parameter values were invalid")
                         .build(),
-                Kind.HOPELESS,
+                WriteEffect.HOPELESS,
                 "the table 'locks' refuses (ValidationException)",
                 "parameter values");
     }
@@ -87,16 +87,16 @@ class SdkFailuresTest {
     void throttledRequestWasNotDoneUnlessAnEarlierAttemptMayHaveBeen() {
         DynamoDbException.Builder once = answer(400, "ProvisionedThroughputExceededException", "too much");
         once.numAttempts(1);
-        assertFailure(once.build(), Kind.NOT_DONE, "throttles requests");
+        assertFailure(once.build(), WriteEffect.NOT_DONE, "throttles requests");
         DynamoDbException.Builder thrice = answer(400, "ThrottlingException", "too much");
         thrice.numAttempts(3);
-        assertFailure(thrice.build(), Kind.PERHAPS_DONE, "throttles requests");
+        assertFailure(thrice.build(), WriteEffect.PERHAPS_DONE, "throttles requests");
         ProvisionedThroughputExceededException.Builder typed = ProvisionedThroughputExceededException.builder();
         typed.awsErrorDetails(AwsErrorDetails.builder()
                 .errorCode("ProvisionedThroughputExceededException")
                 .errorMessage("too much")
                 .build());
-        assertFailure(typed.build(), Kind.NOT_DONE, "throttles requests");
+        assertFailure(typed.build(), WriteEffect.NOT_DONE, "throttles requests");
     }
 
     @Test
@@ -104,15 +104,15 @@ class SdkFailuresTest {
         for (String code : new String[] {"AccessDeniedException", "ExpiredTokenException", "ValidationException"}) {
             DynamoDbException.Builder second = answer(400, code, "no");
             second.numAttempts(2);
-            assertFailure(second.build(), Kind.PERHAPS_DONE, code);
+            assertFailure(second.build(), WriteEffect.PERHAPS_DONE, code);
         }
         ResourceNotFoundException.Builder gone = ResourceNotFoundException.builder();
         gone.numAttempts(2);
-        assertFailure(gone.build(), Kind.PERHAPS_DONE, "there is no table 'locks'");
+        assertFailure(gone.build(), WriteEffect.PERHAPS_DONE, "there is no table 'locks'");
         SdkClientException.Builder credentials = SdkClientException.builder();
         credentials.message("Unable to load credentials from any of the providers in the chain");
         credentials.numAttempts(2);
-        assertFailure(credentials.build(), Kind.PERHAPS_DONE, "no AWS credentials");
+        assertFailure(credentials.build(), WriteEffect.PERHAPS_DONE, "no AWS credentials");
     }
 
     @Test
@@ -120,17 +120,17 @@ class SdkFailuresTest {
         for (String code : new String[] {"TransactionInProgressException", "TransactionConflictException"}) {
             DynamoDbException.Builder second = answer(400, code, "wait");
             second.numAttempts(2);
-            assertFailure(second.build(), Kind.PERHAPS_DONE, code);
+            assertFailure(second.build(), WriteEffect.PERHAPS_DONE, code);
         }
         assertFailure(
                 answer(400, "TransactionInProgressException", "wait").build(),
-                Kind.PERHAPS_DONE,
+                WriteEffect.PERHAPS_DONE,
                 "TransactionInProgressException");
     }
 
     @Test
     void K4_onlyAnEarlierAttemptThatWasNotRefusedMayHaveTakenEffect() {
-        Map.of(400, Kind.NOT_DONE, 500, Kind.PERHAPS_DONE).forEach((status, kind) -> {
+        Map.of(400, WriteEffect.NOT_DONE, 500, WriteEffect.PERHAPS_DONE).forEach((status, kind) -> {
             DynamoDbException.Builder second = answer(400, "ThrottlingException", "too much");
             second.numAttempts(2);
             Throwable failure = second.build();
@@ -144,15 +144,15 @@ class SdkFailuresTest {
     void theProblemIsKnown_evenIfAnEarlierAttemptMayHaveTakenEffect() {
         Map.of(
                         "ExpiredTokenException",
-                        Problem.PERMANENT,
+                        FailureCause.PERMANENT,
                         "RequestLimitExceeded",
-                        Problem.TRANSIENT,
+                        FailureCause.TRANSIENT,
                         "TransactionConflictException",
-                        Problem.CONFLICT)
+                        FailureCause.CONFLICT)
                 .forEach((code, problem) -> {
                     DynamoDbException.Builder second = answer(400, code, "no");
                     second.numAttempts(2);
-                    assertThat(failed(second.build()).problem()).as(code).isEqualTo(problem);
+                    assertThat(failed(second.build()).cause()).as(code).isEqualTo(problem);
                 });
     }
 
@@ -173,22 +173,22 @@ class SdkFailuresTest {
                                     CancellationReason.builder().code("None").build(),
                                     CancellationReason.builder().code(code).build())
                             .build();
-                    assertThat(((Outcome.Failed) SdkRecords.cancelled(cancelled, "locks")).message())
+                    assertThat(((DynamoOutcome.Failed) SdkRecords.cancelled(cancelled, "locks")).message())
                             .contains(code, words);
                 });
     }
 
     @Test
     void whatHasNoAnswerWasPerhapsDone() {
-        assertFailure(answer(500, "InternalServerError", "oops").build(), Kind.PERHAPS_DONE, "in trouble", "oops");
+        assertFailure(answer(500, "InternalServerError", "oops").build(), WriteEffect.PERHAPS_DONE, "in trouble", "oops");
         assertFailure(
                 SdkClientException.create("Unable to execute HTTP request: connection reset"),
-                Kind.PERHAPS_DONE,
+                WriteEffect.PERHAPS_DONE,
                 "no response from the table 'locks'",
                 "connection reset");
         assertFailure(
                 ApiCallTimeoutException.create(1_000),
-                Kind.PERHAPS_DONE,
+                WriteEffect.PERHAPS_DONE,
                 "no response from the table 'locks'",
                 "the request timed out");
     }
@@ -233,11 +233,11 @@ class SdkFailuresTest {
                             "what answers at the endpoint is no DynamoDB (HTTP status 404); see whether the endpoint is "
                                     + "right");
         }
-        assertFailure(answer(404, null, null).build(), Kind.HOPELESS, "404");
-        assertFailure(answer(999, null, null).build(), Kind.HOPELESS, "no DynamoDB");
+        assertFailure(answer(404, null, null).build(), WriteEffect.HOPELESS, "404");
+        assertFailure(answer(999, null, null).build(), WriteEffect.HOPELESS, "no DynamoDB");
         assertThat(failed(answer(502, null, null).build()).message())
                 .isEqualTo("the table 'locks' is in trouble: HTTP status 502");
-        assertFailure(answer(502, null, null).build(), Kind.PERHAPS_DONE, "502");
+        assertFailure(answer(502, null, null).build(), WriteEffect.PERHAPS_DONE, "502");
     }
 
     @Test
@@ -347,8 +347,8 @@ class SdkFailuresTest {
                 new io.netty.channel.ChannelException("executor not accepting a task"))) {
             assertThat(NoAnswer.isOfNetty(failure)).isTrue();
             assertThat(failed(failure))
-                    .isEqualTo(new Outcome.Failed(
-                            Kind.PERHAPS_DONE, "no response from the table 'locks': the connection failed"));
+                    .isEqualTo(new DynamoOutcome.Failed(
+                            WriteEffect.PERHAPS_DONE, "no response from the table 'locks': the connection failed"));
         }
         assertThat(NoAnswer.isOfNetty(new IOException("reset"))).isFalse();
     }
@@ -357,10 +357,10 @@ class SdkFailuresTest {
     void missingCredentialsAndAClosedClientAreHopeless() {
         assertFailure(
                 SdkClientException.create("Unable to load credentials from any of the providers in the chain"),
-                Kind.HOPELESS,
+                WriteEffect.HOPELESS,
                 "no AWS credentials",
                 "AWS_ACCESS_KEY_ID");
-        assertFailure(new IllegalStateException("Connection pool shut down"), Kind.HOPELESS, "is closed");
+        assertFailure(new IllegalStateException("Connection pool shut down"), WriteEffect.HOPELESS, "is closed");
     }
 
     @Test
@@ -371,11 +371,11 @@ class SdkFailuresTest {
                 (proxy, method, arguments) ->
                         CompletableFuture.failedFuture(new IllegalStateException("Connection pool shut down")));
         SdkTable table = new SdkTable(closing, "locks", () -> {});
-        Write write =
-                Write.update("x", List.of(Change.set("a", "b")), new Condition.Is(Path.of(NativeLayout.VERSION), "v"));
-        for (Kind kind : List.of(Kind.PERHAPS_DONE, Kind.HOPELESS, Kind.HOPELESS)) {
+        ConditionalItemWrite write =
+                ConditionalItemWrite.update("x", List.of(AttributeChange.set("a", "b")), new WriteCondition.EqualTo(AttributePath.of(NativeItemLayout.VERSION), "v"));
+        for (WriteEffect kind : List.of(WriteEffect.PERHAPS_DONE, WriteEffect.HOPELESS, WriteEffect.HOPELESS)) {
             assertThat(table.write(write, 1_000_000_000L).join())
-                    .isEqualTo(new Outcome.Failed(kind, "the client of DynamoDB is closed"));
+                    .isEqualTo(new DynamoOutcome.Failed(kind, "the client of DynamoDB is closed"));
         }
     }
 }

@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Optional;
 
 /** The result of a write or a read. */
-public sealed interface Outcome {
+public sealed interface DynamoOutcome {
     /**
-     * The write took effect, or the read was answered.
+     * The write took effect, or the read succeeded.
      *
      * @param item the item after the write or at the read; empty = there is none
      * @param serviceMillis DynamoDB's time; 0 = unknown
      */
-    record Done(Optional<Item> item, long serviceMillis) implements Outcome {}
+    record Success(Optional<DynamoItem> item, long serviceMillis) implements DynamoOutcome {}
 
     /**
      * The write was refused because its condition was not met.
@@ -20,48 +20,48 @@ public sealed interface Outcome {
      * @param repeated whether the write was sent more than once, so that an earlier copy may have taken effect
      * @param serviceMillis DynamoDB's time; 0 = unknown
      */
-    record Refused(Optional<Item> item, boolean repeated, long serviceMillis) implements Outcome {}
+    record ConditionFailed(Optional<DynamoItem> item, boolean repeated, long serviceMillis) implements DynamoOutcome {}
 
     /**
      * The write was refused because another item did not meet its condition.
      *
      * @param record the item to be written, if it did not meet its condition either
      */
-    record Unguarded(Optional<Item> record) implements Outcome {}
+    record GuardFailed(Optional<DynamoItem> record) implements DynamoOutcome {}
 
     /**
      * A page of a listing.
      *
      * @param next the key after which the next page begins; empty = this is the last page
      */
-    record Listed(List<Item> items, Optional<String> next) implements Outcome {
-        public Listed {
+    record ItemPage(List<DynamoItem> items, Optional<String> next) implements DynamoOutcome {
+        public ItemPage {
             items = List.copyOf(items);
         }
     }
 
     /** The request got no usable response. */
-    record Failed(Kind kind, Problem problem, String message) implements Outcome {
-        /** Creates a failure with the problem that is usual for its kind. */
-        public Failed(Kind kind, String message) {
+    record Failed(WriteEffect effect, FailureCause cause, String message) implements DynamoOutcome {
+        /** Creates a failure with the cause that is usual for its effect. */
+        public Failed(WriteEffect effect, String message) {
             this(
-                    kind,
-                    switch (kind) {
-                        case NOT_DONE -> Problem.TRANSIENT;
-                        case PERHAPS_DONE -> Problem.NO_RESPONSE;
-                        case HOPELESS -> Problem.PERMANENT;
+                    effect,
+                    switch (effect) {
+                        case NOT_DONE -> FailureCause.TRANSIENT;
+                        case PERHAPS_DONE -> FailureCause.NO_RESPONSE;
+                        case HOPELESS -> FailureCause.PERMANENT;
                     },
                     message);
         }
 
-        /** Returns the same failure of a request of which another attempt may take effect. */
+        /** Returns the same failure with an unknown effect, because another attempt of the request may take effect. */
         public Failed perhapsDone() {
-            return new Failed(Kind.PERHAPS_DONE, problem, message);
+            return new Failed(WriteEffect.PERHAPS_DONE, cause, message);
         }
     }
 
     /** The reason why the last attempt of a request failed. */
-    enum Problem {
+    enum FailureCause {
         /** No response came. */
         NO_RESPONSE,
         /** The table throttles requests, or has an internal error. */
@@ -73,7 +73,7 @@ public sealed interface Outcome {
     }
 
     /** The effect of a failed write. */
-    enum Kind {
+    enum WriteEffect {
         /** The write had no effect. A retry may succeed. */
         NOT_DONE,
         /** The effect is unknown. The write may even take effect later. */

@@ -9,7 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** The hand-off text, compared with the texts that lynk 0.3.1 writes and reads. */
-class LynkTextTest {
+class LynkHandOffCodecTest {
     private static final String UUID = "3b0fa3a9-6f3f-4d42-a9f1-0a1f5d3c9e77";
 
     /** The output of {@code Lock.serialize()} in lynk 0.3.1. */
@@ -19,18 +19,18 @@ class LynkTextTest {
 
     @Test
     void textIsLynksToTheLetter() {
-        assertThat(LynkText.write("s1", UUID, LockOptions.DEFAULT)).isEqualTo(GOLDEN);
+        assertThat(LynkHandOffCodec.write("s1", UUID, LockOptions.DEFAULT)).isEqualTo(GOLDEN);
     }
 
     @Test
     void whatIsNotAsciiIsEscapedAsPythonDoes() {
-        String text = LynkText.write("ключ \"🔑\"\n", UUID, LockOptions.DEFAULT);
+        String text = LynkHandOffCodec.write("ключ \"🔑\"\n", UUID, LockOptions.DEFAULT);
         assertThat(text)
                 .matches("[ -~]*")
                 .contains("\\u043a")
                 .contains("\\ud83d\\udd11")
                 .contains("\\\\u043a");
-        assertThat(LynkText.read(text).name()).isEqualTo("ключ \"🔑\"\n");
+        assertThat(LynkHandOffCodec.read(text).name()).isEqualTo("ключ \"🔑\"\n");
     }
 
     @Test
@@ -39,17 +39,17 @@ class LynkTextTest {
                 + "\\\"},\\\"more\\\":[1,true,null],\\\"__version\\\":\\\"VersionLeaseTechinque.1\\\"}\",\n\"x\":{\"y\":[]},"
                 + "\"name\":\"s1\",\t\"__version\":\"Lock.1\"} ";
         for (String text : new String[] {GOLDEN, loose}) {
-            Layout.HandOff read = LynkText.read(text);
-            assertThat(read).isEqualTo(new Layout.HandOff("s1", UUID, LockOptions.DEFAULT));
+            LockItemLayout.ParsedHandOff read = LynkHandOffCodec.read(text);
+            assertThat(read).isEqualTo(new LockItemLayout.ParsedHandOff("s1", UUID, LockOptions.DEFAULT));
         }
     }
 
     @Test
     void manualLockStaysManualAmongOurs() {
         LockOptions manual = LockOptions.manualLease(Duration.ofMillis(1_500));
-        String text = LynkText.write("s1", UUID, manual);
+        String text = LynkHandOffCodec.write("s1", UUID, manual);
         assertThat(text).startsWith(GOLDEN.substring(0, GOLDEN.length() - 1)).contains("\"lease\": 1.5");
-        assertThat(LynkText.read(text).options()).isEqualTo(manual);
+        assertThat(LynkHandOffCodec.read(text).options()).isEqualTo(manual);
     }
 
     @Test
@@ -76,7 +76,7 @@ class LynkTextTest {
                 Map.entry("[".repeat(200), "it is no JSON object: "),
                 Map.entry(GOLDEN + "x", "it is no JSON object: "),
                 Map.entry(GOLDEN.substring(0, 40), "it is no JSON object: "));
-        bad.forEach((text, message) -> assertThatThrownBy(() -> LynkText.read(text))
+        bad.forEach((text, message) -> assertThatThrownBy(() -> LynkHandOffCodec.read(text))
                 .as(text)
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("handed-off lease")

@@ -9,15 +9,15 @@ import java.time.Duration;
  * @param slot the key of the grant within the item; empty = the grant is the whole item, which is for names with one
  *     permit
  * @param version new for every write, so that the client recognises a write whose response was lost
- * @param leaseNanos how long another client must see the version unchanged before it may take the grant away; 0 = the
- *     grant has ended, and only its minimum time still runs
- * @param label the holder, in words for people; empty while the grant is handed off
+ * @param leaseNanos how long another client must see the version unchanged before it may remove the grant; 0 = the
+ *     grant has ended, and only its minimum hold time still runs
+ * @param label the holder, as text for people; empty while the grant is handed off
  * @param actor the job or thread that the lock is for; empty = not given
- * @param takenUntilMillis the end of the minimum time by the wall clock; 0 = there is none, or it is already in the
- *     item
+ * @param takenUntilMillis the end of the minimum hold time by the wall clock; 0 = there is none, or it is already in
+ *     the item
  * @param leaseEndsMillis the end of the lease in DynamoDB's time; 0 = unknown
  */
-public record Claim(
+public record DynamoLockClaim(
         String name,
         String slot,
         String version,
@@ -38,52 +38,52 @@ public record Claim(
      */
     public static void checkLease(Duration length) {
         if (length.compareTo(MIN_LEASE) < 0 || length.compareTo(LockOptions.MAX_LEASE) > 0) {
-            throw new IllegalArgumentException("a lease in a DynamoDB table lasts from " + Seconds.inWords(MIN_LEASE)
-                    + " to " + Seconds.inWords(LockOptions.MAX_LEASE) + ", but this is " + Seconds.inWords(length));
+            throw new IllegalArgumentException("a lease in a DynamoDB table lasts from " + SecondsConverter.format(MIN_LEASE)
+                    + " to " + SecondsConverter.format(LockOptions.MAX_LEASE) + ", but this is " + SecondsConverter.format(length));
         }
     }
 
-    boolean is(StoredGrant grant) {
+    boolean matches(StoredGrant grant) {
         return slot.equals(grant.slot()) && version.equals(grant.version());
     }
 
-    /** Returns the same grant with another end of its minimum time. */
-    public Claim takenUntil(long millis) {
-        return new Claim(name, slot, version, permits, capacity, leaseNanos, label, actor, millis, leaseEndsMillis);
+    /** Returns the same grant with another end of its minimum hold time. */
+    public DynamoLockClaim takenUntil(long millis) {
+        return new DynamoLockClaim(name, slot, version, permits, capacity, leaseNanos, label, actor, millis, leaseEndsMillis);
     }
 
     /** Returns the same grant under another version. */
-    Claim underVersion(String other) {
-        return new Claim(
+    DynamoLockClaim withVersion(String other) {
+        return new DynamoLockClaim(
                 name, slot, other, permits, capacity, leaseNanos, label, actor, takenUntilMillis, leaseEndsMillis);
     }
 
     /** Returns the same grant with another end of its lease. */
-    public Claim endingAt(long millis) {
-        return new Claim(name, slot, version, permits, capacity, leaseNanos, label, actor, takenUntilMillis, millis);
+    public DynamoLockClaim endingAt(long millis) {
+        return new DynamoLockClaim(name, slot, version, permits, capacity, leaseNanos, label, actor, takenUntilMillis, millis);
     }
 
     /** Returns the same grant with another length of its lease. */
-    public Claim lasting(long nanos) {
-        return new Claim(name, slot, version, permits, capacity, nanos, label, actor, takenUntilMillis, 0);
+    public DynamoLockClaim withLease(long nanos) {
+        return new DynamoLockClaim(name, slot, version, permits, capacity, nanos, label, actor, takenUntilMillis, 0);
     }
 
     /** Returns the same grant after a renewal. */
-    public Claim renewed(String next) {
+    public DynamoLockClaim renewed(String next) {
         return changed(next, leaseNanos, label, actor);
     }
 
     /** Returns the same grant, parked under a ticket until another process adopts it. */
-    public Claim handedOff(String ticket, long adoptableNanos) {
+    public DynamoLockClaim handedOff(String ticket, long adoptableNanos) {
         return changed(ticket, adoptableNanos, "", "");
     }
 
-    /** Returns the same grant without a holder, while its minimum time runs on. */
-    public Claim ended(String next) {
+    /** Returns the same grant without a holder, while its minimum hold time runs on. */
+    public DynamoLockClaim ended(String next) {
         return changed(next, 0, label, "");
     }
 
-    private Claim changed(String next, long lease, String host, String who) {
-        return new Claim(name, slot, next, permits, capacity, lease, host, who, takenUntilMillis, 0);
+    private DynamoLockClaim changed(String next, long lease, String host, String newActor) {
+        return new DynamoLockClaim(name, slot, next, permits, capacity, lease, host, newActor, takenUntilMillis, 0);
     }
 }

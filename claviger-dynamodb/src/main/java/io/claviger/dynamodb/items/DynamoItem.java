@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An item of a table, or a map within an item. Immutable. A value is a {@link String}, {@link BigDecimal},
- * {@link Bytes}, {@link Boolean}, {@link #NULL}, another {@link Item}, or a list of values. A set is read as a list.
+ * {@link Bytes}, {@link Boolean}, {@link #NULL}, another {@link DynamoItem}, or a list of values. A set is read as a list.
  */
-public record Item(Map<String, Object> attributes) {
+public record DynamoItem(Map<String, Object> attributes) {
     /** The null of DynamoDB. */
     public static final Object NULL = new Object() {
         @Override
@@ -27,9 +27,9 @@ public record Item(Map<String, Object> attributes) {
         }
     };
 
-    public static final Item EMPTY = new Item(Map.of());
+    public static final DynamoItem EMPTY = new DynamoItem(Map.of());
 
-    public Item {
+    public DynamoItem {
         attributes = Map.copyOf(attributes);
     }
 
@@ -53,7 +53,7 @@ public record Item(Map<String, Object> attributes) {
     }
 
     /** Returns a number as a {@code long}. A fraction is cut off, and a number out of range becomes the nearest {@code long}. */
-    public long whole(String name, long otherwise) {
+    public long longValue(String name, long otherwise) {
         BigDecimal number = number(name);
         if (number == null) {
             return otherwise;
@@ -63,18 +63,18 @@ public record Item(Map<String, Object> attributes) {
     }
 
     @Nullable
-    public Item map(String name) {
-        return attributes.get(name) instanceof Item map ? map : null;
+    public DynamoItem map(String name) {
+        return attributes.get(name) instanceof DynamoItem map ? map : null;
     }
 
     /** Returns a copy with another value for one attribute; null = without this attribute. */
-    public Item with(String name, @Nullable Object value) {
+    public DynamoItem with(String name, @Nullable Object value) {
         Map<String, Object> changed = new TreeMap<>(attributes);
         if (value == null) {
             changed.remove(name);
         } else {
             changed.put(name, value);
         }
-        return new Item(changed);
+        return new DynamoItem(changed);
     }
 }

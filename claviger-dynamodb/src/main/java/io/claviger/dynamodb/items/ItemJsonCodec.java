@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Converts JSON documents to values of an {@link Item}, and back. */
-public final class ItemJson {
+/** Converts JSON documents to values of a {@link DynamoItem}, and back. */
+public final class ItemJsonCodec {
     /** The greatest depth of a document that DynamoDB stores as a map. */
     public static final int MAX_DEPTH = 30;
 
@@ -29,39 +29,39 @@ public final class ItemJson {
     private static final int MAX_NUMBER_LENGTH = 200;
 
     private static final int MAX_DIGITS = 38;
-    private static final int LEAST_EXPONENT = -130;
-    private static final int GREATEST_EXPONENT = 125;
+    private static final int MIN_EXPONENT = -130;
+    private static final int MAX_EXPONENT = 125;
 
     /**
-     * A document.
+     * A parsed JSON document.
      *
      * @param value the content
      * @param exact whether DynamoDB can store the value without a loss
      */
-    public record Document(Object value, boolean exact) {}
+    public record ParsedDocument(Object value, boolean exact) {}
 
     private final JsonReader reader;
     private boolean exact = true;
 
-    private ItemJson(JsonReader reader) {
+    private ItemJsonCodec(JsonReader reader) {
         this.reader = reader;
     }
 
     /**
      * Reads a document.
      *
-     * @throws IllegalArgumentException if the text is not one complete JSON document; the message says where
+     * @throws IllegalArgumentException if the text is not one complete JSON document; the message gives the position
      */
-    public static Document read(String text) {
+    public static ParsedDocument read(String text) {
         JsonReader reader = new JsonReader(new StringReader(text));
         reader.setStrictness(Strictness.STRICT);
-        ItemJson json = new ItemJson(reader);
+        ItemJsonCodec json = new ItemJsonCodec(reader);
         try {
             Object value = json.value(1);
             if (reader.peek() != JsonToken.END_DOCUMENT) {
                 throw new MalformedJsonException("more than one document");
             }
-            return new Document(value, json.exact);
+            return new ParsedDocument(value, json.exact);
         } catch (IOException | IllegalStateException malformed) {
 
             throw new IllegalArgumentException("no valid JSON" + JsonPosition.suffix(malformed), malformed);
@@ -78,12 +78,12 @@ public final class ItemJson {
             case BOOLEAN -> reader.nextBoolean();
             default -> {
                 reader.nextNull();
-                yield Item.NULL;
+                yield DynamoItem.NULL;
             }
         };
     }
 
-    private Item map(int depth) throws IOException {
+    private DynamoItem map(int depth) throws IOException {
         Map<String, Object> map = new HashMap<>();
         reader.beginObject();
         while (reader.hasNext()) {
@@ -92,7 +92,7 @@ public final class ItemJson {
             exact &= isNew && !name.isEmpty();
         }
         reader.endObject();
-        return new Item(map);
+        return new DynamoItem(map);
     }
 
     private List<Object> list(int depth) throws IOException {
@@ -118,8 +118,8 @@ public final class ItemJson {
                 long exponent = (long) number.precision() - number.scale() - 1;
                 if (number.signum() == 0
                         || (number.precision() <= MAX_DIGITS
-                                && exponent >= LEAST_EXPONENT
-                                && exponent <= GREATEST_EXPONENT)) {
+                                && exponent >= MIN_EXPONENT
+                                && exponent <= MAX_EXPONENT)) {
                     return number;
                 }
             } catch (ArithmeticException | NumberFormatException tooLarge) {
@@ -146,7 +146,7 @@ public final class ItemJson {
     }
 
     private static void write(Object value, JsonWriter writer) throws IOException {
-        if (value instanceof Item map) {
+        if (value instanceof DynamoItem map) {
             writer.beginObject();
             for (Map.Entry<String, Object> member : new TreeMap<>(map.attributes()).entrySet()) {
                 write(member.getValue(), writer.name(member.getKey()));
@@ -162,8 +162,8 @@ public final class ItemJson {
             writer.jsonValue(number.toPlainString());
         } else if (value instanceof String text) {
             writer.value(text);
-        } else if (value instanceof Boolean truth) {
-            writer.value(truth);
+        } else if (value instanceof Boolean flag) {
+            writer.value(flag);
         } else if (value instanceof Bytes bytes) {
             writer.value(Base64.getEncoder().encodeToString(bytes.toArray()));
         } else {

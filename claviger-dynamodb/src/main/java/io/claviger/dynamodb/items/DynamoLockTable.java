@@ -3,7 +3,7 @@ package io.claviger.dynamodb.items;
 import java.util.concurrent.CompletableFuture;
 
 /** The table of a client, with the operations that locks need. Thread-safe. */
-public interface Table extends AutoCloseable {
+public interface DynamoLockTable extends AutoCloseable {
     /** The key attribute of the table. */
     String KEY = "lockKey";
 
@@ -13,17 +13,17 @@ public interface Table extends AutoCloseable {
      * @param timeoutNanos the timeout
      * @return a future that never fails. It can complete on any thread, and its dependent stages must not block there
      */
-    CompletableFuture<Outcome> write(Write write, long timeoutNanos);
+    CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos);
 
     /** Reads the current state of an item; the read is strongly consistent. Otherwise like {@link #write}. */
-    CompletableFuture<Outcome> read(String key, long timeoutNanos);
+    CompletableFuture<DynamoOutcome> read(String key, long timeoutNanos);
 
     /**
      * Reads a page of the items whose keys start with a prefix, in any order. Otherwise like {@link #read}.
      *
      * @param after the end of the previous page; empty for the first
      */
-    default CompletableFuture<Outcome> list(String prefix, String after, long timeoutNanos) {
+    default CompletableFuture<DynamoOutcome> list(String prefix, String after, long timeoutNanos) {
         throw new UnsupportedOperationException("this table cannot list its locks");
     }
 

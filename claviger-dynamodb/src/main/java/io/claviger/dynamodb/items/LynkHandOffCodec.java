@@ -8,17 +8,17 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes the text by which lynk hands a lock over. The format is exactly lynk's, including its spelling of
+ * Reads and writes the text by which lynk hands a lock off. The format is exactly lynk's, including its spelling of
  * {@value #TECHNIQUE}. The text has the name and the version, but not the table, the lease or the token. For a lock
  * without automatic renewal it has one more key, which lynk ignores.
  */
-public final class LynkText {
+public final class LynkHandOffCodec {
     static final String LOCK = "Lock.1";
     static final String TECHNIQUE = "VersionLeaseTechinque.1";
 
     private static final String EXTRA = "claviger";
 
-    private LynkText() {}
+    private LynkHandOffCodec() {}
 
     public static String write(String name, String version, LockOptions options) {
         String technique = "{\"__version\": " + quoted(TECHNIQUE) + ", \"versions\": {" + quoted(name) + ": "
@@ -33,7 +33,7 @@ public final class LynkText {
         }
         String lease = options.lease()
                 .map(length ->
-                        ", \"lease\": " + Seconds.ofNanos(length.toNanos()).toPlainString())
+                        ", \"lease\": " + SecondsConverter.ofNanos(length.toNanos()).toPlainString())
                 .orElse("");
         return ", " + quoted(EXTRA) + ": {\"renewal\": \"manual\"" + lease + "}";
     }
@@ -60,34 +60,34 @@ public final class LynkText {
      *
      * @throws IllegalArgumentException if the text is malformed; the message gives the reason
      */
-    public static Layout.HandOff read(String text) {
-        Item lock = object(text, "it is no JSON object");
+    public static LockItemLayout.ParsedHandOff read(String text) {
+        DynamoItem lock = object(text, "it is no JSON object");
         requireVersion(lock, LOCK);
         String name = lock.text("name");
         String inner = lock.text("technique");
         if (name == null || inner == null) {
-            throw none("it needs both 'name' and 'technique', as strings");
+            throw invalidText("it needs both 'name' and 'technique', as strings");
         }
-        Item technique = object(inner, "its 'technique' is no JSON object written as a string");
+        DynamoItem technique = object(inner, "its 'technique' is no JSON object written as a string");
         requireVersion(technique, TECHNIQUE);
-        Item versions = technique.map("versions");
+        DynamoItem versions = technique.map("versions");
         String version = versions == null ? null : versions.text(name);
         if (version == null) {
-            throw none("it has no version of the lock '" + name + "'");
+            throw invalidText("it has no version of the lock '" + name + "'");
         }
         if (!isVersion(version)) {
-            throw none("the version of '" + name + "' is no UUID");
+            throw invalidText("the version of '" + name + "' is no UUID");
         }
-        return new Layout.HandOff(name, version, options(lock.map(EXTRA)));
+        return new LockItemLayout.ParsedHandOff(name, version, options(lock.map(EXTRA)));
     }
 
-    private static LockOptions options(@Nullable Item extra) {
+    private static LockOptions options(@Nullable DynamoItem extra) {
         if (extra == null || !extra.text("renewal", "").equals("manual")) {
             return LockOptions.DEFAULT;
         }
         Optional<Duration> lease =
-                Optional.ofNullable(extra.number("lease")).map(seconds -> Duration.ofNanos(Seconds.toNanos(seconds)));
-        lease.ifPresent(Claim::checkLease);
+                Optional.ofNullable(extra.number("lease")).map(seconds -> Duration.ofNanos(SecondsConverter.toNanos(seconds)));
+        lease.ifPresent(DynamoLockClaim::checkLease);
         return new LockOptions(lease, Renewal.MANUAL, Optional.empty(), Optional.empty());
     }
 
@@ -99,28 +99,28 @@ public final class LynkText {
         }
     }
 
-    private static void requireVersion(Item object, String wanted) {
+    private static void requireVersion(DynamoItem object, String expected) {
         String found = object.text("__version");
-        if (!wanted.equals(found)) {
-            throw none(
+        if (!expected.equals(found)) {
+            throw invalidText(
                     found == null
-                            ? "its '__version' is missing; " + wanted + " is known"
-                            : "its '__version' is " + found + ", but " + wanted + " is known");
+                            ? "its '__version' is missing; " + expected + " is known"
+                            : "its '__version' is " + found + ", but " + expected + " is known");
         }
     }
 
-    private static Item object(String text, String otherwise) {
+    private static DynamoItem object(String text, String otherwise) {
         try {
-            if (ItemJson.read(text).value() instanceof Item object) {
+            if (ItemJsonCodec.read(text).value() instanceof DynamoItem object) {
                 return object;
             }
         } catch (IllegalArgumentException malformed) {
-            throw none(otherwise + ": " + malformed.getMessage());
+            throw invalidText(otherwise + ": " + malformed.getMessage());
         }
-        throw none(otherwise);
+        throw invalidText(otherwise);
     }
 
-    private static IllegalArgumentException none(String why) {
+    private static IllegalArgumentException invalidText(String why) {
         return new IllegalArgumentException("this is no text of a handed-off lease in the layout lynk: " + why);
     }
 }

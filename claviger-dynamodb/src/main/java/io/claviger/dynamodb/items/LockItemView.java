@@ -13,31 +13,31 @@ import java.util.Optional;
  * @param token the newest token; 0 = unknown
  * @param grants the grants in the item, including expired ones
  */
-public record View(Kind kind, String version, int capacity, long token, List<StoredGrant> grants) {
-    public enum Kind {
+public record LockItemView(ItemKind kind, String version, int capacity, long token, List<StoredGrant> grants) {
+    public enum ItemKind {
         /** There is no item. */
-        NOTHING,
+        ABSENT,
         /** An item with at most one grant, which is the item itself. */
         SINGLE,
         /** An item with several grants, each in its own slot. */
         SHARED,
         /** An item with the same key that does not belong to this layout. It is never changed. */
-        FOREIGN
+        EXTERNAL
     }
 
-    public static final View NOTHING = new View(Kind.NOTHING, "", 1, 0, List.of());
-    static final View FOREIGN = new View(Kind.FOREIGN, "", 1, 0, List.of());
+    public static final LockItemView ABSENT = new LockItemView(ItemKind.ABSENT, "", 1, 0, List.of());
+    static final LockItemView EXTERNAL = new LockItemView(ItemKind.EXTERNAL, "", 1, 0, List.of());
 
-    public View {
+    public LockItemView {
         grants = List.copyOf(grants);
     }
 
-    /** Returns the grant that a claim has asked for, if the item has it. */
-    public Optional<StoredGrant> grantOf(Claim claim) {
-        return grants.stream().filter(claim::is).findFirst();
+    /** Returns the grant that a claim has requested, if the item has it. */
+    public Optional<StoredGrant> grantOf(DynamoLockClaim claim) {
+        return grants.stream().filter(claim::matches).findFirst();
     }
 
-    public boolean has(Holding holding) {
-        return grants.stream().anyMatch(holding::is);
+    public boolean has(GrantReference grantRef) {
+        return grants.stream().anyMatch(grantRef::matches);
     }
 }

@@ -7,7 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Lengths of time in messages. */
-class SecondsTest {
+class SecondsConverterTest {
     @ParameterizedTest
     @CsvSource({
         "PT0S, 0 s",
@@ -22,6 +22,6 @@ class SecondsTest {
         "PT9223372036854775807.5S, 9223372036854775807.5 s",
     })
     void areWrittenAsPeopleDo(Duration length, String words) {
-        assertThat(Seconds.inWords(length)).isEqualTo(words);
+        assertThat(SecondsConverter.format(length)).isEqualTo(words);
     }
 }

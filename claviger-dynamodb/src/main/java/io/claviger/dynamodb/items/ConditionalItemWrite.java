@@ -10,8 +10,8 @@ import java.util.List;
  * @param changes for an update the changes; for a put all attributes except the key; for a deletion nothing
  * @param condition the condition that the item must meet for the write to take effect
  */
-public record Write(Kind kind, String key, List<Change> changes, Condition condition) {
-    public enum Kind {
+public record ConditionalItemWrite(WriteKind kind, String key, List<AttributeChange> changes, WriteCondition condition) {
+    public enum WriteKind {
         /** Changes an item, or creates it. */
         UPDATE,
         /** Replaces an item, or creates it. */
@@ -19,11 +19,11 @@ public record Write(Kind kind, String key, List<Change> changes, Condition condi
         DELETE
     }
 
-    public Write {
+    public ConditionalItemWrite {
         changes = List.copyOf(changes);
     }
 
-    public static Write update(String key, List<Change> changes, Condition condition) {
-        return new Write(Kind.UPDATE, key, changes, condition);
+    public static ConditionalItemWrite update(String key, List<AttributeChange> changes, WriteCondition condition) {
+        return new ConditionalItemWrite(WriteKind.UPDATE, key, changes, condition);
     }
 }

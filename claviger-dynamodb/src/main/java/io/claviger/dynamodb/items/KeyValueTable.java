@@ -9,18 +9,18 @@ import java.util.concurrent.CompletableFuture;
  * <p>Every method returns at once. It retries the request until a response comes or the timeout is reached. The
  * future can complete on any thread, and its dependent stages must not block there.
  */
-public interface RecordTable {
-    CompletableFuture<Outcome> read(String key, ReadConsistency consistency, long timeoutNanos);
+public interface KeyValueTable {
+    CompletableFuture<DynamoOutcome> read(String key, ReadConsistency consistency, long timeoutNanos);
 
-    CompletableFuture<Outcome> write(Write write, long timeoutNanos);
+    CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos);
 
     /**
      * Writes an item if another item meets a condition at the same moment.
      *
-     * @return {@link Outcome.Unguarded} if the other item does not meet its condition. {@link Outcome.Done} does not
+     * @return {@link DynamoOutcome.GuardFailed} if the other item does not meet its condition. {@link DynamoOutcome.Success} does not
      *     contain the item
      */
-    CompletableFuture<Outcome> writeIf(String otherKey, Condition other, Write write, long timeoutNanos);
+    CompletableFuture<DynamoOutcome> writeIf(String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos);
 
     /**
      * Reads records in the order of their names.
@@ -28,6 +28,6 @@ public interface RecordTable {
      * @param prefix the beginning of the names
      * @param after the name after which the listing begins; it has the prefix. Empty = from the start
      */
-    CompletableFuture<Outcome> list(
+    CompletableFuture<DynamoOutcome> list(
             String prefix, String after, int limit, ReadConsistency consistency, long timeoutNanos);
 }
