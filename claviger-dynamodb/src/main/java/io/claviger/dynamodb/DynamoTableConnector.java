@@ -16,7 +16,7 @@ import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
-import io.claviger.dynamodb.locks.ThreadLoop;
+import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.records.DynamoKeyValues;
 import io.claviger.dynamodb.sdk.NoAnswer;
 import io.claviger.dynamodb.sdk.SdkFailures;
@@ -78,10 +78,10 @@ final class DynamoTableConnector {
                 table,
                 layout(config),
                 SystemTime.INSTANCE,
-                new ThreadLoop(),
+                new DaemonThreadEventLoop(),
                 RandomSource.REAL,
                 records.map(DynamoKeyValues::over));
-        backend.service().heard(SdkTable.serviceMillis(described.sdkHttpResponse()), sent);
+        backend.serviceClock().addSample(SdkTable.serviceMillis(described.sdkHttpResponse()), sent);
         return backend;
     }
 

@@ -11,7 +11,7 @@ import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
-import io.claviger.dynamodb.locks.ThreadLoop;
+import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.sdk.SdkTable;
 import io.claviger.local.SystemTime;
 import java.time.Duration;
@@ -58,7 +58,7 @@ class CostE2eTest {
                 DynamoConfig.DEFAULT_REQUESTS_PER_SECOND,
                 UserCallbacks.defaultExecutor());
         return LockClient.over(new DynamoBackend(
-                settings, counting, layout, SystemTime.INSTANCE, new ThreadLoop(), RandomSource.REAL));
+                settings, counting, layout, SystemTime.INSTANCE, new DaemonThreadEventLoop(), RandomSource.REAL));
     }
 
     @Test

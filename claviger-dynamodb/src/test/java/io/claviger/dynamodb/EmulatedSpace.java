@@ -9,7 +9,7 @@ import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
-import io.claviger.dynamodb.locks.ThreadLoop;
+import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.records.DynamoKeyValues;
 import io.claviger.dynamodb.sdk.SdkRecords;
 import io.claviger.dynamodb.sdk.SdkTable;
@@ -70,7 +70,7 @@ class EmulatedSpace implements ContractBackend {
                 counting,
                 layout,
                 SystemTime.INSTANCE,
-                new ThreadLoop(),
+                new DaemonThreadEventLoop(),
                 RandomSource.REAL,
                 records.map(DynamoKeyValues::over));
         clients.add(new Client(backend, counting));

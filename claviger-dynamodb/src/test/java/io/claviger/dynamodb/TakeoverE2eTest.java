@@ -19,7 +19,7 @@ import io.claviger.dynamodb.locks.DyingTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
-import io.claviger.dynamodb.locks.ThreadLoop;
+import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.sdk.SdkTable;
 import io.claviger.local.SystemTime;
 import java.time.Duration;
@@ -47,7 +47,7 @@ class TakeoverE2eTest {
         DynamoSettings settings = new DynamoSettings(
                 "client", LEASE.toNanos(), DynamoConfig.DEFAULT_REQUESTS_PER_SECOND, UserCallbacks.defaultExecutor());
         return LockClient.over(
-                new DynamoBackend(settings, wire, layout, SystemTime.INSTANCE, new ThreadLoop(), RandomSource.REAL));
+                new DynamoBackend(settings, wire, layout, SystemTime.INSTANCE, new DaemonThreadEventLoop(), RandomSource.REAL));
     }
 
     private void assertFollowed(LockItemLayout layout, Function<LockClient, DistributedLock> lock) throws InterruptedException {

@@ -43,7 +43,7 @@ public final class NativeItemLayout implements LockItemLayout {
      */
     public static final String TAKEN_UNTIL = "takenUntilMillis";
 
-    /** The end of the lease in DynamoDB's own time, unless the lease is renewed; see {@code ServiceClock}. */
+    /** The end of the lease in DynamoDB's own time, unless the lease is renewed; see {@code DynamoClockEstimator}. */
     public static final String LEASE_ENDS = "leaseEndsMillis";
 
     /** The first version of the newest grant. It stays after the release, so that a late copy of the granting write has no effect (S8). */

@@ -42,25 +42,30 @@ import java.util.function.Function;
 
 /**
  * The locks of one client in one table. A {@link LockQueue} for each name has the client's requests and leases. All
- * queues run on the client's {@link Loop}.
+ * queues run on the client's {@link BackendEventLoop}.
  */
 public final class DynamoBackend implements LockBackend {
     /** The timeout of a call is the lease divided by this. So a renewal that times out leaves time for another. */
-    private static final long CALL_PART = 3;
+    private static final long CALL_TIMEOUT_DIVISOR = 3;
 
-    /** The longest timeout of a call, for very long leases: 30 s. After that time the SDK closes a silent connection. */
-    private static final long LONGEST_CALL_NANOS = 30_000_000_000L;
+    /**
+     * The maximum timeout of a call, for very long leases: 30 s. After that time the SDK closes a silent connection.
+     */
+    private static final long MAX_CALL_NANOS = 30_000_000_000L;
 
-    /** The shortest timeout of a call on which no lease depends: 10 s. */
-    private static final long SHORTEST_QUERY_NANOS = 10_000_000_000L;
+    /** The minimum timeout of a call on which no lease depends: 10 s. */
+    private static final long MIN_QUERY_NANOS = 10_000_000_000L;
 
     /** A release, a hand-off or an adoption is retried for one and a half timeouts, but at least this long within the lease. */
-    private static final long PATIENCE_NANOS = 10_000_000_000L;
+    private static final long MIN_RETRY_TIMEOUT_NANOS = 10_000_000_000L;
 
     /** How long {@link #close} waits until all locks of the client are free, while the table is fast. */
-    private static final long CLOSE_NANOS = 5_000_000_000L;
+    private static final long CLOSE_TIMEOUT_NANOS = 5_000_000_000L;
 
-    /** The most calls, one after the other, that giving back a lock needs: an acquire under way, its token, the release. */
+    /**
+     * The maximum number of consecutive calls that releasing a lock needs: an acquire in flight, its token, the
+     * release.
+     */
     private static final long CLOSE_CALLS = 3;
 
     /**
@@ -70,19 +75,19 @@ public final class DynamoBackend implements LockBackend {
     private static final int MAX_IDLE = 10_000;
 
     /** The position in a version where its last 12 characters begin. They are random and serve as the slot of a grant. */
-    private static final int SLOT_FROM = 24;
+    private static final int SLOT_OFFSET = 24;
 
     private final DynamoSettings settings;
     private final DynamoLockTable table;
     private final LockItemLayout layout;
     private final TimeSource time;
-    private final Loop loop;
+    private final BackendEventLoop loop;
     private final RandomSource random;
     private final Optional<KeyValueBackend> keyValues;
     private final AtomicBoolean closed = new AtomicBoolean();
-    private final ConcurrencyLimit limit;
-    private final ServiceClock service;
-    private final Warnings warnings;
+    private final RequestConcurrencyLimiter limiter;
+    private final DynamoClockEstimator serviceClock;
+    private final WarningRateLimiter warnings;
     private final Set<DynamoGrant> leases = ConcurrentHashMap.newKeySet();
 
     /** How long the table took for its last response. */
@@ -94,7 +99,7 @@ public final class DynamoBackend implements LockBackend {
     private final Map<String, LockQueue> idle = new LinkedHashMap<>();
 
     public DynamoBackend(
-            DynamoSettings settings, DynamoLockTable table, LockItemLayout layout, TimeSource time, Loop loop, RandomSource random) {
+            DynamoSettings settings, DynamoLockTable table, LockItemLayout layout, TimeSource time, BackendEventLoop loop, RandomSource random) {
         this(settings, table, layout, time, loop, random, Optional.empty());
     }
 
@@ -108,7 +113,7 @@ public final class DynamoBackend implements LockBackend {
             DynamoLockTable table,
             LockItemLayout layout,
             TimeSource time,
-            Loop loop,
+            BackendEventLoop loop,
             RandomSource random,
             Optional<Function<DynamoBackend, KeyValueBackend>> records) {
         this.settings = settings;
@@ -117,9 +122,9 @@ public final class DynamoBackend implements LockBackend {
         this.time = time;
         this.loop = loop;
         this.random = random;
-        this.limit = new ConcurrencyLimit(loop);
-        this.service = new ServiceClock(time);
-        this.warnings = new Warnings(settings, time);
+        this.limiter = new RequestConcurrencyLimiter(loop);
+        this.serviceClock = new DynamoClockEstimator(time);
+        this.warnings = new WarningRateLimiter(settings, time);
         this.keyValues = records.map(create -> create.apply(this));
     }
 
@@ -145,11 +150,11 @@ public final class DynamoBackend implements LockBackend {
 
     @Override
     public String lacks(Capability capability) {
-        String here = "the layout of this table has no ";
+        String prefix = "the layout of this table has no ";
         return switch (capability) {
-            case SEMAPHORES -> here + "semaphores; the layout native has them";
-            case READ_WRITE_LOCKS -> here + "reader-writer locks; the layout native has them";
-            case KEY_VALUE -> here + "records; the layout dynalock has them";
+            case SEMAPHORES -> prefix + "semaphores; the layout native has them";
+            case READ_WRITE_LOCKS -> prefix + "reader-writer locks; the layout native has them";
+            case KEY_VALUE -> prefix + "records; the layout dynalock has them";
             default -> "a table of DynamoDB's has no " + capability;
         };
     }
@@ -166,23 +171,23 @@ public final class DynamoBackend implements LockBackend {
     // ------------------------------------------------------------------------------------------ requests of the caller
 
     @Override
-    public CompletableFuture<Optional<Lease>> acquire(AcquireRequest asked) {
-        Optional<String> wrong = wrongName(asked.name());
-        if (wrong.isPresent()) {
-            return CompletableFuture.failedFuture(new RejectedException(wrong.get()));
+    public CompletableFuture<Optional<Lease>> acquire(AcquireRequest requested) {
+        Optional<String> error = nameError(requested.name());
+        if (error.isPresent()) {
+            return CompletableFuture.failedFuture(new RejectedException(error.get()));
         }
-        asked.options().lease().ifPresent(DynamoLockClaim::checkLease);
-        DynamoRequest request = new DynamoRequest(asked, leaseNanos(asked.options()));
+        requested.options().lease().ifPresent(DynamoLockClaim::checkLease);
+        DynamoLockRequest request = new DynamoLockRequest(requested, leaseNanos(requested.options()));
         request.outcome().whenComplete((lease, failure) -> {
             if (request.outcome().isCancelled()) {
-                onLoop(() -> queue(asked.name()).withdraw(request));
+                onLoop(() -> queue(requested.name()).withdraw(request));
             }
         });
         onLoop(() -> {
             if (closed.get()) {
                 request.fail(new RejectedException("the client is closed"));
             } else {
-                queue(asked.name()).ask(request);
+                queue(requested.name()).acquire(request);
             }
         });
         return request.outcome();
@@ -212,18 +217,18 @@ public final class DynamoBackend implements LockBackend {
 
     @Override
     public CompletableFuture<List<Holder>> holders(String name) {
-        Optional<String> wrong = wrongName(name);
-        return closed.get() || wrong.isPresent()
-                ? CompletableFuture.failedFuture(new RejectedException(wrong.orElse("the client is closed")))
-                : new HoldersQuery(this, name).ask();
+        Optional<String> error = nameError(name);
+        return closed.get() || error.isPresent()
+                ? CompletableFuture.failedFuture(new RejectedException(error.orElse("the client is closed")))
+                : new HoldersQuery(this, name).query();
     }
 
     @Override
-    public CompletableFuture<Map<String, List<Holder>>> holdersByPrefix(String prefix, int enough) {
-        Optional<String> wrong = wrongName(prefix);
-        return closed.get() || wrong.isPresent()
-                ? CompletableFuture.failedFuture(new RejectedException(wrong.orElse("the client is closed")))
-                : new HoldersScan(this, table, prefix, enough).after("");
+    public CompletableFuture<Map<String, List<Holder>>> holdersByPrefix(String prefix, int maxNames) {
+        Optional<String> error = nameError(prefix);
+        return closed.get() || error.isPresent()
+                ? CompletableFuture.failedFuture(new RejectedException(error.orElse("the client is closed")))
+                : new HoldersPrefixScan(this, table, prefix, maxNames).scanAfter("");
     }
 
     @Override
@@ -233,24 +238,24 @@ public final class DynamoBackend implements LockBackend {
 
     @Override
     public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
-        return PollingFeed.ofLocks(this, settings.paced(request), new WatchFailures(this));
+        return PollingFeed.ofLocks(this, settings.withPollInterval(request), new WatchFailureHandler(this));
     }
 
     @Override
     public ChangeFeed<RecordChange> watchRecords(WatchRequest request) {
-        return PollingFeed.ofRecords(this, settings.paced(request), new WatchFailures(this));
+        return PollingFeed.ofRecords(this, settings.withPollInterval(request), new WatchFailureHandler(this));
     }
 
-    /** Accepts a write of a record under a lock, and returns at once; see {@link GuardedWrites}. */
+    /** Accepts a write of a record under a lock, and returns at once; see {@link GuardedWriteQueue}. */
     public <T> CompletableFuture<T> guardedWrite(
-            String name, Function<GuardedWrites.Turn, CompletableFuture<T>> write) {
+            String name, Function<GuardedWriteQueue.TransactionSender, CompletableFuture<T>> write) {
         CompletableFuture<T> result = new CompletableFuture<>();
         onLoop(() -> queue(name).writes().accept(write, result));
         return result;
     }
 
     /** Returns the reason why a name cannot be locked in this layout; empty = it can. */
-    private Optional<String> wrongName(String name) {
+    private Optional<String> nameError(String name) {
         int bytes = name.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > layout.maxNameBytes()) {
             return Optional.of("a name has at most " + layout.maxNameBytes()
@@ -270,36 +275,36 @@ public final class DynamoBackend implements LockBackend {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
-        // Tell the holders first: another client may be granted a lock as soon as it is released (S7).
+        // Notify the holders first: another client may be granted a lock as soon as it is released (S7).
         List.copyOf(leases).forEach(DynamoGrant::clientClosed);
-        CompletableFuture<?> returned = new CompletableFuture<>();
-        onLoop(() -> giveAllBack(returned));
+        CompletableFuture<?> released = new CompletableFuture<>();
+        onLoop(() -> releaseAll(released));
         if (loop.isCurrent()) {
-            returned.whenComplete((all, failure) -> table.close());
+            released.whenComplete((all, failure) -> table.close());
             return;
         }
         try {
-            returned.get(CLOSE_NANOS + CLOSE_CALLS * responseNanos, TimeUnit.NANOSECONDS);
+            released.get(CLOSE_TIMEOUT_NANOS + CLOSE_CALLS * responseNanos, TimeUnit.NANOSECONDS);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException unconfirmed) {
             // The locks that are not released yet expire by themselves.
-            returned.cancel(false);
+            released.cancel(false);
         }
         table.close();
     }
 
-    private void giveAllBack(CompletableFuture<?> returned) {
+    private void releaseAll(CompletableFuture<?> released) {
         List<LockQueue> all = List.copyOf(queues.values());
         all.forEach(queue -> queue.failAll(new RejectedException("the client was closed")));
         CompletableFuture<?>[] ends = leases.stream()
-                .map(lease -> lease.giveBack(Math.max(0, lease.leftNanos()), false))
+                .map(lease -> lease.startRelease(Math.max(0, lease.leftNanos()), false))
                 .toArray(CompletableFuture<?>[]::new);
-        List<CompletableFuture<?>> quiet =
-                all.stream().<CompletableFuture<?>>map(LockQueue::quiet).toList();
+        List<CompletableFuture<?>> drained =
+                all.stream().<CompletableFuture<?>>map(LockQueue::whenDrained).toList();
         CompletableFuture.allOf(ends)
-                .thenCombine(CompletableFuture.allOf(quiet.toArray(CompletableFuture<?>[]::new)), (a, b) -> null)
-                .whenComplete((ended, never) -> returned.complete(null));
+                .thenCombine(CompletableFuture.allOf(drained.toArray(CompletableFuture<?>[]::new)), (a, b) -> null)
+                .whenComplete((ended, never) -> released.complete(null));
     }
 
     // ------------------------------------------------------------------------------------------ for queues and leases
@@ -317,11 +322,11 @@ public final class DynamoBackend implements LockBackend {
     }
 
     /** Returns the estimate of DynamoDB's own time. */
-    public ServiceClock service() {
-        return service;
+    public DynamoClockEstimator serviceClock() {
+        return serviceClock;
     }
 
-    Warnings warnings() {
+    WarningRateLimiter warnings() {
         return warnings;
     }
 
@@ -330,8 +335,8 @@ public final class DynamoBackend implements LockBackend {
         return responseNanos;
     }
 
-    ConcurrencyLimit limit() {
-        return limit;
+    RequestConcurrencyLimiter limiter() {
+        return limiter;
     }
 
     boolean isOnLoop() {
@@ -347,14 +352,14 @@ public final class DynamoBackend implements LockBackend {
         return time.schedule(() -> loop.execute(task), delayNanos);
     }
 
-    /** Runs a task on the loop when a future completes there, but after a limit at the latest. Called on the loop. */
-    void after(CompletableFuture<?> event, long limitNanos, Runnable task) {
+    /** Runs a task on the loop when a future completes there, but after a timeout at the latest. Called on the loop. */
+    void after(CompletableFuture<?> event, long timeoutNanos, Runnable task) {
         if (event.isDone()) {
             task.run();
             return;
         }
         CompletableFuture<Void> due = new CompletableFuture<>();
-        TimeSource.Timer timer = onLoopAfter(() -> due.complete(null), Math.max(0, limitNanos));
+        TimeSource.Timer timer = onLoopAfter(() -> due.complete(null), Math.max(0, timeoutNanos));
         event.thenRun(() -> due.complete(null));
         due.thenRun(() -> {
             timer.cancel();
@@ -365,23 +370,23 @@ public final class DynamoBackend implements LockBackend {
     /** Sends a write. The response arrives on the loop. */
     void write(ConditionalItemWrite write, long timeoutNanos, Consumer<DynamoOutcome> then) {
         SendTime sent = SendTime.now(time);
-        table.write(write, timeoutNanos).thenAccept(outcome -> answered(sent, outcome, then));
+        table.write(write, timeoutNanos).thenAccept(outcome -> onResponse(sent, outcome, then));
     }
 
     /** Reads an item. The response arrives on the loop. */
     public void read(String key, long timeoutNanos, Consumer<DynamoOutcome> then) {
         SendTime sent = SendTime.now(time);
-        table.read(key, timeoutNanos).thenAccept(outcome -> answered(sent, outcome, then));
+        table.read(key, timeoutNanos).thenAccept(outcome -> onResponse(sent, outcome, then));
     }
 
-    private void answered(SendTime sent, DynamoOutcome outcome, Consumer<DynamoOutcome> then) {
+    private void onResponse(SendTime sent, DynamoOutcome outcome, Consumer<DynamoOutcome> then) {
         if (!(outcome instanceof DynamoOutcome.Failed)) {
             responseNanos = time.nanoTime() - sent.nanos();
         }
-        if (outcome instanceof DynamoOutcome.Success done) {
-            service.heard(done.serviceMillis(), sent);
+        if (outcome instanceof DynamoOutcome.Success success) {
+            serviceClock.addSample(success.serviceMillis(), sent);
         } else if (outcome instanceof DynamoOutcome.ConditionFailed refused) {
-            service.heard(refused.serviceMillis(), sent);
+            serviceClock.addSample(refused.serviceMillis(), sent);
         }
         onLoop(() -> then.accept(outcome));
     }
@@ -391,16 +396,16 @@ public final class DynamoBackend implements LockBackend {
         return table.read(key, timeoutNanos);
     }
 
-    void remember(DynamoGrant lease) {
+    void register(DynamoGrant lease) {
         leases.add(lease);
         if (closed.get()) {
             // The client was closed before this lease was in the set, so close() may have missed it.
             lease.clientClosed();
-            lease.giveBack(Math.max(0, lease.leftNanos()), false);
+            lease.startRelease(Math.max(0, lease.leftNanos()), false);
         }
     }
 
-    void forget(DynamoGrant lease) {
+    void unregister(DynamoGrant lease) {
         leases.remove(lease);
     }
 
@@ -426,19 +431,19 @@ public final class DynamoBackend implements LockBackend {
     }
 
     /** Creates a claim with a new version. If the name has several permits, the claim gets a new slot as well. */
-    DynamoLockClaim claim(DynamoRequest request) {
-        AcquireRequest asked = request.asked;
-        String version = firstVersion(asked.name());
-        return timed(new DynamoLockClaim(
-                asked.name(),
-                request.isForAll() ? "" : RenewalLoad.slotPrefix(asked.options()) + version.substring(SLOT_FROM),
+    DynamoLockClaim claim(DynamoLockRequest request) {
+        AcquireRequest requested = request.requested;
+        String version = firstVersion(requested.name());
+        return withLeaseEnd(new DynamoLockClaim(
+                requested.name(),
+                request.isMutex() ? "" : RenewalLoadEstimator.slotPrefix(requested.options()) + version.substring(SLOT_OFFSET),
                 version,
-                asked.permits(),
-                asked.capacity(),
+                requested.permits(),
+                requested.capacity(),
                 request.leaseNanos,
                 settings.label(),
-                asked.options().actor().orElse(""),
-                asked.options()
+                requested.options().actor().orElse(""),
+                requested.options()
                         .atLeast()
                         .map(minimum ->
                                 time.wallMillis() + minimum.plusNanos(999_999).toMillis())
@@ -447,16 +452,16 @@ public final class DynamoBackend implements LockBackend {
     }
 
     /** Returns the same claim with the end of a lease that begins now. The caller must count the lease from this moment or earlier. */
-    DynamoLockClaim timed(DynamoLockClaim claim) {
-        return timed(claim, 0);
+    DynamoLockClaim withLeaseEnd(DynamoLockClaim claim) {
+        return withLeaseEnd(claim, 0);
     }
 
     /** Returns the same claim with the end of a lease that begins at most {@code laterNanos} from now. */
-    DynamoLockClaim timed(DynamoLockClaim claim, long laterNanos) {
+    DynamoLockClaim withLeaseEnd(DynamoLockClaim claim, long laterNanos) {
         if (claim.leaseNanos() == 0) {
             return claim;
         }
-        return layout.stamped(claim.endingAt(service.endMillis(claim.leaseNanos() + laterNanos)));
+        return layout.stamped(claim.endingAt(serviceClock.endMillis(claim.leaseNanos() + laterNanos)));
     }
 
     long leaseNanos(LockOptions options) {
@@ -465,14 +470,14 @@ public final class DynamoBackend implements LockBackend {
 
     /** Returns the timeout of a call that reads or writes records, or lists holders. */
     public long queryNanos() {
-        return Math.max(SHORTEST_QUERY_NANOS, callNanos(settings.leaseNanos()));
+        return Math.max(MIN_QUERY_NANOS, callNanos(settings.leaseNanos()));
     }
 
     long callNanos(long leaseNanos) {
-        return Math.min(leaseNanos / CALL_PART, LONGEST_CALL_NANOS);
+        return Math.min(leaseNanos / CALL_TIMEOUT_DIVISOR, MAX_CALL_NANOS);
     }
 
-    long patienceNanos(long leaseNanos) {
-        return Math.min(leaseNanos, Math.max(PATIENCE_NANOS, callNanos(leaseNanos) * CALL_PART / 2));
+    long retryTimeoutNanos(long leaseNanos) {
+        return Math.min(leaseNanos, Math.max(MIN_RETRY_TIMEOUT_NANOS, callNanos(leaseNanos) * CALL_TIMEOUT_DIVISOR / 2));
     }
 }

@@ -6,7 +6,7 @@ import io.claviger.LockOptions.Renewal;
 import io.claviger.LossReason;
 import io.claviger.dynamodb.items.DynamoLockClaim;
 import io.claviger.dynamodb.items.GrantReference;
-import io.claviger.dynamodb.locks.Returned.End;
+import io.claviger.dynamodb.locks.PendingRelease.ReleaseResult;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.BackendLease;
 import io.claviger.spi.Grant;
@@ -21,18 +21,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * A grant that this client holds in the table. It becomes a lease when its caller gets it.
  *
- * <p><b>Threads.</b> Requests to the table run on the client's {@link Loop}. The methods of {@link Grant} are
+ * <p><b>Threads.</b> Requests to the table run on the client's {@link BackendEventLoop}. The methods of {@link Grant} are
  * thread-safe.
  */
 public final class DynamoGrant implements Grant {
-    /** A release that waits for guarded writes keeps the rest of the validity, divided by this, for itself. */
-    private static final long RELEASE_PART = 4;
+    /**
+     * A release that waits for guarded writes reserves time for its own request: the remaining validity divided by
+     * this.
+     */
+    private static final long RELEASE_RESERVE_DIVISOR = 4;
 
     private final LockQueue queue;
     private final DynamoBackend backend;
     private final LockOptions options;
-    private final Renewer renewer;
-    private final CounterKeeper counter;
+    private final DynamoLeaseRenewer renewer;
+    private final TokenCounterTtlRefresher counterRefresher;
     private volatile DynamoLockClaim claim;
     private volatile Validity validity;
     private volatile boolean renewingStopped;
@@ -43,7 +46,7 @@ public final class DynamoGrant implements Grant {
     /** This field and the next two are used on the loop only. */
     private long token;
 
-    private @Nullable CompletableFuture<End> back;
+    private @Nullable CompletableFuture<ReleaseResult> releaseResult;
     private String parkingFailure = "";
 
     /**
@@ -51,22 +54,22 @@ public final class DynamoGrant implements Grant {
      *
      * @param sent the time at which the granting write was sent
      */
-    DynamoGrant(LockQueue queue, AcquireRequest asked, DynamoLockClaim claim, long token, SendTime sent) {
+    DynamoGrant(LockQueue queue, AcquireRequest request, DynamoLockClaim claim, long token, SendTime sent) {
         this.queue = queue;
         this.backend = queue.backend();
-        this.options = asked.options();
+        this.options = request.options();
         this.claim = claim;
         this.token = token;
         this.validity = new Validity(sent, claim.leaseNanos());
-        this.renewer = new Renewer(this, queue, claim.slot(), claim.version());
-        this.counter = new CounterKeeper(backend, this, sent, claim.leaseNanos());
+        this.renewer = new DynamoLeaseRenewer(this, queue, claim.slot(), claim.version());
+        this.counterRefresher = new TokenCounterTtlRefresher(backend, this, sent, claim.leaseNanos());
     }
 
     /** Returns the caller's lease, and starts its renewals and the watch on its deadline. Called on the loop. */
     BackendLease begin() {
         BackendLease begun = new BackendLease(backend, this, name(), token, permits() == capacity());
         lease = begun;
-        backend.remember(this);
+        backend.register(this);
         renewer.schedule();
         begun.watch();
         return begun;
@@ -90,13 +93,13 @@ public final class DynamoGrant implements Grant {
     }
 
     /** Sets the token that was allocated for this grant. */
-    void number(long drawn) {
-        token = drawn;
+    void setToken(long allocated) {
+        token = allocated;
     }
 
     /** Returns the slot of the grant, with every version that it may have in the table. Called on the loop. */
-    GrantReference holding() {
-        return renewer.holding();
+    GrantReference reference() {
+        return renewer.reference();
     }
 
     /** Returns whether the caller has the lease and it has not ended. */
@@ -154,7 +157,10 @@ public final class DynamoGrant implements Grant {
         return done;
     }
 
-    /** Notes that a renewal is being sent. If it shortens the lease, it counts even without a response. Called on the loop. */
+    /**
+     * Records that a renewal is being sent. If it shortens the lease, it counts even without a response. Called on the
+     * loop.
+     */
     void renewing(Validity next) {
         BackendLease held = lease;
         if (held != null && next.leftNanos(backend.time()) < leftNanos()) {
@@ -166,7 +172,7 @@ public final class DynamoGrant implements Grant {
     /** Restarts the lease after a confirmed renewal. Called on the loop. */
     void renewed(Validity confirmed) {
         validity = confirmed;
-        counter.keep();
+        counterRefresher.refreshIfDue();
     }
 
     @Override
@@ -176,26 +182,26 @@ public final class DynamoGrant implements Grant {
 
     // ------------------------------------------------------------------------------------------ guarded writes
 
-    /** Accepts a write of a record under this grant, and returns at once; see {@link GuardedWrites}. */
-    public <T> CompletableFuture<T> guardedWrite(Function<GuardedWrites.Turn, CompletableFuture<T>> write) {
+    /** Accepts a write of a record under this grant, and returns at once; see {@link GuardedWriteQueue}. */
+    public <T> CompletableFuture<T> guardedWrite(Function<GuardedWriteQueue.TransactionSender, CompletableFuture<T>> write) {
         return backend.guardedWrite(name(), write);
     }
 
     /** Returns whether accepted writes may still be sent. That is also so while a release waits for them. Called on the loop. */
     public boolean mayBeHeld() {
-        return back == null && leftNanos() > 0;
+        return releaseResult == null && leftNanos() > 0;
     }
 
     /** Whether guarded writes must wait, because this grant is being renewed or parked. Called on the loop. */
-    boolean goesBeforeWrites() {
-        return back != null || renewer.isDue();
+    boolean blocksGuardedWrites() {
+        return releaseResult != null || renewer.isDue();
     }
 
     /** Runs a task on the loop when the accepted writes have ended, but early enough for a release within the lease. */
     private void afterWrites(Runnable task) {
         backend.onLoop(() -> {
-            long left = back == null ? leftNanos() : 0;
-            long reserve = Math.min(left / RELEASE_PART, backend.callNanos(leaseNanos()));
+            long left = releaseResult == null ? leftNanos() : 0;
+            long reserve = Math.min(left / RELEASE_RESERVE_DIVISOR, backend.callNanos(leaseNanos()));
             if (left > 0) {
                 backend.after(queue.writes().allEnded(), left - reserve, task);
             } else {
@@ -215,32 +221,35 @@ public final class DynamoGrant implements Grant {
         if (validity.since().hasSlept(backend.time(), leaseNanos() / 2)) {
             return LossReason.SUSPENDED;
         }
-        return renewer.isInTrouble() ? LossReason.SERVER_UNREACHABLE : LossReason.EXPIRED;
+        return renewer.isFailingOrPending() ? LossReason.SERVER_UNREACHABLE : LossReason.EXPIRED;
     }
 
-    /** If only the validity has ended, the grant is still in the table. It is given back when the rest of the lease has passed too. */
+    /**
+     * If only the validity has ended, the grant is still in the table. It is released when the rest of the lease has
+     * passed too.
+     */
     @Override
     public void ended(boolean overdue) {
         // No more renewals are due, so the writes that wait for one can go on.
         backend.onLoop(queue.writes()::advance);
         if (overdue) {
             backend.onLoop(() -> {
-                renewer.tellAll();
-                backend.onLoopAfter(() -> giveBack(0, false), Math.max(0, leaseNanos() - elapsedNanos()));
+                renewer.failWaitingCalls();
+                backend.onLoopAfter(() -> startRelease(0, false), Math.max(0, leaseNanos() - elapsedNanos()));
             });
         }
     }
 
     /** Ends the lease, since the grant is no longer in the table. Called on the loop. */
-    void gone(LossReason reason) {
+    void onRemoved(LossReason reason) {
         lose(reason);
         renewer.stop();
-        backend.forget(this);
-        back = CompletableFuture.completedFuture(End.WAS_LOST);
+        backend.unregister(this);
+        releaseResult = CompletableFuture.completedFuture(ReleaseResult.WAS_LOST);
         queue.drop(this);
     }
 
-    /** Tells the holder that the client is closed. The grant is released afterwards. */
+    /** Notifies the holder that the client is closed. The grant is released afterwards. */
     void clientClosed() {
         lose(LossReason.CLIENT_CLOSED);
     }
@@ -268,42 +277,42 @@ public final class DynamoGrant implements Grant {
     @Override
     public CompletableFuture<Boolean> release(boolean unused, Optional<LossReason> lost) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
-        afterWrites(() -> giveBack(Math.max(0, leftNanos()), unused).thenAccept(end -> {
-            if (end == End.UNKNOWN) {
+        afterWrites(() -> startRelease(Math.max(0, leftNanos()), unused).thenAccept(end -> {
+            if (end == ReleaseResult.UNKNOWN) {
                 done.completeExceptionally(unconfirmed("released"));
             } else {
-                done.complete(end == End.GONE);
+                done.complete(end == ReleaseResult.REMOVED);
             }
         }));
         return done;
     }
 
     /**
-     * Gives the grant back for the holder or the closing client. Called on the loop. A second call does nothing, unless
-     * it ends a minimum time that still runs.
+     * Releases the grant for the holder or the closing client. Called on the loop. A second call does nothing, unless
+     * it ends a minimum hold time that still runs.
      *
-     * @param oursForNanos how long no other client can have taken the grant away
-     * @param unused whether the holder did nothing under the lock. Then the minimum time does not count, even if the
-     *     lease has ended
+     * @param exclusiveNanos how long no other client can have removed the grant
+     * @param unused whether the holder did nothing under the lock. Then the minimum hold time does not count, even if
+     *     the lease has ended
      */
-    CompletableFuture<End> giveBack(long oursForNanos, boolean unused) {
-        boolean lasts = claim.takenUntilMillis() > backend.time().wallMillis();
-        CompletableFuture<End> known = back;
-        if (known == null || (unused && lasts)) {
+    CompletableFuture<ReleaseResult> startRelease(long exclusiveNanos, boolean unused) {
+        boolean minHoldRunning = claim.takenUntilMillis() > backend.time().wallMillis();
+        CompletableFuture<ReleaseResult> known = releaseResult;
+        if (known == null || (unused && minHoldRunning)) {
             renewer.stop();
-            backend.forget(this);
-            known = lasts && !unused
-                    ? park(claim.ended(backend.random().version()), backend.patienceNanos(leaseNanos()))
-                    : queue.giveBack(this, oursForNanos).done;
-            back = known;
+            backend.unregister(this);
+            known = minHoldRunning && !unused
+                    ? park(claim.ended(backend.random().version()), backend.retryTimeoutNanos(leaseNanos()))
+                    : queue.release(this, exclusiveNanos).done;
+            releaseResult = known;
         }
         return known;
     }
 
     /** Leaves the grant in the table, without a holder. */
-    private CompletableFuture<End> park(DynamoLockClaim parked, long patienceNanos) {
-        HandOffWriter parking = new HandOffWriter(this, queue, parked, patienceNanos);
-        renewer.alsoKnownAs(parked.version());
+    private CompletableFuture<ReleaseResult> park(DynamoLockClaim parked, long timeoutNanos) {
+        HandOffWriter parking = new HandOffWriter(this, queue, parked, timeoutNanos);
+        renewer.addPossibleVersion(parked.version());
         return parking.begin().whenComplete((end, never) -> parkingFailure = parking.failure());
     }
 
@@ -316,29 +325,29 @@ public final class DynamoGrant implements Grant {
 
     private void parkFor(Duration adoptable, CompletableFuture<Optional<String>> outcome) {
         renewer.stop();
-        renewer.tellAll();
-        backend.forget(this);
-        back = CompletableFuture.completedFuture(End.GONE);
-        // Retry only while no other client can have taken the grant away.
-        long patience = Math.min(backend.patienceNanos(leaseNanos()), leftNanos());
-        DynamoLockClaim parked = backend.timed(claim.handedOff(backend.random().version(), adoptable.toNanos()), patience);
-        park(parked, patience).thenAccept(end -> {
-            if (end == End.GONE) {
+        renewer.failWaitingCalls();
+        backend.unregister(this);
+        releaseResult = CompletableFuture.completedFuture(ReleaseResult.REMOVED);
+        // Retry only while no other client can have removed the grant.
+        long timeout = Math.min(backend.retryTimeoutNanos(leaseNanos()), leftNanos());
+        DynamoLockClaim parked = backend.withLeaseEnd(claim.handedOff(backend.random().version(), adoptable.toNanos()), timeout);
+        park(parked, timeout).thenAccept(end -> {
+            if (end == ReleaseResult.REMOVED) {
                 outcome.complete(Optional.of(backend.layout().handOffText(name(), parked.version(), options)));
-            } else if (end == End.WAS_LOST) {
+            } else if (end == ReleaseResult.WAS_LOST) {
                 outcome.complete(Optional.empty());
             } else {
                 // The caller never gets the hand-off text, so no process could adopt the grant.
-                back = null;
-                giveBack(0, false);
+                releaseResult = null;
+                startRelease(0, false);
                 outcome.completeExceptionally(unconfirmed("handed off"));
             }
         });
     }
 
-    private IndeterminateException unconfirmed(String what) {
-        String why = parkingFailure.isEmpty() ? queue.trouble() : parkingFailure;
-        return new IndeterminateException("the lease on '" + name() + "' was perhaps " + what
+    private IndeterminateException unconfirmed(String action) {
+        String why = parkingFailure.isEmpty() ? queue.failureReason() : parkingFailure;
+        return new IndeterminateException("the lease on '" + name() + "' was perhaps " + action
                 + ": the table did not confirm it; if not, it ends by itself" + (why.isEmpty() ? "" : ": " + why));
     }
 }

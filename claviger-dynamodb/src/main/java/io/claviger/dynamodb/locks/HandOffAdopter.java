@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes over a grant that was parked in the table by a hand-off. Runs on the client's {@link Loop}; only
+ * Takes over a grant that was parked in the table by a hand-off. Runs on the client's {@link BackendEventLoop}; only
  * {@link #outcome} is thread-safe.
  */
 final class HandOffAdopter {
@@ -30,7 +30,7 @@ final class HandOffAdopter {
     private final LockQueue queue;
     private final LockItemLayout.ParsedHandOff handOff;
     private final long leaseNanos;
-    private final long giveUpNanos;
+    private final long deadlineNanos;
 
     /** The versions that the grant may have: the ticket, and the version of each write that this adoption has sent. */
     private final List<String> versions = new ArrayList<>();
@@ -42,7 +42,7 @@ final class HandOffAdopter {
         this.queue = queue;
         this.handOff = handOff;
         this.leaseNanos = backend.leaseNanos(handOff.options());
-        this.giveUpNanos = backend.time().nanoTime() + backend.patienceNanos(leaseNanos);
+        this.deadlineNanos = backend.time().nanoTime() + backend.retryTimeoutNanos(leaseNanos);
         versions.add(handOff.ticket());
     }
 
@@ -60,9 +60,9 @@ final class HandOffAdopter {
         send(new StoredGrant("", handOff.ticket(), 0, 1, 0, "", ""), 1, null);
     }
 
-    private void send(StoredGrant parked, int capacity, @Nullable LockItemView seen) {
+    private void send(StoredGrant parked, int capacity, @Nullable LockItemView lastView) {
         SendTime sent = SendTime.now(backend.time());
-        DynamoLockClaim claim = backend.timed(new DynamoLockClaim(
+        DynamoLockClaim claim = backend.withLeaseEnd(new DynamoLockClaim(
                 handOff.name(),
                 parked.slot(),
                 backend.firstVersion(handOff.name()),
@@ -73,69 +73,69 @@ final class HandOffAdopter {
                 "",
                 parked.takenUntilMillis(),
                 0));
-        ConditionalItemWrite write = backend.layout().adopt(claim, new GrantReference(parked.slot(), versions), seen);
+        ConditionalItemWrite write = backend.layout().adopt(claim, new GrantReference(parked.slot(), versions), lastView);
         versions.add(claim.version());
-        backend.write(write, backend.callNanos(leaseNanos), answer -> {
-            if (answer instanceof DynamoOutcome.Success done) {
-                decide(claim, sent, backend.layout().view(done.item()), seen);
-            } else if (answer instanceof DynamoOutcome.ConditionFailed refused) {
-                decide(claim, sent, backend.layout().view(refused.item()), seen);
-            } else if (answer instanceof DynamoOutcome.Failed failed) {
-                failed(parked, capacity, seen, failed);
+        backend.write(write, backend.callNanos(leaseNanos), result -> {
+            if (result instanceof DynamoOutcome.Success success) {
+                decide(claim, sent, backend.layout().view(success.item()), lastView);
+            } else if (result instanceof DynamoOutcome.ConditionFailed refused) {
+                decide(claim, sent, backend.layout().view(refused.item()), lastView);
+            } else if (result instanceof DynamoOutcome.Failed failed) {
+                failed(parked, capacity, lastView, failed);
             }
         });
     }
 
     private void decide(DynamoLockClaim claim, SendTime sent, LockItemView view, @Nullable LockItemView before) {
-        Optional<StoredGrant> mine = view.grantOf(claim);
-        if (mine.isPresent()) {
-            if (backend.service().isTooEarly(claim)) {
-                // Another client could take the grant away too soon, so this client adopts it once more.
-                send(mine.get(), view.capacity(), view);
+        Optional<StoredGrant> ownGrant = view.grantOf(claim);
+        if (ownGrant.isPresent()) {
+            if (backend.serviceClock().isTooEarly(claim)) {
+                // Another client could remove the grant too soon, so this client adopts it once more.
+                send(ownGrant.get(), view.capacity(), view);
             } else {
-                adopted(claim, mine.get(), sent);
+                adopted(claim, ownGrant.get(), sent);
             }
             return;
         }
         Optional<StoredGrant> parked = view.grants().stream()
                 .filter(grant -> !grant.slot().isEmpty() && versions.contains(grant.version()))
                 .findFirst();
-        boolean isNews = before == null || !view.version().equals(before.version());
-        if (parked.isPresent() && isNews && backend.time().nanoTime() - giveUpNanos < 0) {
+        boolean hasChanged = before == null || !view.version().equals(before.version());
+        if (parked.isPresent() && hasChanged && backend.time().nanoTime() - deadlineNanos < 0) {
             send(parked.get(), view.capacity(), view);
         } else {
-            fail(vain());
+            fail(notAdoptable());
         }
     }
 
-    private RejectedException vain() {
+    private RejectedException notAdoptable() {
         return new RejectedException("the handed-off lease on '" + handOff.name()
                 + "' cannot be adopted: somebody else adopted it, or its time has passed");
     }
 
     private void adopted(DynamoLockClaim claim, StoredGrant grant, SendTime sent) {
-        AcquireRequest asked = new AcquireRequest(
+        AcquireRequest request = new AcquireRequest(
                 handOff.name(), claim.permits(), claim.capacity(), handOff.options(), Optional.empty());
         DynamoLockClaim held = claim.takenUntil(grant.takenUntilMillis());
-        DynamoGrant lease = new DynamoGrant(queue, asked, held, grant.token(), sent);
+        DynamoGrant lease = new DynamoGrant(queue, request, held, grant.token(), sent);
         queue.add(lease);
         if (lease.leftNanos() <= 0) {
             // This process was paused for so long that another client may hold the lock by now.
-            lease.giveBack(0, false);
-            fail(vain());
+            lease.startRelease(0, false);
+            fail(notAdoptable());
             return;
         }
-        Optional<String> tokens = backend.layout().counterKey(handOff.name());
-        if (tokens.isPresent()) {
-            new TokenDraw(backend, lease, tokens.get(), why -> numbered(lease, why)).begin();
+        Optional<String> counterKey = backend.layout().counterKey(handOff.name());
+        if (counterKey.isPresent()) {
+            new FencingTokenAllocator(backend, lease, counterKey.get(), why -> onTokenAllocated(lease, why)).begin();
         } else {
             deliver(lease);
         }
     }
 
-    private void numbered(DynamoGrant lease, Optional<ClavigerException> why) {
+    private void onTokenAllocated(DynamoGrant lease, Optional<ClavigerException> why) {
         if (why.isPresent()) {
-            lease.giveBack(Math.max(0, lease.leftNanos()), false);
+            lease.startRelease(Math.max(0, lease.leftNanos()), false);
             fail(why.get());
         } else {
             deliver(lease);
@@ -149,12 +149,12 @@ final class HandOffAdopter {
         }
     }
 
-    private void failed(StoredGrant parked, int capacity, @Nullable LockItemView seen, DynamoOutcome.Failed why) {
-        long pause = PollBudget.pauseNanos(++failures, backend.random());
+    private void failed(StoredGrant parked, int capacity, @Nullable LockItemView lastView, DynamoOutcome.Failed why) {
+        long backoff = PollRateLimiter.backoffNanos(++failures, backend.random());
         if (why.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
             fail(new RejectedException("'" + handOff.name() + "' cannot be adopted: " + why.message()));
-        } else if (backend.time().nanoTime() + pause - giveUpNanos < 0) {
-            backend.onLoopAfter(() -> send(parked, capacity, seen), pause);
+        } else if (backend.time().nanoTime() + backoff - deadlineNanos < 0) {
+            backend.onLoopAfter(() -> send(parked, capacity, lastView), backoff);
         } else {
             fail(
                     why.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE

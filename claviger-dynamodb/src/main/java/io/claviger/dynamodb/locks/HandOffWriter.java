@@ -4,44 +4,44 @@ import io.claviger.dynamodb.items.DynamoLockClaim;
 import io.claviger.dynamodb.items.GrantReference;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
-import io.claviger.dynamodb.locks.Returned.End;
+import io.claviger.dynamodb.locks.PendingRelease.ReleaseResult;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Parks a grant in the table. It then has no holder, but its permits stay taken until another process adopts it or its
- * minimum time has passed. Used on the client's {@link Loop} only.
+ * minimum hold time has passed. Used on the client's {@link BackendEventLoop} only.
  */
 final class HandOffWriter {
-    private final CompletableFuture<End> done = new CompletableFuture<>();
+    private final CompletableFuture<ReleaseResult> done = new CompletableFuture<>();
     private final DynamoGrant lease;
     private final LockQueue queue;
     private final DynamoBackend backend;
     private final GrantReference held;
     private final DynamoLockClaim parked;
-    private final long giveUpNanos;
+    private final long deadlineNanos;
     private int failures;
     private String failure = "";
 
     /**
-     * Creates a parking; {@link #begin} starts it.
+     * Creates the writer; {@link #begin} starts it.
      *
      * @param parked the grant after the write
-     * @param patienceNanos how long to retry a failed write
+     * @param retryTimeoutNanos how long to retry a failed write
      */
-    HandOffWriter(DynamoGrant lease, LockQueue queue, DynamoLockClaim parked, long patienceNanos) {
+    HandOffWriter(DynamoGrant lease, LockQueue queue, DynamoLockClaim parked, long retryTimeoutNanos) {
         this.lease = lease;
         this.queue = queue;
         this.backend = queue.backend();
-        this.held = lease.holding();
+        this.held = lease.reference();
         this.parked = parked;
-        this.giveUpNanos = backend.time().nanoTime() + patienceNanos;
+        this.deadlineNanos = backend.time().nanoTime() + retryTimeoutNanos;
     }
 
     /**
      * Starts the write. The future completes with the end of the holder's lease, when the table has confirmed it or the
-     * retries are over.
+     * retries have timed out.
      */
-    CompletableFuture<End> begin() {
+    CompletableFuture<ReleaseResult> begin() {
         send();
         return done;
     }
@@ -53,35 +53,35 @@ final class HandOffWriter {
 
     private void send() {
         ConditionalItemWrite write = backend.layout().park(parked, held);
-        backend.write(write, backend.callNanos(lease.leaseNanos()), answer -> {
-            if (answer instanceof DynamoOutcome.Success || isMine(answer)) {
-                end(End.GONE);
-            } else if (answer instanceof DynamoOutcome.ConditionFailed) {
-                end(End.WAS_LOST);
+        backend.write(write, backend.callNanos(lease.leaseNanos()), outcome -> {
+            if (outcome instanceof DynamoOutcome.Success || wasAppliedByCopy(outcome)) {
+                end(ReleaseResult.REMOVED);
+            } else if (outcome instanceof DynamoOutcome.ConditionFailed) {
+                end(ReleaseResult.WAS_LOST);
             } else {
-                failed((DynamoOutcome.Failed) answer);
+                failed((DynamoOutcome.Failed) outcome);
             }
         });
     }
 
-    private boolean isMine(DynamoOutcome answer) {
-        return answer instanceof DynamoOutcome.ConditionFailed refused
+    private boolean wasAppliedByCopy(DynamoOutcome outcome) {
+        return outcome instanceof DynamoOutcome.ConditionFailed refused
                 && backend.layout().view(refused.item()).grantOf(parked).isPresent();
     }
 
     private void failed(DynamoOutcome.Failed why) {
         failure = why.message();
-        long pause = PollBudget.pauseNanos(++failures, backend.random());
-        boolean inTime = backend.time().nanoTime() + pause - giveUpNanos < 0;
+        long backoff = PollRateLimiter.backoffNanos(++failures, backend.random());
+        boolean inTime = backend.time().nanoTime() + backoff - deadlineNanos < 0;
         if (why.effect() != DynamoOutcome.WriteEffect.HOPELESS && inTime) {
-            backend.onLoopAfter(this::send, pause);
+            backend.onLoopAfter(this::send, backoff);
         } else {
-            end(End.UNKNOWN);
+            end(ReleaseResult.UNKNOWN);
         }
     }
 
-    private void end(End how) {
+    private void end(ReleaseResult result) {
         queue.drop(lease);
-        done.complete(how);
+        done.complete(result);
     }
 }

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Reads the holders of a name from the table. Runs on the client's {@link Loop}.
+ * Reads the holders of a name from the table. Runs on the client's {@link BackendEventLoop}.
  *
  * <p>If the tokens are in a separate item, no single read returns a holder with its token. The query then reads the
  * token counter first and the lock second, and checks that they belong together. If they do not, the response is an
@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  * lists the exceptions under S2 for DynamoDB.
  */
 final class HoldersQuery {
-    private final CompletableFuture<List<Holder>> answer = new CompletableFuture<>();
+    private final CompletableFuture<List<Holder>> result = new CompletableFuture<>();
     private final DynamoBackend backend;
     private final String name;
 
@@ -34,23 +34,25 @@ final class HoldersQuery {
         this.name = name;
     }
 
-    CompletableFuture<List<Holder>> ask() {
+    CompletableFuture<List<Holder>> query() {
         backend.onLoop(() -> backend.layout()
                 .counterKey(name)
-                .ifPresentOrElse(this::readWithCounter, () -> readLock(view -> answer.complete(holders(view, 1)))));
-        return answer;
+                .ifPresentOrElse(this::readWithCounter, () -> readLock(view -> result.complete(holders(view, 1)))));
+        return result;
     }
 
-    /** Returns the holders in a state that is known already, or asks if their token is in a separate item. */
+    /**
+     * Returns the holders in a state that is known already, or queries the table if their token is in a separate item.
+     */
     CompletableFuture<List<Holder>> from(LockItemView view) {
         List<Holder> holders = holders(view, 1);
         return holders.isEmpty() || backend.layout().counterKey(name).isEmpty()
                 ? CompletableFuture.completedFuture(holders)
-                : ask();
+                : query();
     }
 
     static ClavigerException failure(String name, DynamoOutcome.Failed failed) {
-        return ReadFailures.of("'" + name + "' could not be looked at", failed);
+        return ReadFailureConverter.toException("'" + name + "' could not be looked at", failed);
     }
 
     private void readWithCounter(String key) {
@@ -59,14 +61,14 @@ final class HoldersQuery {
                 counter -> readLock(view -> {
                     List<Holder> holders = holders(view, counter.token());
                     if (holders.isEmpty()) {
-                        answer.complete(holders);
+                        result.complete(holders);
                     } else if (GrantVersionCodec.hasAllocationMark(view.version())) {
-                        answer.complete(counter.grant().equals(view.version()) ? holders : List.of());
+                        result.complete(counter.grant().equals(view.version()) ? holders : List.of());
                     } else {
                         // This holder has renewed or parked its grant, or never allocates. It may have allocated since
                         // the
                         // first read.
-                        readCounter(key, again -> answer.complete(again.equals(counter) ? holders : List.of()));
+                        readCounter(key, reread -> result.complete(reread.equals(counter) ? holders : List.of()));
                     }
                 }));
     }
@@ -76,22 +78,22 @@ final class HoldersQuery {
     }
 
     /** The newest token of the name, and the first version of the grant that allocated it. */
-    private record Counter(long token, String grant) {}
+    private record TokenCounterState(long token, String grant) {}
 
-    private void readCounter(String key, Consumer<Counter> then) {
+    private void readCounter(String key, Consumer<TokenCounterState> then) {
         read(key, found -> {
             DynamoItem item = found.orElse(DynamoItem.EMPTY);
             long token = item.longValue(NativeItemLayout.TOKEN, 0);
-            then.accept(new Counter(NativeItemLayout.isToken(token) ? token : 1, item.text(NativeItemLayout.KEY, "")));
+            then.accept(new TokenCounterState(NativeItemLayout.isToken(token) ? token : 1, item.text(NativeItemLayout.KEY, "")));
         });
     }
 
     private void read(String key, Consumer<Optional<DynamoItem>> then) {
         backend.read(key, backend.queryNanos(), outcome -> {
-            if (outcome instanceof DynamoOutcome.Success done) {
-                then.accept(done.item());
+            if (outcome instanceof DynamoOutcome.Success success) {
+                then.accept(success.item());
             } else if (outcome instanceof DynamoOutcome.Failed failed) {
-                answer.completeExceptionally(failure(name, failed));
+                result.completeExceptionally(failure(name, failed));
             }
         });
     }

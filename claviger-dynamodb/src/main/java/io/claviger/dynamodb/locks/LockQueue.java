@@ -11,7 +11,7 @@ import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.dynamodb.items.LockItemView;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
-import io.claviger.dynamodb.locks.ReturnedGrants.Cause;
+import io.claviger.dynamodb.locks.PendingReleaseTracker.RemovalCause;
 import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
 import io.claviger.engine.Rejection;
@@ -29,34 +29,34 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One client's queue for one name, with the waiting requests, the leases, and the last known state of the item. Used on
- * the client's {@link Loop} only.
+ * the client's {@link BackendEventLoop} only.
  *
  * <p><b>Requests.</b> All waiters of a client share one request to the table. It is for the oldest waiter. If other
- * clients keep the oldest waiting, it can be for a smaller request that fits. When the client gives back a lease, the
+ * clients keep the oldest waiting, it can be for a smaller request that fits. When the client releases a lease, the
  * same write grants the lock to the oldest waiter.
  *
  * <p><b>Polling.</b> The first request for a waiter is a write. If the table refuses it, the response shows the current
  * holders. From then on the client only reads. It writes again when a write can succeed: when permits are free, or when
- * a grant may be taken away (see {@link LeaseObserver}).
+ * a grant may be removed (see {@link LeaseExpiryTracker}).
  */
 final class LockQueue {
     /** How many requests to the table a try may take while it loses races for free permits. */
-    private static final int MAX_TRIES = 10;
+    private static final int MAX_REQUESTS_PER_TRY = 10;
 
     private final DynamoBackend backend;
     private final String name;
     private final PollSchedule polls;
-    private final LeaseObserver observed;
-    private final Set<DynamoRequest> waiting = new LinkedHashSet<>();
+    private final LeaseExpiryTracker expiryTracker;
+    private final Set<DynamoLockRequest> waiting = new LinkedHashSet<>();
     private final List<DynamoGrant> held = new ArrayList<>();
-    private final ReturnedGrants returned = new ReturnedGrants();
-    private final List<CompletableFuture<Void>> whenQuiet = new ArrayList<>();
-    private final Exchange table;
-    private final GuardedWrites writes;
-    private int drawing;
+    private final PendingReleaseTracker releases = new PendingReleaseTracker();
+    private final List<CompletableFuture<Void>> drainListeners = new ArrayList<>();
+    private final LockItemRequestSender sender;
+    private final GuardedWriteQueue writes;
+    private int allocatingTokens;
     private int adopting;
 
-    /** Whether the next request waits because too many others are under way. */
+    /** Whether the next request waits because too many others are in flight. */
     private boolean waitsForLimit;
 
     private boolean countsInLimit;
@@ -66,10 +66,10 @@ final class LockQueue {
     LockQueue(DynamoBackend backend, String name) {
         this.backend = backend;
         this.name = name;
-        this.observed = new LeaseObserver(backend.time(), backend.service());
+        this.expiryTracker = new LeaseExpiryTracker(backend.time(), backend.serviceClock());
         this.polls = new PollSchedule(backend.settings().requestsPerSecond(), backend.random(), now());
-        this.table = new Exchange(backend, name, observed, returned, polls, this::failed, this::answered);
-        this.writes = new GuardedWrites(name, backend::onLoop, this::goesBeforeWrites, this::pump);
+        this.sender = new LockItemRequestSender(backend, name, expiryTracker, releases, polls, this::failed, this::onRequestEnded);
+        this.writes = new GuardedWriteQueue(name, backend::onLoop, this::blocksGuardedWrites, this::pump);
     }
 
     String name() {
@@ -80,40 +80,40 @@ final class LockQueue {
         return backend;
     }
 
-    GuardedWrites writes() {
+    GuardedWriteQueue writes() {
         return writes;
     }
 
-    private boolean goesBeforeWrites() {
-        return !returned.isEmpty() || held.stream().anyMatch(DynamoGrant::goesBeforeWrites);
+    private boolean blocksGuardedWrites() {
+        return !releases.isEmpty() || held.stream().anyMatch(DynamoGrant::blocksGuardedWrites);
     }
 
     /** Returns why the last request failed; empty = it succeeded. */
-    String trouble() {
-        return table.trouble();
+    String failureReason() {
+        return sender.failureReason();
     }
 
     /** Whether the queue can be dropped. Only the last known state of the item would be lost. */
     boolean isIdle() {
-        return !table.isBusy()
+        return !sender.isBusy()
                 && waiting.isEmpty()
                 && held.isEmpty()
-                && returned.isEmpty()
+                && releases.isEmpty()
                 && adopting == 0
                 && writes.isEmpty();
     }
 
-    /** Returns a future that completes when no request is under way and all leases are given back. */
-    CompletableFuture<Void> quiet() {
+    /** Returns a future that completes when no request is in flight and all leases are released. */
+    CompletableFuture<Void> whenDrained() {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        whenQuiet.add(done);
+        drainListeners.add(done);
         pump();
         return done;
     }
 
     // ------------------------------------------------------------------------------------------ requests and leases
 
-    void ask(DynamoRequest request) {
+    void acquire(DynamoLockRequest request) {
         if (waiting.size() >= Limits.MAX_WAITERS_PER_NAME) {
             request.fail(new RejectedException("'" + name + "' has " + Limits.MAX_WAITERS_PER_NAME
                     + " waiters in this client, which is the limit; try again later"));
@@ -122,44 +122,47 @@ final class LockQueue {
         if (waiting.isEmpty()) {
             polls.restart();
         }
-        table.leaseIs(request.leaseNanos);
-        request.born = table.operations();
+        sender.recordLease(request.leaseNanos);
+        request.createdAtOperation = sender.operations();
         request.sinceNanos = now();
         waiting.add(request);
-        limit(request);
+        startTimeout(request);
         pump();
     }
 
     /**
      * Starts the timer that ends the waiting. A try does not wait for the lock. But if too many requests
-     * are under way, it waits for as long as one call may take.
+     * are in flight, it waits for as long as one call may take.
      */
-    private void limit(DynamoRequest request) {
+    private void startTimeout(DynamoLockRequest request) {
         Optional<Long> limit =
                 request.isTry() ? Optional.of(backend.callNanos(request.leaseNanos)) : request.waitLimitNanos();
-        limit.ifPresent(nanos -> request.setLimit(backend.onLoopAfter(() -> limitPassed(request), nanos)));
+        limit.ifPresent(nanos -> request.setTimeoutTimer(backend.onLoopAfter(() -> onTimeout(request), nanos)));
     }
 
-    private void limitPassed(DynamoRequest request) {
+    private void onTimeout(DynamoLockRequest request) {
         if (request.isTry() && !waitsForLimit && waiting.contains(request)) {
-            limit(request);
+            startTimeout(request);
             return;
         }
         if (waiting.remove(request)) {
-            String trouble = waitsForLimit
+            String failureReason = waitsForLimit
                     ? "too many requests of this client are unanswered"
-                    : request.wasted.isEmpty() ? table.trouble() : request.wasted;
-            if (trouble.isEmpty()) {
+                    : request.unusedGrantReason.isEmpty() ? sender.failureReason() : request.unusedGrantReason;
+            if (failureReason.isEmpty()) {
                 request.refuse();
             } else {
-                request.fail(unavailable(trouble));
+                request.fail(unavailable(failureReason));
             }
             pump();
         }
     }
 
-    /** Removes a request that its caller has cancelled. If it is granted at the same time, the grant goes to the next waiter or back. */
-    void withdraw(DynamoRequest request) {
+    /**
+     * Removes a request that its caller has cancelled. If it is granted at the same time, the grant goes to the next
+     * waiter or is released.
+     */
+    void withdraw(DynamoLockRequest request) {
         waiting.remove(request);
         request.refuse();
         pump();
@@ -167,7 +170,7 @@ final class LockQueue {
 
     /** Fails all waiting requests. */
     void failAll(ClavigerException why) {
-        List<DynamoRequest> all = List.copyOf(waiting);
+        List<DynamoLockRequest> all = List.copyOf(waiting);
         waiting.clear();
         all.forEach(request -> request.fail(why));
     }
@@ -194,25 +197,25 @@ final class LockQueue {
     }
 
     /**
-     * Gives a grant back, or passes it on to the next waiter of this client. Its minimum time no longer counts.
+     * Releases a grant, or transfers it to the next waiter of this client. Its minimum hold time no longer counts.
      *
-     * @param oursForNanos how long no other client can have taken the grant away
+     * @param exclusiveNanos how long no other client can have removed the grant
      */
-    Returned giveBack(DynamoGrant lease, long oursForNanos) {
+    PendingRelease release(DynamoGrant lease, long exclusiveNanos) {
         held.remove(lease);
-        table.leaseIs(lease.leaseNanos());
-        Returned back = new Returned(
-                lease.holding(),
-                now() + oursForNanos,
-                now() + backend.patienceNanos(lease.leaseNanos()),
-                table.operations());
-        returned.add(back);
+        sender.recordLease(lease.leaseNanos());
+        PendingRelease pending = new PendingRelease(
+                lease.reference(),
+                now() + exclusiveNanos,
+                now() + backend.retryTimeoutNanos(lease.leaseNanos()),
+                sender.operations());
+        releases.add(pending);
         pump();
-        return back;
+        return pending;
     }
 
     void renewed(String slot, String version) {
-        observed.renewed(slot, version, now());
+        expiryTracker.renewed(slot, version, now());
     }
 
     // ------------------------------------------------------------------------------------------ the next step
@@ -220,34 +223,34 @@ final class LockQueue {
     /** Does everything that can be done now, and starts a timer for the next step. */
     void pump() {
         waitsForLimit = false;
-        if (!table.isBusy()) {
+        if (!sender.isBusy()) {
             stopTimer();
         }
         advance();
         if (!waitsForLimit) {
-            backend.limit().forget(this);
+            backend.limiter().forget(this);
         }
         writes.advance();
     }
 
     private void advance() {
-        while (!table.isBusy() && !waitsForLimit) {
+        while (!sender.isBusy() && !waitsForLimit) {
             long now = now();
-            returned.giveUp(now);
-            DynamoRequest eldest = waiting.isEmpty() ? null : waiting.iterator().next();
-            if (eldest == null || mustRest(eldest, now)) {
-                rest(eldest != null, now);
+            releases.giveUp(now);
+            DynamoLockRequest oldest = waiting.isEmpty() ? null : waiting.iterator().next();
+            if (oldest == null || mustYield(oldest, now)) {
+                releaseOrIdle(oldest != null, now);
                 return;
             }
-            DynamoRequest head = decide(eldest, now).letsOthersPass() ? fitting(eldest, now) : eldest;
+            DynamoLockRequest head = decide(oldest, now).allowsBypass() ? firstFitting(oldest, now) : oldest;
             AcquireDecision decision = decide(head, now);
-            switch (decision.next(table.hasAnsweredSince(head.born))) {
-                case ACQUIRE -> whenAllowed(() -> ask(head, decision.removable()));
-                case READ -> whenAllowed(() -> look(head));
-                case REMOVE_EXPIRED -> whenAllowed(() -> sweep(head, decision.removable()));
-                case REJECT_CAPACITY -> reject(head, otherCapacity(head));
+            switch (decision.next(sender.hasResponseSince(head.createdAtOperation))) {
+                case ACQUIRE -> whenAllowed(() -> acquire(head, decision.removable()));
+                case READ -> whenAllowed(() -> poll(head));
+                case REMOVE_EXPIRED -> whenAllowed(() -> removeExpired(head, decision.removable()));
+                case REJECT_CAPACITY -> reject(head, capacityMismatch(head));
                 case REJECT_OVERLOAD -> reject(head, decision.overload().orElseThrow());
-                case REJECT_FOREIGN -> reject(head, backend.layout().externalItemMessage(name));
+                case REJECT_EXTERNAL_ITEM -> reject(head, backend.layout().externalItemMessage(name));
                 case WAIT -> {
                     if (!waitForMore(decision, now)) {
                         return;
@@ -257,22 +260,22 @@ final class LockQueue {
         }
     }
 
-    private AcquireDecision decide(DynamoRequest request, long now) {
-        return new AcquireDecision(request, backend.settings().label(), observed, held, returned, polls, now);
+    private AcquireDecision decide(DynamoLockRequest request, long now) {
+        return new AcquireDecision(request, backend.settings().label(), expiryTracker, held, releases, polls, now);
     }
 
     /** Returns the oldest request for which there is room now, or the given one if there is none. */
-    private DynamoRequest fitting(DynamoRequest otherwise, long now) {
+    private DynamoLockRequest firstFitting(DynamoLockRequest otherwise, long now) {
         return waiting.stream()
-                .filter(request -> !request.drawing && decide(request, now).isFitting())
+                .filter(request -> !request.allocatingToken && decide(request, now).fitsNow())
                 .findFirst()
                 .orElse(otherwise);
     }
 
-    /** Sends a request, or waits if too many are under way. A request that also gives a grant back never waits. */
+    /** Sends a request, or waits if too many are in flight. A request that also releases a grant never waits. */
     private void whenAllowed(Runnable request) {
-        countsInLimit = returned.isEmpty() && backend.limit().tryStart(this);
-        if (countsInLimit || !returned.isEmpty()) {
+        countsInLimit = releases.isEmpty() && backend.limiter().tryStart(this);
+        if (countsInLimit || !releases.isEmpty()) {
             request.run();
         } else {
             waitsForLimit = true;
@@ -285,8 +288,8 @@ final class LockQueue {
      */
     private boolean waitForMore(AcquireDecision decision, long now) {
         // A try must not wait, not even behind an older request.
-        List<DynamoRequest> tries = waiting.stream()
-                .filter(request -> request.isTry() && !request.drawing)
+        List<DynamoLockRequest> tries = waiting.stream()
+                .filter(request -> request.isTry() && !request.allocatingToken)
                 .toList();
         if (!tries.isEmpty()) {
             tries.forEach(request -> {
@@ -295,50 +298,50 @@ final class LockQueue {
             });
             return true;
         }
-        if (polls.pauseLeftNanos(now) > 0) {
-            wakeAfter(polls.pauseLeftNanos(now));
-        } else if (!returned.isEmpty()) {
-            table.giveBack();
-        } else if (polls.restLeftNanos(now) > 0) {
-            wakeAfter(polls.restLeftNanos(now));
+        if (polls.backoffLeftNanos(now) > 0) {
+            wakeAfter(polls.backoffLeftNanos(now));
+        } else if (!releases.isEmpty()) {
+            sender.sendReleases();
+        } else if (polls.yieldLeftNanos(now) > 0) {
+            wakeAfter(polls.yieldLeftNanos(now));
         } else {
-            wakeAfter(decision.isBlockedByOwn() ? decision.patienceLeftNanos() : decision.waitNanos());
+            wakeAfter(decision.isBlockedByOwn() ? decision.bypassDelayLeftNanos() : decision.waitNanos());
         }
         return false;
     }
 
     /** Whether this client must release the lock now, so that other clients can get it. */
-    private boolean mustRest(DynamoRequest head, long now) {
-        return head.isForAll() && !returned.isEmpty() && polls.isTurnOver(now);
+    private boolean mustYield(DynamoLockRequest head, long now) {
+        return head.isMutex() && !releases.isEmpty() && polls.isTimeSliceExpired(now);
     }
 
-    private void rest(boolean wanted, long now) {
-        if (returned.isEmpty()) {
-            if (drawing == 0 && adopting == 0 && held.isEmpty()) {
-                whenQuiet.forEach(done -> done.complete(null));
-                whenQuiet.clear();
+    private void releaseOrIdle(boolean hasWaiters, long now) {
+        if (releases.isEmpty()) {
+            if (allocatingTokens == 0 && adopting == 0 && held.isEmpty()) {
+                drainListeners.forEach(done -> done.complete(null));
+                drainListeners.clear();
             }
             backend.idle(this);
-        } else if (polls.pauseLeftNanos(now) > 0) {
-            wakeAfter(polls.pauseLeftNanos(now));
+        } else if (polls.backoffLeftNanos(now) > 0) {
+            wakeAfter(polls.backoffLeftNanos(now));
         } else {
-            table.giveBack();
-            polls.returned(wanted, now);
+            sender.sendReleases();
+            polls.released(hasWaiters, now);
         }
     }
 
-    private void reject(DynamoRequest head, String why) {
+    private void reject(DynamoLockRequest head, String why) {
         reject(head, new RejectedException(why));
     }
 
-    private void reject(DynamoRequest head, ClavigerException refusal) {
+    private void reject(DynamoLockRequest head, ClavigerException refusal) {
         waiting.remove(head);
         head.fail(refusal);
     }
 
     /** Returns the refusal that the engine would give. A table has no sessions, so the session is 0. */
-    private static ClavigerException otherCapacity(DynamoRequest head) {
-        return EngineErrorTranslator.of(head.asked, new Event.Rejected(0, Rejection.CAPACITY_MISMATCH));
+    private static ClavigerException capacityMismatch(DynamoLockRequest head) {
+        return EngineErrorTranslator.of(head.requested, new Event.Rejected(0, Rejection.CAPACITY_MISMATCH));
     }
 
     private UnavailableException unavailable(String why) {
@@ -347,79 +350,79 @@ final class LockQueue {
 
     // ------------------------------------------------------------------------------------------ requests to the table
 
-    private void ask(DynamoRequest head, Batch taken) {
-        boolean handOver = !returned.isEmpty();
-        returned.sent(taken);
+    private void acquire(DynamoLockRequest head, GrantRemovalBatch batch) {
+        boolean handOver = !releases.isEmpty();
+        releases.sent(batch);
         SendTime sent = SendTime.now(backend.time());
         DynamoLockClaim claim = backend.claim(head);
-        ConditionalItemWrite write = backend.layout().acquire(claim, observed.view(), taken.holdings());
+        ConditionalItemWrite write = backend.layout().acquire(claim, expiryTracker.view(), batch.holdings());
         head.sent++;
-        table.send(write, backend.callNanos(head.leaseNanos), (operation, outcome) -> {
+        sender.send(write, backend.callNanos(head.leaseNanos), (operation, outcome) -> {
             if (outcome instanceof DynamoOutcome.Failed failed) {
-                askFailed(head, claim, failed, operation);
+                onAcquireFailed(head, claim, failed, operation);
                 return;
             }
-            LockItemView view = table.viewAfter(outcome);
+            LockItemView view = sender.viewAfter(outcome);
             // If a refusal shows this very claim, an earlier copy of the write has granted it.
             if (view.grantOf(claim).isPresent()) {
                 granted(head, claim, sent, handOver, view, operation);
             } else {
-                table.see(view, operation, Exchange.cause(outcome));
-                overtaken(head);
+                sender.updateView(view, operation, LockItemRequestSender.cause(outcome));
+                onLostRace(head);
             }
         });
     }
 
-    /** Takes away some of the grants that block a request, when there are too many for one write. */
-    private void sweep(DynamoRequest head, Batch taken) {
-        table.release(taken, outcome -> {
+    /** Removes some of the grants that block a request, when there are too many for one write. */
+    private void removeExpired(DynamoLockRequest head, GrantRemovalBatch batch) {
+        sender.release(batch, outcome -> {
             if (outcome instanceof DynamoOutcome.ConditionFailed) {
                 head.sent++;
-                overtaken(head);
+                onLostRace(head);
             }
         });
     }
 
-    private void granted(DynamoRequest head, DynamoLockClaim claim, SendTime sent, boolean handOver, LockItemView view, long operation) {
+    private void granted(DynamoLockRequest head, DynamoLockClaim claim, SendTime sent, boolean handOver, LockItemView view, long operation) {
         // This write itself has removed the grants that it replaced.
-        table.see(view, operation, Cause.WRITE);
+        sender.updateView(view, operation, RemovalCause.WRITE);
         if (!handOver) {
-            polls.beginTurn(now());
+            polls.beginTimeSlice(now());
         }
         StoredGrant grant = view.grantOf(claim).orElseThrow();
-        DynamoGrant lease = new DynamoGrant(this, head.asked, claim, grant.token(), sent);
+        DynamoGrant lease = new DynamoGrant(this, head.requested, claim, grant.token(), sent);
         held.add(lease);
-        if (backend.service().isTooEarly(claim)) {
-            // Another client could take the grant away too soon, so the lock is requested again.
-            giveBack(lease, Math.max(0, lease.leftNanos()));
+        if (backend.serviceClock().isTooEarly(claim)) {
+            // Another client could remove the grant too soon, so the lock is requested again.
+            release(lease, Math.max(0, lease.leftNanos()));
             return;
         }
-        Optional<String> tokens = backend.layout().counterKey(name);
-        if (tokens.isPresent() && waiting.contains(head)) {
-            head.drawing = true;
-            drawing++;
-            new TokenDraw(backend, lease, tokens.get(), why -> drawn(head, lease, why)).begin();
+        Optional<String> counterKey = backend.layout().counterKey(name);
+        if (counterKey.isPresent() && waiting.contains(head)) {
+            head.allocatingToken = true;
+            allocatingTokens++;
+            new FencingTokenAllocator(backend, lease, counterKey.get(), why -> onTokenAllocated(head, lease, why)).begin();
         } else {
             deliver(head, lease);
         }
     }
 
-    private void drawn(DynamoRequest head, DynamoGrant lease, Optional<ClavigerException> why) {
-        head.drawing = false;
-        drawing--;
+    private void onTokenAllocated(DynamoLockRequest head, DynamoGrant lease, Optional<ClavigerException> why) {
+        head.allocatingToken = false;
+        allocatingTokens--;
         if (why.isPresent() && (head.isTry() || why.get() instanceof RejectedException) && waiting.remove(head)) {
             head.fail(why.get());
         }
         if (why.isPresent()) {
-            head.wasted = String.valueOf(why.get().getMessage());
-            giveBack(lease, Math.max(0, lease.leftNanos()));
+            head.unusedGrantReason = String.valueOf(why.get().getMessage());
+            release(lease, Math.max(0, lease.leftNanos()));
         } else {
             deliver(head, lease);
         }
         pump();
     }
 
-    private void deliver(DynamoRequest head, DynamoGrant lease) {
+    private void deliver(DynamoLockRequest head, DynamoGrant lease) {
         // If the response took more than half of the lease, the lock is requested again: the holder needs enough time.
         if (waiting.contains(head) && lease.leftNanos() > lease.leaseNanos() / 2) {
             waiting.remove(head);
@@ -427,38 +430,38 @@ final class LockQueue {
             return;
         }
         // One late grant may be due to a pause of this process.
-        if (!head.wasted.isEmpty() && head.isTry() && waiting.remove(head)) {
+        if (!head.unusedGrantReason.isEmpty() && head.isTry() && waiting.remove(head)) {
             head.fail(unavailable(tooSlow(head)));
         }
-        head.wasted = tooSlow(head);
-        giveBack(lease, Math.max(0, lease.leftNanos()));
+        head.unusedGrantReason = tooSlow(head);
+        release(lease, Math.max(0, lease.leftNanos()));
     }
 
-    private static String tooSlow(DynamoRequest request) {
+    private static String tooSlow(DynamoLockRequest request) {
         return "the table needs more than half of the lease of "
                 + Durations.format(Duration.ofNanos(request.leaseNanos)) + " for a grant; use a longer lease";
     }
 
-    private void overtaken(DynamoRequest head) {
-        head.overtaken++;
-        head.wasted = "";
-        if (head.isTry() && head.sent >= MAX_TRIES && waiting.remove(head)) {
+    private void onLostRace(DynamoLockRequest head) {
+        head.lostRaces++;
+        head.unusedGrantReason = "";
+        if (head.isTry() && head.sent >= MAX_REQUESTS_PER_TRY && waiting.remove(head)) {
             head.refuse();
         }
     }
 
-    private void askFailed(DynamoRequest head, DynamoLockClaim claim, DynamoOutcome.Failed failed, long operation) {
-        table.failed(failed);
+    private void onAcquireFailed(DynamoLockRequest head, DynamoLockClaim claim, DynamoOutcome.Failed failed, long operation) {
+        sender.failed(failed);
         if (failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE) {
             // The grant may exist now or later, but no caller uses it. The next write replaces it.
-            returned.add(new Returned(
+            releases.add(new PendingRelease(
                     new GrantReference(claim.slot(), List.of(claim.version())),
                     now(),
-                    now() + backend.patienceNanos(claim.leaseNanos()),
+                    now() + backend.retryTimeoutNanos(claim.leaseNanos()),
                     operation));
         }
         head.conflicted = failed.cause() == DynamoOutcome.FailureCause.CONFLICT;
-        boolean readsNext = head.conflicted && failed.effect() == DynamoOutcome.WriteEffect.NOT_DONE && head.sent < MAX_TRIES;
+        boolean readsNext = head.conflicted && failed.effect() == DynamoOutcome.WriteEffect.NOT_DONE && head.sent < MAX_REQUESTS_PER_TRY;
         if (head.isTry() && !readsNext && waiting.remove(head)) {
             head.fail(
                     failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE
@@ -468,30 +471,29 @@ final class LockQueue {
         }
     }
 
-    private void look(DynamoRequest head) {
+    private void poll(DynamoLockRequest head) {
         head.sent++;
-        head.overtaken = 0;
+        head.lostRaces = 0;
         head.conflicted = false;
-        table.read(failed -> {
+        sender.read(failed -> {
             if (head.isTry() && waiting.remove(head)) {
                 head.fail(unavailable(failed.message()));
             }
         });
     }
 
-    /** Waiters fail only if the table refuses permanently: throttling passes, but a missing permission does not. */
+    /** Waiters fail only if the table refuses permanently: throttling is transient, but a missing permission is not. */
     private void failed(DynamoOutcome.Failed why) {
         if (why.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
-            // Returned grants are kept: perhaps only the refused request was too long, and they can still be given
-            // back.
+            // Pending releases are kept: perhaps only the refused request was too long, and they can still succeed.
             failAll(new RejectedException("'" + name + "' cannot be locked: " + why.message()));
         }
     }
 
-    private void answered() {
+    private void onRequestEnded() {
         if (countsInLimit) {
             countsInLimit = false;
-            backend.limit().finished();
+            backend.limiter().finished();
         }
         pump();
     }

@@ -1,116 +1,128 @@
 package io.claviger.dynamodb.locks;
 
 /**
- * Determines when the client may ask the table for one name. It limits the polling, pauses when the table fails, and
- * gives other clients a turn. Used on the client's {@link Loop} only. All times are on the monotonic clock.
+ * Determines when the client may send a request to the table for one name. It limits the polling, backs off when the
+ * table fails, and yields the lock to other clients. Used on the client's {@link BackendEventLoop} only. All times are
+ * on the monotonic clock.
  */
 final class PollSchedule {
     /**
-     * The length of a turn: 8 s. In a turn, a client may pass a lock on among its own waiters, or acquire it again at
-     * once. Then other clients get a chance.
+     * The length of a time slice: 8 s. Within it, a client may transfer a lock among its own waiters, or acquire it
+     * again at once. Then other clients get a chance.
      */
-    static final long TURN_NANOS = 8_000_000_000L;
+    static final long TIME_SLICE_NANOS = 8_000_000_000L;
 
-    /** After its turn, a client pauses for this many polling intervals. In that time other clients notice that the lock is free. */
-    private static final long REST_INTERVALS = 3;
+    /**
+     * After its time slice, a client yields for this many polling intervals. In that time other clients notice that the
+     * lock is free.
+     */
+    private static final long YIELD_INTERVALS = 3;
 
-    /** The longest pause after a turn: 3 s, even if the client may send few requests. The lock may be unused during the pause. */
-    static final long LONGEST_REST_NANOS = 3_000_000_000L;
+    /**
+     * The maximum time to yield after a time slice: 3 s, even if the client may send few requests. The lock may be
+     * unused during that time.
+     */
+    static final long MAX_YIELD_NANOS = 3_000_000_000L;
 
-    private final PollBudget budget;
+    private final PollRateLimiter rateLimiter;
     private final RandomSource random;
     private int failures;
     private String failure = "";
     private long notBeforeNanos;
-    private long lookAtNanos;
-    private long turnSinceNanos;
-    private long returnedNanos;
+    private long nextPollNanos;
+    private long sliceStartNanos;
+    private long releasedNanos;
 
-    /** Whether this client released the lock during its turn and acquired it again before other clients could notice. */
-    private boolean isRepeated;
+    /**
+     * Whether this client released the lock during its time slice and acquired it again before other clients could
+     * notice.
+     */
+    private boolean reacquired;
 
-    private long restUntilNanos;
+    private long yieldUntilNanos;
 
     PollSchedule(double requestsPerSecond, RandomSource random, long nowNanos) {
-        this.budget = new PollBudget(requestsPerSecond, random);
+        this.rateLimiter = new PollRateLimiter(requestsPerSecond, random);
         this.random = random;
         this.notBeforeNanos = nowNanos;
-        this.lookAtNanos = nowNanos;
-        this.turnSinceNanos = nowNanos;
-        this.returnedNanos = nowNanos - LONGEST_REST_NANOS;
-        this.restUntilNanos = nowNanos;
+        this.nextPollNanos = nowNanos;
+        this.sliceStartNanos = nowNanos;
+        this.releasedNanos = nowNanos - MAX_YIELD_NANOS;
+        this.yieldUntilNanos = nowNanos;
     }
 
     /** Resets the polling, since a request begins to wait in an empty queue. */
     void restart() {
-        budget.restart();
+        rateLimiter.restart();
     }
 
     void sending(long nowNanos) {
-        budget.spend(nowNanos);
+        rateLimiter.countRequest(nowNanos);
     }
 
-    void answered(long nowNanos) {
+    void succeeded(long nowNanos) {
         failures = 0;
-        lookAtNanos = nowNanos + budget.nextLookNanos(nowNanos);
+        nextPollNanos = nowNanos + rateLimiter.nextPollDelayNanos(nowNanos);
     }
 
     void failed(String why, long nowNanos) {
         failures++;
         failure = why;
-        notBeforeNanos = nowNanos + PollBudget.pauseNanos(failures, random);
+        notBeforeNanos = nowNanos + PollRateLimiter.backoffNanos(failures, random);
     }
 
     /** Returns the reason why the last request failed; empty = it succeeded. */
-    String trouble() {
+    String failureReason() {
         return failures == 0 ? "" : failure;
     }
 
-    /** Returns how long to send no request, after the table has failed to answer. */
-    long pauseLeftNanos(long nowNanos) {
+    /** Returns the remaining backoff after a failed request. No request is sent during that time. */
+    long backoffLeftNanos(long nowNanos) {
         return Math.max(0, notBeforeNanos - nowNanos);
     }
 
     /** Returns how long until the next poll. */
-    long lookInNanos(long nowNanos) {
-        return Math.max(0, lookAtNanos - nowNanos);
-    }
-
-    /** Returns how long this client must not ask for the lock, so that other clients can get it. Releases need not wait. */
-    long restLeftNanos(long nowNanos) {
-        return Math.max(0, restUntilNanos - nowNanos);
+    long pollDelayNanos(long nowNanos) {
+        return Math.max(0, nextPollNanos - nowNanos);
     }
 
     /**
-     * Begins a turn, since the table has granted the lock. If this client released the lock so recently that other
-     * clients could not notice, the old turn continues.
+     * Returns how long this client must not request the lock, so that other clients can get it. Releases need not wait.
      */
-    void beginTurn(long nowNanos) {
-        isRepeated = nowNanos - returnedNanos < restNanos();
-        if (!isRepeated) {
-            turnSinceNanos = nowNanos;
+    long yieldLeftNanos(long nowNanos) {
+        return Math.max(0, yieldUntilNanos - nowNanos);
+    }
+
+    /**
+     * Begins a time slice, since the table has granted the lock. If this client released the lock so recently that
+     * other clients could not notice, the previous time slice continues.
+     */
+    void beginTimeSlice(long nowNanos) {
+        reacquired = nowNanos - releasedNanos < yieldNanos();
+        if (!reacquired) {
+            sliceStartNanos = nowNanos;
         }
     }
 
-    boolean isTurnOver(long nowNanos) {
-        return nowNanos - turnSinceNanos >= TURN_NANOS;
+    boolean isTimeSliceExpired(long nowNanos) {
+        return nowNanos - sliceStartNanos >= TIME_SLICE_NANOS;
     }
 
     /**
-     * Notes that this client releases the lock. If its turn is over, it pauses to give other clients a chance. There is
-     * no pause after a single long job.
+     * Records that this client releases the lock. If its time slice has expired, it yields to give other clients a
+     * chance. It does not yield after a single long job.
      *
-     * @param wanted whether a request of this client waits for the lock
+     * @param hasWaiters whether a request of this client waits for the lock
      */
-    void returned(boolean wanted, long nowNanos) {
-        returnedNanos = nowNanos;
-        if (isTurnOver(nowNanos) && (wanted || isRepeated)) {
-            turnSinceNanos = nowNanos;
-            restUntilNanos = nowNanos + restNanos();
+    void released(boolean hasWaiters, long nowNanos) {
+        releasedNanos = nowNanos;
+        if (isTimeSliceExpired(nowNanos) && (hasWaiters || reacquired)) {
+            sliceStartNanos = nowNanos;
+            yieldUntilNanos = nowNanos + yieldNanos();
         }
     }
 
-    private long restNanos() {
-        return Math.min(REST_INTERVALS * budget.intervalNanos(), LONGEST_REST_NANOS);
+    private long yieldNanos() {
+        return Math.min(YIELD_INTERVALS * rateLimiter.intervalNanos(), MAX_YIELD_NANOS);
     }
 }

@@ -24,7 +24,7 @@ public interface RandomSource {
     double fraction();
 
     /** Returns a time that is up to a quarter shorter or longer, so that clients do not send their requests in step. */
-    default long around(long nanos) {
+    default long withJitter(long nanos) {
         return (long) (nanos * (0.75 + fraction() / 2));
     }
 }

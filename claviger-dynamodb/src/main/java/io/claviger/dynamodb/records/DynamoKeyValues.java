@@ -10,8 +10,8 @@ import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoGrant;
-import io.claviger.dynamodb.locks.GuardedWrites;
-import io.claviger.dynamodb.locks.ReadFailures;
+import io.claviger.dynamodb.locks.GuardedWriteQueue;
+import io.claviger.dynamodb.locks.ReadFailureConverter;
 import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.Page;
@@ -159,7 +159,7 @@ public final class DynamoKeyValues implements KeyValueBackend {
     }
 
     private static RecordWrite.Guarded guarded(
-            String key, String lockName, String grant, GuardedWrites.Turn turn, BooleanSupplier mayBeHeld) {
+            String key, String lockName, String grant, GuardedWriteQueue.TransactionSender turn, BooleanSupplier mayBeHeld) {
         return new RecordWrite.Guarded(lockName, grant, turn, mayBeHeld, () -> notHolding(key, lockName));
     }
 
@@ -230,7 +230,7 @@ public final class DynamoKeyValues implements KeyValueBackend {
     // ------------------------------------------------------------------------------------------ messages and checks
 
     public static RuntimeException readFailure(String key, DynamoOutcome.Failed failed) {
-        return ReadFailures.of("'" + key + "' could not be read", failed);
+        return ReadFailureConverter.toException("'" + key + "' could not be read", failed);
     }
 
     private static RejectedException closed() {

@@ -15,8 +15,8 @@ import io.claviger.dynamodb.items.AttributePath;
 import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.DynamoBackend;
-import io.claviger.dynamodb.locks.GuardedWrites;
-import io.claviger.dynamodb.locks.PollBudget;
+import io.claviger.dynamodb.locks.GuardedWriteQueue;
+import io.claviger.dynamodb.locks.PollRateLimiter;
 import io.claviger.dynamodb.locks.RandomSource;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.ReadConsistency;
@@ -76,7 +76,7 @@ public final class RecordWrite {
     record Guarded(
             String name,
             String grant,
-            GuardedWrites.Turn turn,
+            GuardedWriteQueue.TransactionSender turn,
             BooleanSupplier mayBeHeld,
             Supplier<? extends RejectedException> refused) {}
 
@@ -244,13 +244,13 @@ public final class RecordWrite {
         } else if (isTimeOver()) {
             fail(new UnavailableException("'" + key + "' was not written: others write it all the time"));
         } else {
-            later.accept(this::look, PollBudget.pauseNanos(1, random));
+            later.accept(this::look, PollRateLimiter.backoffNanos(1, random));
         }
     }
 
     private void failed(DynamoOutcome.Failed why, Runnable again) {
         if (why.cause() != DynamoOutcome.FailureCause.PERMANENT && !isTimeOver()) {
-            later.accept(again, PollBudget.pauseNanos(++failures, random));
+            later.accept(again, PollRateLimiter.backoffNanos(++failures, random));
         } else if (unanswered) {
             fail(new IndeterminateException("'" + key + "' was perhaps written: " + why.message()));
         } else if (why.effect() == DynamoOutcome.WriteEffect.HOPELESS) {

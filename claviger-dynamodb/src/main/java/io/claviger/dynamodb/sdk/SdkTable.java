@@ -8,7 +8,7 @@ import io.claviger.dynamodb.items.PrimaryKeyMapper;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
-import io.claviger.dynamodb.locks.ThreadLoop;
+import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.ReadConsistency;
 import io.claviger.local.SystemTime;
@@ -50,7 +50,7 @@ public final class SdkTable implements DynamoLockTable {
     private final Runnable onClose;
     private final PrimaryKeyMapper keys;
     private final List<SdkPlugin> plugins;
-    private final Hedging hedging = new Hedging(SystemTime.INSTANCE, new ThreadLoop());
+    private final Hedging hedging = new Hedging(SystemTime.INSTANCE, new DaemonThreadEventLoop());
 
     /** Whether the SDK has said that its client is closed. */
     private volatile boolean closed;

@@ -30,7 +30,7 @@ class CrashedHolderTest {
      * The longest time from the end of a crashed holder's lease until a single try succeeds: the margin, one second for
      * rounding, and the difference between the clocks of DynamoDB's hosts.
      */
-    private static final Duration LATER = Duration.ofMillis(ServiceClock.MARGIN_MILLIS + 6_000);
+    private static final Duration LATER = Duration.ofMillis(DynamoClockEstimator.MARGIN_MILLIS + 6_000);
 
     /** The table connection of the process that is killed. */
     private @Nullable ScriptedTable network;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Runs tasks in the calling threads, one after the other. If no thread is running tasks, the caller runs them until
  * none is left. Otherwise the thread that runs them takes the new task as well.
  */
-public final class DirectLoop implements Loop {
+public final class DirectLoop implements BackendEventLoop {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
     private final AtomicInteger pending = new AtomicInteger();

@@ -60,7 +60,7 @@ final class RoughFixture implements AutoCloseable {
                 space.layout instanceof DynalockItemLayout
                         ? Optional.of(DynamoKeyValues.over(new RoughRecords(table, items)))
                         : Optional.empty());
-        backend.service().heard(items.dateMillis(), SendTime.now(space.time));
+        backend.serviceClock().addSample(items.dateMillis(), SendTime.now(space.time));
         return new Party(LockClient.over(backend), table);
     }
 

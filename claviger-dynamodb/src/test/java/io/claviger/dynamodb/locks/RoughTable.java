@@ -85,9 +85,9 @@ public final class RoughTable implements DynamoLockTable {
     }
 
     /** Delays every request and every answer from now on. */
-    public void slow(Duration request, Duration answer) {
+    public void slow(Duration request, Duration response) {
         thereNanos = request.toNanos();
-        backNanos = answer.toNanos();
+        backNanos = response.toNanos();
     }
 
     /** Answers every request with a failure from now on; null = no longer. */
@@ -146,9 +146,9 @@ public final class RoughTable implements DynamoLockTable {
 
     @Override
     public CompletableFuture<DynamoOutcome> write(ConditionalItemWrite write, long timeoutNanos) {
-        return call(timeoutNanos, (repeated, answer) -> {
+        return call(timeoutNanos, (repeated, response) -> {
             writes++;
-            answer.accept(items.write(write, repeated));
+            response.accept(items.write(write, repeated));
         });
     }
 
@@ -177,7 +177,7 @@ public final class RoughTable implements DynamoLockTable {
 
     /** Makes a call that changes nothing. */
     public CompletableFuture<DynamoOutcome> ask(long timeoutNanos, Supplier<DynamoOutcome> query) {
-        return call(timeoutNanos, (repeated, answer) -> answer.accept(query.get()));
+        return call(timeoutNanos, (repeated, response) -> response.accept(query.get()));
     }
 
     @Override
@@ -204,7 +204,7 @@ public final class RoughTable implements DynamoLockTable {
     public void close() {}
 
     private interface Server {
-        void does(boolean repeated, Consumer<DynamoOutcome> answer);
+        void does(boolean repeated, Consumer<DynamoOutcome> response);
     }
 
     /** All copies of a transaction have the same idempotency token, so at most one of them takes effect. */
@@ -222,13 +222,13 @@ public final class RoughTable implements DynamoLockTable {
         }
 
         @Override
-        public void does(boolean repeated, Consumer<DynamoOutcome> answer) {
+        public void does(boolean repeated, Consumer<DynamoOutcome> response) {
             writes++;
             List<String> keys = List.of(otherKey, write.key());
             if (done) {
-                answer.accept(new DynamoOutcome.Success(Optional.empty(), 0));
+                response.accept(new DynamoOutcome.Success(Optional.empty(), 0));
             } else if (running || !items.beginTransaction(keys)) {
-                answer.accept(MemoryItems.conflict(running || repeated));
+                response.accept(MemoryItems.conflict(running || repeated));
             } else {
                 running = true;
                 time.schedule(
@@ -237,7 +237,7 @@ public final class RoughTable implements DynamoLockTable {
                             DynamoOutcome outcome = items.writeIf(otherKey, other, write, repeated);
                             running = false;
                             done = outcome instanceof DynamoOutcome.Success;
-                            answer.accept(outcome);
+                            response.accept(outcome);
                         },
                         TRANSACTION_NANOS);
             }
@@ -291,7 +291,7 @@ public final class RoughTable implements DynamoLockTable {
 
         private void send(boolean repeated, long there, long back) {
             time.schedule(
-                    () -> server.does(repeated, answer -> time.schedule(() -> outcome.complete(answer), back)), there);
+                    () -> server.does(repeated, response -> time.schedule(() -> outcome.complete(response), back)), there);
         }
 
         private void sendUnanswered(long there) {

@@ -94,7 +94,7 @@ public final class SimulatedWorld {
             backend = new DynamoBackend(
                     settings, table, layout.apply(clock), clock, loop, new SeededRandom(salt + number));
             // A real client also gets DynamoDB's time when it describes the table.
-            backend.service().heard(items.dateMillis(), SendTime.now(clock));
+            backend.serviceClock().addSample(items.dateMillis(), SendTime.now(clock));
         }
     }
 
@@ -261,7 +261,7 @@ public final class SimulatedWorld {
     private Client killAndTry(Client holder) {
         holder.loop.freeze(true);
         holder.dead = true;
-        pass(LEASE.plusMillis(ServiceClock.MARGIN_MILLIS + 6_000));
+        pass(LEASE.plusMillis(DynamoClockEstimator.MARGIN_MILLIS + 6_000));
         Client single = new Client(1_099);
         for (Name name : names) {
             ask(single, name, name.capacity(), Duration.ZERO, LockOptions.DEFAULT);

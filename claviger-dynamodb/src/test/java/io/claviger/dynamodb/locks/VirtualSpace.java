@@ -105,7 +105,7 @@ public final class VirtualSpace implements ContractBackend {
                 random,
                 records.map(DynamoKeyValues::over));
         // A real client also gets DynamoDB's time when it describes the table.
-        backend.service().heard(items.dateMillis(), SendTime.now(clock));
+        backend.serviceClock().addSample(items.dateMillis(), SendTime.now(clock));
         return backend;
     }
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The writes of a holder neither fail nor cost it the lock, although transactions conflict. */
 @SuppressWarnings("MemberName")
-class GuardedWritesTest {
+class GuardedWriteQueueTest {
     private static final int THREADS = 64;
 
     private final RoughFixture world = new RoughFixture(DynamoLayout.DYNALOCK);
@@ -56,17 +56,17 @@ class GuardedWritesTest {
     @ParameterizedTest
     @CsvSource({"6,0,64,false", "6,0,1,false", "20,0,64,true", "30,5,64,false"})
     void K3_manyWritersUnderOneLeaseNeitherFailNorEndIt(
-            int leaseSeconds, int answerSeconds, int keys, boolean byToken) {
+            int leaseSeconds, int responseSeconds, int keys, boolean byToken) {
         Party party = world.party(Duration.ofSeconds(leaseSeconds));
         Lease lease = world.take(party, "import");
-        party.table().slow(Duration.ZERO, Duration.ofSeconds(answerSeconds));
+        party.table().slow(Duration.ZERO, Duration.ofSeconds(responseSeconds));
         KeyValueStore store = party.client().keyValues();
         KeyValueStore guarded = byToken ? store.ifHolding("import", lease.token()) : store.ifHolding(lease);
 
         for (int thread = 0; thread < THREADS; thread++) {
             keepWriting(guarded, "row/" + thread % keys);
         }
-        world.passSeconds(answerSeconds == 0 ? 40 : 900);
+        world.passSeconds(responseSeconds == 0 ? 40 : 900);
 
         assertThat(failures).isEmpty();
         assertThat(lease.isValid()).isTrue();

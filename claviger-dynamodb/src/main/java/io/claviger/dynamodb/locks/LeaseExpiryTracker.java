@@ -13,27 +13,27 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines when this client may take away each grant of a name. There are two ways:
+ * Determines when this client may remove each grant of a name. Either of two conditions permits it:
  *
  * <ul>
  *   <li>The client has seen the same version for the whole length of the lease, on its own monotonic clock.
- *   <li>DynamoDB's own time shows that the lease has ended; see {@link ServiceClock}.
+ *   <li>DynamoDB's own time shows that the lease has ended; see {@link DynamoClockEstimator}.
  * </ul>
  *
  * <p>The holder renews the grant before that, or stops relying on it.
  */
-final class LeaseObserver {
+final class LeaseExpiryTracker {
     private final TimeSource time;
-    private final ServiceClock service;
+    private final DynamoClockEstimator serviceClock;
 
-    /** The time from which each grant may be taken away. */
+    /** The time from which each grant may be removed. */
     private Map<GrantReference, Long> endNanos = Map.of();
 
     private @Nullable LockItemView view;
 
-    LeaseObserver(TimeSource time, ServiceClock service) {
+    LeaseExpiryTracker(TimeSource time, DynamoClockEstimator serviceClock) {
         this.time = time;
-        this.service = service;
+        this.serviceClock = serviceClock;
     }
 
     /** Returns the last known state of the item; null = it was never read. */
@@ -42,12 +42,15 @@ final class LeaseObserver {
         return view;
     }
 
-    /** Notes a new state of the item. The leases in it count from now, not from the moment at which the table sent the response. */
-    void see(LockItemView now, long nowNanos) {
+    /**
+     * Records a new state of the item. The leases in it count from now, not from the moment at which the table sent the
+     * response.
+     */
+    void updateView(LockItemView now, long nowNanos) {
         Map<GrantReference, Long> ends = new HashMap<>();
         for (StoredGrant grant : now.grants()) {
             GrantReference key = key(grant);
-            long left = service.leftNanos(grant);
+            long left = serviceClock.leftNanos(grant);
             Long before = endNanos.get(key);
             ends.put(key, nowNanos + (before == null ? left : Math.min(left, before - nowNanos)));
         }
@@ -55,27 +58,27 @@ final class LeaseObserver {
         view = now;
     }
 
-    /** Notes that this client has renewed one of its grants, which now has another version. */
+    /** Records that this client has renewed one of its grants, which now has another version. */
     void renewed(String slot, String version, long nowNanos) {
         if (view != null) {
             List<StoredGrant> grants = view.grants().stream()
                     .map(grant -> grant.slot().equals(slot) ? grant.withVersion(version) : grant)
                     .toList();
-            String whole = slot.isEmpty() ? version : view.version();
-            see(new LockItemView(view.kind(), whole, view.capacity(), view.token(), grants), nowNanos);
+            String itemVersion = slot.isEmpty() ? version : view.version();
+            updateView(new LockItemView(view.kind(), itemVersion, view.capacity(), view.token(), grants), nowNanos);
         }
     }
 
-    /** Returns the grants that may be taken away now. */
-    List<GrantReference> overdue(long nowNanos, Predicate<StoredGrant> except) {
+    /** Returns the grants that may be removed now. */
+    List<GrantReference> expiredGrants(long nowNanos, Predicate<StoredGrant> except) {
         return grants().stream()
                 .filter(grant -> !except.test(grant) && leftNanos(grant, nowNanos) <= 0)
-                .map(LeaseObserver::key)
+                .map(LeaseExpiryTracker::key)
                 .toList();
     }
 
-    /** Returns how long until the next grant may be taken away; {@link Long#MAX_VALUE} = there is none. */
-    long nextOverdueNanos(long nowNanos, Predicate<StoredGrant> except) {
+    /** Returns how long until the next grant may be removed; {@link Long#MAX_VALUE} = there is none. */
+    long nextExpiryNanos(long nowNanos, Predicate<StoredGrant> except) {
         return grants().stream()
                 .filter(grant -> !except.test(grant))
                 .mapToLong(grant -> leftNanos(grant, nowNanos))
@@ -89,12 +92,12 @@ final class LeaseObserver {
     }
 
     /**
-     * Returns how long until a grant may be taken away: its lease must have ended, and its minimum time must have
+     * Returns how long until a grant may be removed: its lease must have ended, and its minimum hold time must have
      * passed.
      *
-     * <p>The minimum time counts on the wall clock, so a client knows its end without watching the item. A difference
-     * of some seconds between the clocks does no harm: a minimum time usually lasts minutes, and no holder relies on
-     * its exact end.
+     * <p>The minimum hold time counts on the wall clock, so a client knows its end without watching the item. A
+     * difference of some seconds between the clocks does no harm: a minimum hold time usually lasts minutes, and no
+     * holder relies on its exact end.
      */
     private long leftNanos(StoredGrant grant, long nowNanos) {
         long end = Objects.requireNonNull(endNanos.get(key(grant)), "each grant of the view has an end");

@@ -9,7 +9,7 @@ import io.claviger.watch.PollingFeed;
  * Reports the failed polls of one watch. A watch that has begun treats a refusal as a holder does: it warns at once, and
  * retries for the length of a lease, since credentials or permissions may return.
  */
-final class WatchFailures implements PollingFeed.Failures {
+final class WatchFailureHandler implements PollingFeed.Failures {
     private final DynamoBackend backend;
 
     /** All fields are guarded by this. */
@@ -19,7 +19,7 @@ final class WatchFailures implements PollingFeed.Failures {
     private boolean refused;
     private long refusedSinceNanos;
 
-    WatchFailures(DynamoBackend backend) {
+    WatchFailureHandler(DynamoBackend backend) {
         this.backend = backend;
     }
 

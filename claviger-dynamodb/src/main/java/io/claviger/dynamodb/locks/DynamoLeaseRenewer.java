@@ -19,53 +19,53 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Renews a grant by giving it a new version each time, and keeps the versions that the grant may have. Used on the
- * client's {@link Loop} only.
+ * client's {@link BackendEventLoop} only.
  *
  * <p>If the response to a renewal is lost, the grant may have the new version or not. So the renewer keeps every
- * unanswered version, and the next renewal or release accepts any of them. A release therefore need not wait for a
- * renewal that is under way.
+ * unconfirmed version, and the next renewal or release accepts any of them. A release therefore need not wait for a
+ * renewal that is in flight.
  */
-final class Renewer {
+final class DynamoLeaseRenewer {
     /**
-     * After this many unanswered renewals, the table must answer a read before the next one is sent. At most twice as
+     * After this many unconfirmed renewals, a read must succeed before the next one is sent. At most twice as
      * many versions are kept.
      */
-    static final int MAX_UNANSWERED = 30;
+    static final int MAX_UNCONFIRMED = 30;
 
     /** The time between two renewals is at most the lease divided by this. */
-    private static final long PART = 3;
+    private static final long PERIOD_DIVISOR = 3;
 
     /** The average number of renewals in the length of a lease; see {@link #periodNanos}. */
-    static final double RENEWALS_PER_LEASE = PART / (1 - 0.5 / PART);
+    static final double RENEWALS_PER_LEASE = PERIOD_DIVISOR / (1 - 0.5 / PERIOD_DIVISOR);
 
     /** Between two renewals lies at least the usual period divided by this, even if the last response was slow. */
-    private static final long SOONEST_PART = 4;
+    private static final long MIN_PERIOD_DIVISOR = 4;
 
-    private static final long MAX_PAUSE_PART = 8;
+    private static final long MAX_BACKOFF_DIVISOR = 8;
 
-    /** A renewal waits for a guarded write that is under way, for at most the timeout of a call divided by this. */
-    private static final long WAIT_PART = 4;
+    /** A renewal waits for a guarded write that is in flight, for at most the timeout of a call divided by this. */
+    private static final long WRITE_WAIT_DIVISOR = 4;
 
     private final DynamoGrant grant;
     private final LockQueue queue;
     private final DynamoBackend backend;
     private final String slot;
     private String version;
-    private final List<String> unanswered = new ArrayList<>();
-    private List<CompletableFuture<Boolean>> asking = new ArrayList<>();
+    private final List<String> unconfirmed = new ArrayList<>();
+    private List<CompletableFuture<Boolean>> waitingCalls = new ArrayList<>();
     private TimeSource.@Nullable Timer timer;
     private TimeSource.@Nullable Timer retry;
-    private volatile boolean underWay;
+    private volatile boolean inFlight;
     private volatile int failures;
 
     /** The last failure since a renewal was confirmed, and the last one that came with a response. */
     private DynamoOutcome.@Nullable Failed failure;
 
-    private DynamoOutcome.@Nullable Failed answeredFailure;
+    private DynamoOutcome.@Nullable Failed lastErrorResponse;
     private boolean warned;
     private volatile @Nullable String failureText;
 
-    Renewer(DynamoGrant grant, LockQueue queue, String slot, String version) {
+    DynamoLeaseRenewer(DynamoGrant grant, LockQueue queue, String slot, String version) {
         this.grant = grant;
         this.queue = queue;
         this.backend = queue.backend();
@@ -73,20 +73,20 @@ final class Renewer {
         this.version = version;
     }
 
-    GrantReference holding() {
-        List<String> versions = new ArrayList<>(unanswered);
+    GrantReference reference() {
+        List<String> versions = new ArrayList<>(unconfirmed);
         versions.add(version);
         return new GrantReference(slot, versions);
     }
 
     /** Adds a version that another write may have given the grant. */
-    void alsoKnownAs(String other) {
-        unanswered.add(other);
+    void addPossibleVersion(String other) {
+        unconfirmed.add(other);
     }
 
-    /** Whether the last renewal failed or is still unanswered. Thread-safe. */
-    boolean isInTrouble() {
-        return failures > 0 || underWay;
+    /** Whether the last renewal failed or is still pending. Thread-safe. */
+    boolean isFailingOrPending() {
+        return failures > 0 || inFlight;
     }
 
     /** Returns why the renewals fail; empty = the last one succeeded. Thread-safe. */
@@ -94,90 +94,90 @@ final class Renewer {
         return Optional.ofNullable(failureText);
     }
 
-    /** Whether guarded writes must wait for a renewal. They need not if the table refuses it for good. */
+    /** Whether guarded writes must wait for a renewal. They need not if the table refuses it permanently. */
     boolean isDue() {
-        return grant.isHeld() && isInTrouble() && (failure == null || failure.cause() != FailureCause.PERMANENT);
+        return grant.isHeld() && isFailingOrPending() && (failure == null || failure.cause() != FailureCause.PERMANENT);
     }
 
     /** Renews the grant. The future completes when a renewal that was sent after this call is confirmed. */
-    void renew(CompletableFuture<Boolean> told) {
-        asking.add(told);
+    void renew(CompletableFuture<Boolean> call) {
+        waitingCalls.add(call);
         renew();
     }
 
-    /** Renews the grant, unless a renewal is under way. */
+    /** Renews the grant, unless a renewal is in flight. */
     void renew() {
         if (!grant.isHeld()) {
-            tellAll();
+            failWaitingCalls();
             return;
         }
-        if (underWay) {
+        if (inFlight) {
             return;
         }
-        underWay = true;
-        backend.after(queue.writes().transactionEnded(), timeoutNanos() / WAIT_PART, this::begin);
+        inFlight = true;
+        backend.after(queue.writes().transactionEnded(), timeoutNanos() / WRITE_WAIT_DIVISOR, this::begin);
     }
 
     private void begin() {
         if (!grant.isHeld()) {
-            underWay = false;
-            tellAll();
-        } else if (unanswered.size() < MAX_UNANSWERED) {
+            inFlight = false;
+            failWaitingCalls();
+        } else if (unconfirmed.size() < MAX_UNCONFIRMED) {
             send();
         } else {
-            backend.read(queue.name(), timeoutNanos(), this::looked);
+            backend.read(queue.name(), timeoutNanos(), this::onRead);
         }
     }
 
-    /** Continues after a read. With this many unanswered versions, a new one is sent only if the table answers. */
-    private void looked(DynamoOutcome outcome) {
+    /** Continues after a read. With this many unconfirmed versions, a new one is sent only if the table responds. */
+    private void onRead(DynamoOutcome outcome) {
         if (outcome instanceof DynamoOutcome.Success && grant.isHeld()) {
             send();
             return;
         }
-        underWay = false;
+        inFlight = false;
         if (outcome instanceof DynamoOutcome.Failed failed) {
             failed(failed);
         }
         if (grant.isHeld()) {
             retry();
         } else {
-            tellAll();
+            failWaitingCalls();
         }
     }
 
     private void send() {
         SendTime sent = SendTime.now(backend.time());
-        DynamoLockClaim next = backend.timed(grant.claim().renewed(backend.random().version()));
-        ConditionalItemWrite write = backend.layout().renew(next, holding());
+        DynamoLockClaim next = backend.withLeaseEnd(grant.claim().renewed(backend.random().version()));
+        ConditionalItemWrite write = backend.layout().renew(next, reference());
         grant.renewing(new Validity(sent, next.leaseNanos()));
-        unanswered.add(next.version());
-        if (unanswered.size() > 2 * MAX_UNANSWERED) {
-            unanswered.remove(0);
+        unconfirmed.add(next.version());
+        if (unconfirmed.size() > 2 * MAX_UNCONFIRMED) {
+            unconfirmed.remove(0);
         }
-        List<CompletableFuture<Boolean>> asked = asking;
-        asking = new ArrayList<>();
-        backend.write(write, timeoutNanos(), outcome -> answered(next, sent, asked, outcome));
+        List<CompletableFuture<Boolean>> coveredCalls = waitingCalls;
+        waitingCalls = new ArrayList<>();
+        backend.write(write, timeoutNanos(), outcome -> onResponse(next, sent, coveredCalls, outcome));
     }
 
     private long timeoutNanos() {
         return Math.min(backend.callNanos(grant.leaseNanos()), Math.max(1, grant.leftNanos()));
     }
 
-    private void answered(DynamoLockClaim next, SendTime sent, List<CompletableFuture<Boolean>> asked, DynamoOutcome outcome) {
-        underWay = false;
-        if (outcome instanceof DynamoOutcome.Success || isMine(outcome, next)) {
-            renewed(next, sent, asked);
+    private void onResponse(DynamoLockClaim next, SendTime sent, List<CompletableFuture<Boolean>> coveredCalls, DynamoOutcome outcome) {
+        inFlight = false;
+        if (outcome instanceof DynamoOutcome.Success || wasAppliedByCopy(outcome, next)) {
+            renewed(next, sent, coveredCalls);
             return;
         }
-        asking.addAll(0, asked);
+        waitingCalls.addAll(0, coveredCalls);
         if (!grant.isHeld()) {
-            tellAll();
+            failWaitingCalls();
         } else if (outcome instanceof DynamoOutcome.ConditionFailed refused) {
             refused(backend.layout().view(refused.item()));
         } else if (outcome instanceof DynamoOutcome.Failed failed) {
             if (failed.effect() != DynamoOutcome.WriteEffect.PERHAPS_DONE) {
-                unanswered.remove(next.version());
+                unconfirmed.remove(next.version());
             }
             failed(failed);
             retry();
@@ -187,12 +187,12 @@ final class Renewer {
     private void failed(DynamoOutcome.Failed why) {
         failure = why;
         if (why.cause() != FailureCause.NO_RESPONSE) {
-            answeredFailure = why;
+            lastErrorResponse = why;
         }
         // The last renewal of a lease has little time, so its timeout must not hide an earlier response.
-        failureText = answeredFailure == null || answeredFailure.equals(why)
+        failureText = lastErrorResponse == null || lastErrorResponse.equals(why)
                 ? why.message()
-                : answeredFailure.message() + "; after that, " + why.message();
+                : lastErrorResponse.message() + "; after that, " + why.message();
         if (why.cause() == FailureCause.PERMANENT && !warned && grant.isHeld()) {
             warned = true;
             backend.warnings()
@@ -205,97 +205,97 @@ final class Renewer {
         queue.writes().advance();
     }
 
-    private boolean isMine(DynamoOutcome outcome, DynamoLockClaim next) {
+    private boolean wasAppliedByCopy(DynamoOutcome outcome, DynamoLockClaim next) {
         return outcome instanceof DynamoOutcome.ConditionFailed refused
                 && backend.layout().view(refused.item()).grantOf(next).isPresent();
     }
 
-    private void renewed(DynamoLockClaim confirmed, SendTime sent, List<CompletableFuture<Boolean>> asked) {
+    private void renewed(DynamoLockClaim confirmed, SendTime sent, List<CompletableFuture<Boolean>> coveredCalls) {
         version = confirmed.version();
-        // Later renewals are still unanswered and may take effect.
-        unanswered.subList(0, unanswered.indexOf(version) + 1).clear();
+        // Later renewals are still unconfirmed and may take effect.
+        unconfirmed.subList(0, unconfirmed.indexOf(version) + 1).clear();
         failures = 0;
         failure = null;
-        answeredFailure = null;
+        lastErrorResponse = null;
         failureText = null;
         warned = false;
         queue.renewed(slot, version);
-        if (backend.service().isTooEarly(confirmed)) {
-            // Another client could take the grant away too soon, so this renewal does not count.
-            asking.addAll(0, asked);
+        if (backend.serviceClock().isTooEarly(confirmed)) {
+            // Another client could remove the grant too soon, so this renewal does not count.
+            waitingCalls.addAll(0, coveredCalls);
             renew();
             return;
         }
         grant.renewed(new Validity(sent, confirmed.leaseNanos()));
         schedule();
-        // A waiting write gets its turn before the next renewal, even if the holder renews all the time.
+        // A waiting write is sent before the next renewal, even if the holder renews all the time.
         queue.writes().advance();
         if (grant.isHeld()) {
-            asked.forEach(told -> told.complete(true));
+            coveredCalls.forEach(call -> call.complete(true));
         } else {
-            asking.addAll(asked);
-            tellAll();
+            waitingCalls.addAll(coveredCalls);
+            failWaitingCalls();
         }
-        if (!asking.isEmpty()) {
+        if (!waitingCalls.isEmpty()) {
             renew();
         }
     }
 
     /**
-     * Ends the lease after a refused renewal, since another client has taken the grant away. If the item still has the
+     * Ends the lease after a refused renewal, since another client has removed the grant. If the item still has the
      * grant, an earlier copy of a renewal has caused the refusal.
      */
     private void refused(LockItemView view) {
-        if (view.has(holding())) {
+        if (view.has(reference())) {
             retry();
             return;
         }
         Optional<StoredGrant> other = view.grants().stream()
                 .filter(grant -> grant.slot().equals(slot))
                 .findFirst();
-        grant.gone(other.isPresent() ? LossReason.EXPIRED : LossReason.RELEASED);
-        tellAll();
+        grant.onRemoved(other.isPresent() ? LossReason.EXPIRED : LossReason.RELEASED);
+        failWaitingCalls();
     }
 
     private void retry() {
         int failed = failures + 1;
         failures = failed;
-        long most = grant.leaseNanos() / MAX_PAUSE_PART;
-        // Longer pauses do not help against the guarded writes of other clients.
+        long maxBackoff = grant.leaseNanos() / MAX_BACKOFF_DIVISOR;
+        // A longer backoff does not help against the guarded writes of other clients.
         boolean conflict = failure != null && failure.cause() == FailureCause.CONFLICT;
-        long pause = Math.min(most, PollBudget.pauseNanos(conflict ? 1 : failed, backend.random()));
+        long backoff = Math.min(maxBackoff, PollRateLimiter.backoffNanos(conflict ? 1 : failed, backend.random()));
         if (retry != null) {
-            // Only one retry may be scheduled, even if the holder asks for renewals often.
+            // Only one retry may be scheduled, even if the holder requests renewals often.
             retry.cancel();
         }
-        retry = backend.onLoopAfter(this::renewIfInTrouble, pause);
+        retry = backend.onLoopAfter(this::retryIfFailing, backoff);
     }
 
-    private void renewIfInTrouble() {
+    private void retryIfFailing() {
         if (failures > 0) {
             renew();
         }
     }
 
-    /** Answers all pending calls for a renewal, since the lease has ended. */
-    void tellAll() {
-        List<CompletableFuture<Boolean>> all = asking;
-        asking = new ArrayList<>();
-        all.forEach(told -> told.complete(false));
+    /** Completes all pending calls for a renewal with false, since the lease has ended. */
+    void failWaitingCalls() {
+        List<CompletableFuture<Boolean>> all = waitingCalls;
+        waitingCalls = new ArrayList<>();
+        all.forEach(call -> call.complete(false));
     }
 
     /** Starts the timer of the next automatic renewal. After a failure, {@link #retry} does that. */
     void schedule() {
         stop();
-        if (grant.isHeld() && grant.isAutomatic() && !isInTrouble()) {
+        if (grant.isHeld() && grant.isAutomatic() && !isFailingOrPending()) {
             // The deadline counts from the sending of the confirmed write, so the next renewal does too.
             long period = periodNanos();
-            long due = Math.max(period / SOONEST_PART, period - grant.elapsedNanos());
-            timer = backend.onLoopAfter(this::renewInTime, due);
+            long due = Math.max(period / MIN_PERIOD_DIVISOR, period - grant.elapsedNanos());
+            timer = backend.onLoopAfter(this::renewIfValid, due);
         }
     }
 
-    private void renewInTime() {
+    private void renewIfValid() {
         // After a suspension of the machine, the lease may have ended before its timer could run.
         if (grant.isValid()) {
             renew();
@@ -314,7 +314,7 @@ final class Renewer {
     /** Returns how long after the sending of a confirmed renewal the next one is due. */
     private long periodNanos() {
         // The period is shortened at random, so that leases that began together are not always renewed together.
-        long period = grant.leaseNanos() / PART;
-        return period - (long) (backend.random().fraction() * period / PART);
+        long period = grant.leaseNanos() / PERIOD_DIVISOR;
+        return period - (long) (backend.random().fraction() * period / PERIOD_DIVISOR);
     }
 }

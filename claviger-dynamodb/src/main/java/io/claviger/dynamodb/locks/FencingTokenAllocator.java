@@ -13,62 +13,62 @@ import java.util.function.Consumer;
 /**
  * Allocates the token of a grant from the token counter, a separate item. The token counts only if it arrives before the
  * grant's deadline. Until then no other client can take the lock, so every later holder allocates a greater token. A token
- * that is not used only leaves a gap. Used on the client's {@link Loop} only.
+ * that is not used only leaves a gap. Used on the client's {@link BackendEventLoop} only.
  */
-final class TokenDraw {
+final class FencingTokenAllocator {
     private final DynamoBackend backend;
     private final DynamoGrant lease;
-    private final String item;
+    private final String counterKey;
     private final Consumer<Optional<ClavigerException>> then;
     private int failures;
-    private String trouble = "it took too long";
+    private String failureReason = "it took too long";
 
     /**
-     * Creates an allocation; {@link #begin} starts it.
+     * Creates the allocator; {@link #begin} starts it.
      *
-     * @param item the key of the token counter
+     * @param counterKey the key of the token counter
      * @param then receives the reason why there is no token; empty = the lease has its token
      */
-    TokenDraw(DynamoBackend backend, DynamoGrant lease, String item, Consumer<Optional<ClavigerException>> then) {
+    FencingTokenAllocator(DynamoBackend backend, DynamoGrant lease, String counterKey, Consumer<Optional<ClavigerException>> then) {
         this.backend = backend;
         this.lease = lease;
-        this.item = item;
+        this.counterKey = counterKey;
         this.then = then;
     }
 
     void begin() {
         if (lease.leftNanos() <= lease.leaseNanos() / 2) {
             then.accept(Optional.of(new UnavailableException(
-                    "no token for '" + lease.name() + "', so its lock is released: " + trouble)));
+                    "no token for '" + lease.name() + "', so its lock is released: " + failureReason)));
             return;
         }
-        ConditionalItemWrite write = backend.layout().allocateToken(item, lease.key(), lease.leaseNanos());
-        backend.write(write, backend.callNanos(lease.leaseNanos()), this::answered);
+        ConditionalItemWrite write = backend.layout().allocateToken(counterKey, lease.key(), lease.leaseNanos());
+        backend.write(write, backend.callNanos(lease.leaseNanos()), this::onResponse);
     }
 
-    private void answered(DynamoOutcome outcome) {
-        Optional<DynamoItem> counter = drawn(outcome);
+    private void onResponse(DynamoOutcome outcome) {
+        Optional<DynamoItem> counter = allocatedCounter(outcome);
         if (counter.isPresent() && lease.leftNanos() > 0) {
-            lease.number(counter.get().longValue(NativeItemLayout.TOKEN, 0));
+            lease.setToken(counter.get().longValue(NativeItemLayout.TOKEN, 0));
             then.accept(Optional.empty());
         } else if (outcome instanceof DynamoOutcome.ConditionFailed && counter.isEmpty()) {
             then.accept(Optional.of(
-                    new RejectedException("the item '" + item + "' is not one of tokens, so it is left alone")));
+                    new RejectedException("the item '" + counterKey + "' is not one of tokens, so it is left alone")));
         } else if (outcome instanceof DynamoOutcome.Failed failed && failed.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
             then.accept(Optional.of(new RejectedException("no token for '" + lease.name() + "': " + failed.message())));
         } else {
             if (outcome instanceof DynamoOutcome.Failed failed) {
-                trouble = failed.message();
+                failureReason = failed.message();
             }
-            backend.onLoopAfter(this::begin, PollBudget.pauseNanos(++failures, backend.random()));
+            backend.onLoopAfter(this::begin, PollRateLimiter.backoffNanos(++failures, backend.random()));
         }
     }
 
     /** Returns the token counter if this write or an earlier copy of it has allocated the newest token. */
-    private Optional<DynamoItem> drawn(DynamoOutcome outcome) {
+    private Optional<DynamoItem> allocatedCounter(DynamoOutcome outcome) {
         if (outcome instanceof DynamoOutcome.ConditionFailed refused) {
             return refused.item().filter(counter -> lease.key().equals(counter.text(NativeItemLayout.KEY)));
         }
-        return outcome instanceof DynamoOutcome.Success done ? done.item() : Optional.empty();
+        return outcome instanceof DynamoOutcome.Success success ? success.item() : Optional.empty();
     }
 }

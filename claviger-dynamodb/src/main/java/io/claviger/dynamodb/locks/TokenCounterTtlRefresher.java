@@ -7,10 +7,10 @@ import io.claviger.spi.SendTime;
 /**
  * Keeps the table's time to live from deleting the token counter of a held lock. The counter expires {@link LockItemLayout#TOKEN_RETENTION}
  * after the lease that it was written for. When renewals have used up half of that time, one write moves its expiry.
- * Used on the client's {@link Loop} only.
+ * Used on the client's {@link BackendEventLoop} only.
  */
-final class CounterKeeper {
-    private static final long SPARE_NANOS = LockItemLayout.TOKEN_RETENTION.toNanos() / 2;
+final class TokenCounterTtlRefresher {
+    private static final long REFRESH_AFTER_NANOS = LockItemLayout.TOKEN_RETENTION.toNanos() / 2;
     private static final long RETRY_NANOS = 60_000_000_000L;
 
     private final DynamoBackend backend;
@@ -22,7 +22,7 @@ final class CounterKeeper {
     private long leaseNanos;
     private boolean writing;
 
-    CounterKeeper(DynamoBackend backend, DynamoGrant grant, SendTime granted, long leaseNanos) {
+    TokenCounterTtlRefresher(DynamoBackend backend, DynamoGrant grant, SendTime granted, long leaseNanos) {
         this.backend = backend;
         this.grant = grant;
         this.written = granted;
@@ -30,9 +30,9 @@ final class CounterKeeper {
     }
 
     /** Writes the counter if that is due. Called after each renewal. */
-    void keep() {
+    void refreshIfDue() {
         long lease = grant.leaseNanos();
-        if (writing || written.elapsedNanos(backend.time()) + lease - leaseNanos < SPARE_NANOS || !grant.isHeld()) {
+        if (writing || written.elapsedNanos(backend.time()) + lease - leaseNanos < REFRESH_AFTER_NANOS || !grant.isHeld()) {
             return;
         }
         backend.layout().counterKey(grant.name()).ifPresent(counter -> {
@@ -54,6 +54,6 @@ final class CounterKeeper {
 
     private void retry() {
         writing = false;
-        keep();
+        refreshIfDue();
     }
 }

@@ -5,20 +5,23 @@ import io.claviger.spi.TimeSource;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Passes a client's warnings to its listener. A cause that concerns many leases, or keeps returning, is told once a minute. Thread-safe. */
-final class Warnings {
-    private static final long REPEAT_NANOS = 60_000_000_000L;
+/**
+ * Forwards a client's warnings to its listener, at a limited rate. A cause that concerns many leases, or keeps
+ * returning, is reported once a minute. Thread-safe.
+ */
+final class WarningRateLimiter {
+    private static final long REPEAT_INTERVAL_NANOS = 60_000_000_000L;
 
-    /** The most warnings in that time. */
+    /** The maximum number of warnings in that time. */
     private static final int MAX_RECENT = 100;
 
     private final DynamoSettings settings;
     private final TimeSource time;
 
-    /** The time at which each cause was told. Guarded by itself. */
+    /** The time at which each cause was reported. Guarded by itself. */
     private final Map<String, Long> recent = new HashMap<>();
 
-    Warnings(DynamoSettings settings, TimeSource time) {
+    WarningRateLimiter(DynamoSettings settings, TimeSource time) {
         this.settings = settings;
         this.time = time;
     }
@@ -26,7 +29,7 @@ final class Warnings {
     void warn(String cause, String text) {
         long now = time.nanoTime();
         synchronized (recent) {
-            recent.values().removeIf(told -> now - told >= REPEAT_NANOS);
+            recent.values().removeIf(reportedNanos -> now - reportedNanos >= REPEAT_INTERVAL_NANOS);
             if (recent.size() >= MAX_RECENT || recent.putIfAbsent(cause, now) != null) {
                 return;
             }

@@ -3,21 +3,21 @@ package io.claviger.dynamodb.locks;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.LockItemView;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
-import io.claviger.dynamodb.locks.ReturnedGrants.Cause;
+import io.claviger.dynamodb.locks.PendingReleaseTracker.RemovalCause;
 import java.util.function.Consumer;
 
 /**
  * Sends a {@link LockQueue}'s requests to the table, one at a time. Each response updates the known state of the item and
- * of the grants that are given back. Used on the client's {@link Loop} only.
+ * of the pending releases. Used on the client's {@link BackendEventLoop} only.
  */
-final class Exchange {
+final class LockItemRequestSender {
     /** A response is overdue after 3 s, or after twice the time of the previous one. */
     private static final long OVERDUE_NANOS = 3_000_000_000L;
 
     private final DynamoBackend backend;
     private final String name;
-    private final LeaseObserver observed;
-    private final ReturnedGrants returned;
+    private final LeaseExpiryTracker expiryTracker;
+    private final PendingReleaseTracker releases;
     private final PollSchedule polls;
     private final Consumer<DynamoOutcome.Failed> onFailure;
     private final Runnable onEnd;
@@ -25,27 +25,27 @@ final class Exchange {
     private long sentNanos;
     private long leaseNanos;
 
-    /** The number of the newest request. A response says nothing about events after its request was sent. */
+    /** The number of the newest request. A response does not reflect events after its request was sent. */
     private long operations;
 
-    private long answeredOperation;
+    private long lastCompletedOperation;
 
     /**
      * @param onFailure receives each failed request
      * @param onEnd runs when the next request can be sent
      */
-    Exchange(
+    LockItemRequestSender(
             DynamoBackend backend,
             String name,
-            LeaseObserver observed,
-            ReturnedGrants returned,
+            LeaseExpiryTracker expiryTracker,
+            PendingReleaseTracker releases,
             PollSchedule polls,
             Consumer<DynamoOutcome.Failed> onFailure,
             Runnable onEnd) {
         this.backend = backend;
         this.name = name;
-        this.observed = observed;
-        this.returned = returned;
+        this.expiryTracker = expiryTracker;
+        this.releases = releases;
         this.polls = polls;
         this.onFailure = onFailure;
         this.onEnd = onEnd;
@@ -56,9 +56,9 @@ final class Exchange {
     }
 
     /** Returns why the table's state is not known: the last request failed, or its response is overdue. Empty = it is known. */
-    String trouble() {
+    String failureReason() {
         boolean overdue = busy && now() - sentNanos >= Math.max(OVERDUE_NANOS, 2 * backend.responseNanos());
-        return overdue && polls.trouble().isEmpty() ? "no response from the table yet" : polls.trouble();
+        return overdue && polls.failureReason().isEmpty() ? "no response from the table yet" : polls.failureReason();
     }
 
     /** Returns the number of the newest request. */
@@ -66,71 +66,71 @@ final class Exchange {
         return operations;
     }
 
-    /** Whether a request with a higher number was answered. */
-    boolean hasAnsweredSince(long operation) {
-        return operation < answeredOperation;
+    /** Whether a request with a higher number has a response. */
+    boolean hasResponseSince(long operation) {
+        return operation < lastCompletedOperation;
     }
 
     LockItemView viewAfter(DynamoOutcome outcome) {
         return backend.layout()
-                .view(outcome instanceof DynamoOutcome.Success done ? done.item() : ((DynamoOutcome.ConditionFailed) outcome).item());
+                .view(outcome instanceof DynamoOutcome.Success success ? success.item() : ((DynamoOutcome.ConditionFailed) outcome).item());
     }
 
-    /** Gives back the returned grants, as many as fit into one write. */
-    void giveBack() {
-        if (returned.isUnseenIn(seen())) {
-            read(this::giveUpIfHopeless);
+    /** Sends the pending releases, as many as fit into one write. */
+    void sendReleases() {
+        if (releases.isUnseenIn(lastView())) {
+            read(this::giveUpIfPermanent);
             return;
         }
-        Batch taken = new Batch();
-        returned.addTo(taken);
-        release(taken, outcome -> {
+        GrantRemovalBatch batch = new GrantRemovalBatch();
+        releases.addTo(batch);
+        release(batch, outcome -> {
             if (outcome instanceof DynamoOutcome.Failed failed) {
-                giveUpIfHopeless(failed);
+                giveUpIfPermanent(failed);
             }
         });
     }
 
-    /** Takes grants away by one write. */
-    void release(Batch taken, Consumer<DynamoOutcome> then) {
-        returned.sent(taken);
+    /** Removes grants by one write. */
+    void release(GrantRemovalBatch batch, Consumer<DynamoOutcome> then) {
+        releases.sent(batch);
         String version = backend.random().version();
-        ConditionalItemWrite write = backend.layout().release(name, seen(), taken.holdings(), version);
+        ConditionalItemWrite write = backend.layout().release(name, lastView(), batch.holdings(), version);
         send(write, callNanos(), (operation, outcome) -> {
             if (outcome instanceof DynamoOutcome.Failed failed) {
                 failed(failed);
             } else {
                 LockItemView found = viewAfter(outcome);
-                see(found, operation, found.version().equals(version) ? Cause.WRITE : cause(outcome));
+                updateView(found, operation, found.version().equals(version) ? RemovalCause.WRITE : cause(outcome));
             }
             then.accept(outcome);
         });
     }
 
-    private void giveUpIfHopeless(DynamoOutcome.Failed why) {
+    private void giveUpIfPermanent(DynamoOutcome.Failed why) {
         if (why.cause() == DynamoOutcome.FailureCause.PERMANENT) {
-            returned.giveUpAll();
+            releases.giveUpAll();
         }
     }
 
-    private LockItemView seen() {
-        LockItemView view = observed.view();
+    private LockItemView lastView() {
+        LockItemView view = expiryTracker.view();
         return view == null ? LockItemView.ABSENT : view;
     }
 
-    /** Updates the known state from a response, and completes the returned grants that are gone. */
-    void see(LockItemView view, long operation, Cause cause) {
-        observed.see(view, now());
-        answeredOperation = Math.max(answeredOperation, operation);
-        polls.answered(now());
-        returned.settle(view, operation, cause, now());
+    /** Updates the known state from a response, and completes the pending releases whose grants are removed. */
+    void updateView(LockItemView view, long operation, RemovalCause cause) {
+        expiryTracker.updateView(view, now());
+        lastCompletedOperation = Math.max(lastCompletedOperation, operation);
+        polls.succeeded(now());
+        releases.settle(view, operation, cause, now());
     }
 
-    static Cause cause(DynamoOutcome outcome) {
+    static RemovalCause cause(DynamoOutcome outcome) {
         if (outcome instanceof DynamoOutcome.ConditionFailed refused) {
-            return refused.repeated() ? Cause.PERHAPS_COPY : Cause.NONE;
+            return refused.repeated() ? RemovalCause.PERHAPS_COPY : RemovalCause.NONE;
         }
-        return Cause.WRITE;
+        return RemovalCause.WRITE;
     }
 
     void failed(DynamoOutcome.Failed why) {
@@ -139,35 +139,38 @@ final class Exchange {
     }
 
     /** Receives the response to a request. */
-    interface Answer {
-        void arrived(long operation, DynamoOutcome outcome);
+    interface ResponseHandler {
+        void onResponse(long operation, DynamoOutcome outcome);
     }
 
-    void send(ConditionalItemWrite write, long timeoutNanos, Answer answer) {
+    void send(ConditionalItemWrite write, long timeoutNanos, ResponseHandler handler) {
         long operation = begin();
-        backend.write(write, timeoutNanos, outcome -> finish(operation, outcome, answer));
+        backend.write(write, timeoutNanos, outcome -> finish(operation, outcome, handler));
     }
 
     /** Reads the item. */
     void read(Consumer<DynamoOutcome.Failed> onFailure) {
         long operation = begin();
-        Answer answer = (number, outcome) -> {
-            if (outcome instanceof DynamoOutcome.Success done) {
-                see(backend.layout().view(done.item()), number, Cause.NONE);
+        ResponseHandler handler = (number, outcome) -> {
+            if (outcome instanceof DynamoOutcome.Success success) {
+                updateView(backend.layout().view(success.item()), number, RemovalCause.NONE);
             } else if (outcome instanceof DynamoOutcome.Failed failed) {
                 failed(failed);
                 onFailure.accept(failed);
             }
         };
-        backend.read(name, callNanos(), outcome -> finish(operation, outcome, answer));
+        backend.read(name, callNanos(), outcome -> finish(operation, outcome, handler));
     }
 
     private long callNanos() {
         return backend.callNanos(Math.max(leaseNanos, backend.settings().leaseNanos()));
     }
 
-    /** Notes the lease of a request or grant. Reads and releases get the timeout of the newest one, if it is above the default. */
-    void leaseIs(long nanos) {
+    /**
+     * Records the lease of a request or grant. Reads and releases get the timeout of the newest one, if it is above the
+     * default.
+     */
+    void recordLease(long nanos) {
         leaseNanos = nanos;
     }
 
@@ -178,9 +181,9 @@ final class Exchange {
         return ++operations;
     }
 
-    private void finish(long operation, DynamoOutcome outcome, Answer answer) {
+    private void finish(long operation, DynamoOutcome outcome, ResponseHandler handler) {
         try {
-            answer.arrived(operation, outcome);
+            handler.onResponse(operation, outcome);
         } finally {
             busy = false;
             onEnd.run();

@@ -9,14 +9,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A caller's request for permits, until it is answered. Used on the client's {@link Loop} only; the outcome is thread-safe. */
-final class DynamoRequest {
+/**
+ * A caller's request for permits, until it is completed. Used on the client's {@link BackendEventLoop} only; the
+ * outcome is thread-safe.
+ */
+final class DynamoLockRequest {
     private final CompletableFuture<Optional<Lease>> outcome = new CompletableFuture<>();
-    final AcquireRequest asked;
+    final AcquireRequest requested;
     final long leaseNanos;
 
     /** The number of the last operation that began before this request. Its response is too old to refuse this request. */
-    long born;
+    long createdAtOperation;
 
     /** The time at which the request began to wait. */
     long sinceNanos;
@@ -25,21 +28,21 @@ final class DynamoRequest {
     int sent;
 
     /** How many times in a row the request was refused although its permits seemed to be free. */
-    int overtaken;
+    int lostRaces;
 
     /** Whether a transaction was using the item at the last write. Then a read finds out who holds the lock. */
     boolean conflicted;
 
-    /** The reason why the last grant was given back unused; empty = none was, or the lock was taken since. */
-    String wasted = "";
+    /** The reason why the last grant was released unused; empty = none was, or the lock was taken since. */
+    String unusedGrantReason = "";
 
     /** Whether the request was granted and its token is being allocated. */
-    boolean drawing;
+    boolean allocatingToken;
 
-    private TimeSource.@Nullable Timer limit;
+    private TimeSource.@Nullable Timer timeoutTimer;
 
-    DynamoRequest(AcquireRequest asked, long leaseNanos) {
-        this.asked = asked;
+    DynamoLockRequest(AcquireRequest requested, long leaseNanos) {
+        this.requested = requested;
         this.leaseNanos = leaseNanos;
     }
 
@@ -49,24 +52,24 @@ final class DynamoRequest {
 
     /** Whether this is a try: a request that must not wait. */
     boolean isTry() {
-        return asked.waitLimit().isPresent() && asked.waitLimit().get().isZero();
+        return requested.waitLimit().isPresent() && requested.waitLimit().get().isZero();
     }
 
     /** Returns how long the request may wait; empty = without limit. */
     Optional<Long> waitLimitNanos() {
-        return asked.waitLimit().map(Duration::toNanos);
+        return requested.waitLimit().map(Duration::toNanos);
     }
 
     /** Whether the name has a single permit. Then the whole item is the grant. */
-    boolean isForAll() {
-        return asked.capacity() == 1;
+    boolean isMutex() {
+        return requested.capacity() == 1;
     }
 
-    void setLimit(TimeSource.Timer timer) {
-        limit = timer;
+    void setTimeoutTimer(TimeSource.Timer timer) {
+        timeoutTimer = timer;
     }
 
-    /** Completes the request with a lease. If the caller has cancelled the request, the lease is given back. */
+    /** Completes the request with a lease. If the caller has cancelled the request, the lease is released. */
     void grant(Lease lease) {
         stopTimer();
         if (!outcome.complete(Optional.of(lease))) {
@@ -85,9 +88,9 @@ final class DynamoRequest {
     }
 
     private void stopTimer() {
-        if (limit != null) {
-            limit.cancel();
-            limit = null;
+        if (timeoutTimer != null) {
+            timeoutTimer.cancel();
+            timeoutTimer = null;
         }
     }
 }

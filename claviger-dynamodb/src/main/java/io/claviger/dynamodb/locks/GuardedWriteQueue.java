@@ -17,44 +17,49 @@ import org.jspecify.annotations.Nullable;
 /**
  * Orders one client's writes of records under one lock. Each is a transaction that checks the lock's item, and while it
  * runs DynamoDB refuses every other transaction and write of that item. So the transactions are sent one at a time, and
- * none is sent while the lock itself must be written. Used on the client's {@link Loop} only.
+ * none is sent while the lock itself must be written. Used on the client's {@link BackendEventLoop} only.
  *
- * <p>A write keeps its turn until its outcome is known. Otherwise writes of one record could overtake each other for ever.
+ * <p>A write stays at the head of the queue until its outcome is known. Otherwise writes of one record could overtake
+ * each other for ever.
  */
-public final class GuardedWrites {
-    /** The most writes that a client accepts for one lock and has not finished. */
+public final class GuardedWriteQueue {
+    /** The maximum number of writes that a client accepts for one lock and has not finished. */
     static final int MAX_ACCEPTED = 100_000;
 
-    /** How many writes may read their records ahead of their turn. More would take the connections of the renewals. */
+    /**
+     * How many writes may read their records before they reach the head of the queue. More would take the connections
+     * of the renewals.
+     */
     private static final int MAX_STARTED = 4;
 
     /** Sends the transactions of one write. Thread-safe. */
-    public interface Turn {
-        /** Sends a transaction when it is this write's turn, and returns at once. */
+    public interface TransactionSender {
+        /** Sends a transaction when this write is at the head of the queue, and returns at once. */
         CompletableFuture<DynamoOutcome> send(Supplier<CompletableFuture<DynamoOutcome>> transaction);
     }
 
     private final String name;
     private final Executor loop;
-    private final BooleanSupplier lockGoesFirst;
+    private final BooleanSupplier lockWriteDue;
     private final Runnable onEmpty;
-    private final Set<Accepted> accepted = new LinkedHashSet<>();
+    private final Set<QueuedWrite> accepted = new LinkedHashSet<>();
     private final Queue<Runnable> unstarted = new ArrayDeque<>();
 
-    /** The writes that have asked for their turn. It is that of the first. */
-    private final Set<Accepted> line = new LinkedHashSet<>();
+    /** The writes that are ready to send a transaction. Only the first one may send. */
+    private final Set<QueuedWrite> sendQueue = new LinkedHashSet<>();
 
     private int started;
     private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
 
     /**
-     * @param lockGoesFirst whether a renewal, release or hand-off is due. When it is over, {@link #advance} must be called
+     * @param lockWriteDue whether a renewal, release or hand-off is due. When it has ended, {@link #advance} must be
+     *     called
      * @param onEmpty runs when the last write has ended
      */
-    GuardedWrites(String name, Executor loop, BooleanSupplier lockGoesFirst, Runnable onEmpty) {
+    GuardedWriteQueue(String name, Executor loop, BooleanSupplier lockWriteDue, Runnable onEmpty) {
         this.name = name;
         this.loop = loop;
-        this.lockGoesFirst = lockGoesFirst;
+        this.lockWriteDue = lockWriteDue;
         this.onEmpty = onEmpty;
     }
 
@@ -62,7 +67,7 @@ public final class GuardedWrites {
         return accepted.isEmpty();
     }
 
-    /** Returns a future that completes on the loop when no transaction is under way. */
+    /** Returns a future that completes on the loop when no transaction is in flight. */
     CompletableFuture<?> transactionEnded() {
         return running;
     }
@@ -74,15 +79,15 @@ public final class GuardedWrites {
     }
 
     /** Accepts a write, which is started later and then completes the result. */
-    <T> void accept(Function<Turn, CompletableFuture<T>> write, CompletableFuture<T> result) {
+    <T> void accept(Function<TransactionSender, CompletableFuture<T>> write, CompletableFuture<T> result) {
         if (accepted.size() >= MAX_ACCEPTED) {
             result.completeExceptionally(new RejectedException(MAX_ACCEPTED + " writes under '" + name
                     + "' are unfinished in this client, which is the limit; wait for some of them"));
             return;
         }
-        Accepted turn = new Accepted();
-        accepted.add(turn);
-        unstarted.add(() -> CompletableFuture.<Turn>completedFuture(turn)
+        QueuedWrite queued = new QueuedWrite();
+        accepted.add(queued);
+        unstarted.add(() -> CompletableFuture.<TransactionSender>completedFuture(queued)
                 .thenCompose(write)
                 .whenComplete((value, failure) -> loop.execute(() -> {
                     if (failure == null) {
@@ -90,15 +95,15 @@ public final class GuardedWrites {
                     } else {
                         result.completeExceptionally(UserCallbacks.cause(failure));
                     }
-                    end(turn);
+                    end(queued);
                 })));
         advance();
     }
 
-    private void end(Accepted write) {
+    private void end(QueuedWrite write) {
         started--;
         accepted.remove(write);
-        line.remove(write);
+        sendQueue.remove(write);
         write.ended.complete(null);
         advance();
         if (accepted.isEmpty()) {
@@ -112,12 +117,12 @@ public final class GuardedWrites {
             started++;
             unstarted.remove().run();
         }
-        if (running.isDone() && !line.isEmpty() && !lockGoesFirst.getAsBoolean()) {
-            line.iterator().next().sendNext();
+        if (running.isDone() && !sendQueue.isEmpty() && !lockWriteDue.getAsBoolean()) {
+            sendQueue.iterator().next().sendNext();
         }
     }
 
-    private final class Accepted implements Turn {
+    private final class QueuedWrite implements TransactionSender {
         final CompletableFuture<Void> ended = new CompletableFuture<>();
         private @Nullable Runnable next;
 
@@ -126,7 +131,7 @@ public final class GuardedWrites {
             CompletableFuture<DynamoOutcome> outcome = new CompletableFuture<>();
             loop.execute(() -> {
                 next = () -> running = transaction.get().thenAcceptAsync(outcome::complete, loop);
-                line.add(this);
+                sendQueue.add(this);
                 advance();
             });
             return outcome;

@@ -13,23 +13,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Reads the holders of all names with a prefix, one request at a time. Runs on the client's {@link Loop}. */
-final class HoldersScan {
+/** Reads the holders of all names with a prefix, one request at a time. Runs on the client's {@link BackendEventLoop}. */
+final class HoldersPrefixScan {
     private final DynamoBackend backend;
     private final DynamoLockTable table;
     private final String prefix;
-    private final int enough;
+    private final int maxNames;
     private final Map<String, List<Holder>> found = new HashMap<>();
 
-    HoldersScan(DynamoBackend backend, DynamoLockTable table, String prefix, int enough) {
+    HoldersPrefixScan(DynamoBackend backend, DynamoLockTable table, String prefix, int maxNames) {
         this.backend = backend;
         this.table = table;
         this.prefix = prefix;
-        this.enough = enough;
+        this.maxNames = maxNames;
     }
 
     /** Reads the pages after a key; all for an empty one. */
-    CompletableFuture<Map<String, List<Holder>>> after(String key) {
+    CompletableFuture<Map<String, List<Holder>>> scanAfter(String key) {
         return CompletableFuture.completedFuture(key)
                 .thenComposeAsync(last -> table.list(prefix, last, backend.queryNanos()), backend::onLoop)
                 .thenComposeAsync(this::read, backend::onLoop);
@@ -53,8 +53,8 @@ final class HoldersScan {
                         });
             }
         }
-        return read.thenCompose(done -> page.next().isPresent() && found.size() < enough
-                ? after(page.next().get())
+        return read.thenCompose(done -> page.next().isPresent() && found.size() < maxNames
+                ? scanAfter(page.next().get())
                 : CompletableFuture.completedFuture(found));
     }
 }

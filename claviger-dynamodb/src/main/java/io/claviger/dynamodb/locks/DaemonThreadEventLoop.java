@@ -10,18 +10,18 @@ import org.jspecify.annotations.Nullable;
  * Runs the tasks on a daemon thread, which ends when it is idle, so the loop need not be closed. It does not use the
  * timer thread that all clients share: the SDK may block the thread of a request while it fetches credentials.
  */
-public final class ThreadLoop implements Loop {
+public final class DaemonThreadEventLoop implements BackendEventLoop {
     private static final long IDLE_SECONDS = 10;
 
     private volatile @Nullable Thread running;
     private final ThreadPoolExecutor thread =
             new ThreadPoolExecutor(1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread made = new Thread(task, "claviger-dynamodb");
-                made.setDaemon(true);
-                return made;
+                Thread created = new Thread(task, "claviger-dynamodb");
+                created.setDaemon(true);
+                return created;
             });
 
-    public ThreadLoop() {
+    public DaemonThreadEventLoop() {
         thread.allowCoreThreadTimeOut(true);
     }
 

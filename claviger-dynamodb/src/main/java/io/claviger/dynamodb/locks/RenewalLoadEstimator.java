@@ -10,7 +10,7 @@ import java.util.Optional;
  * Estimates the write units that the renewals of an item's grants need. Each renewal pays for the whole item, so the
  * need grows with the square of the holders. Beyond the limit of a partition, DynamoDB throttles all of them.
  */
-final class RenewalLoad {
+final class RenewalLoadEstimator {
     /** The write units that DynamoDB gives a partition, and so an item, in a second. */
     static final int MAX_UNITS_PER_SECOND = 1_000;
 
@@ -18,17 +18,17 @@ final class RenewalLoad {
     private static final double NANOS_PER_SECOND = 1e9;
 
     /** Begins the key of a grant that is not renewed automatically. The rest of a key is hexadecimal. */
-    private static final String MANUAL = "m";
+    private static final String MANUAL_PREFIX = "m";
 
-    private RenewalLoad() {}
+    private RenewalLoadEstimator() {}
 
-    /** Returns the start of a new grant's key, which tells other clients whether to count its renewals. */
+    /** Returns the start of a new grant's key, which shows other clients whether to count its renewals. */
     static String slotPrefix(LockOptions options) {
-        return options.renewal() == LockOptions.Renewal.AUTOMATIC ? "" : MANUAL;
+        return options.renewal() == LockOptions.Renewal.AUTOMATIC ? "" : MANUAL_PREFIX;
     }
 
     /** Returns why an item cannot take one more grant; empty = it can. A single holder is always possible. */
-    static Optional<String> refusal(String name, List<StoredGrant> present, StoredGrant added) {
+    static Optional<String> overloadReason(String name, List<StoredGrant> present, StoredGrant added) {
         long bytes = (long) MultiPermitItemLayout.bytesWithoutGrants(name) + MultiPermitItemLayout.bytes(added);
         double renewals = renewalsPerSecond(added);
         for (StoredGrant grant : present) {
@@ -45,8 +45,8 @@ final class RenewalLoad {
     }
 
     private static double renewalsPerSecond(StoredGrant grant) {
-        return grant.leaseNanos() <= 0 || grant.slot().startsWith(MANUAL)
+        return grant.leaseNanos() <= 0 || grant.slot().startsWith(MANUAL_PREFIX)
                 ? 0
-                : Renewer.RENEWALS_PER_LEASE * NANOS_PER_SECOND / grant.leaseNanos();
+                : DynamoLeaseRenewer.RENEWALS_PER_LEASE * NANOS_PER_SECOND / grant.leaseNanos();
     }
 }
