@@ -8,10 +8,10 @@ import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
-import io.claviger.dynamodb.records.DynamoKeyValues;
-import io.claviger.dynamodb.records.Payload;
-import io.claviger.dynamodb.records.RecordChange;
-import io.claviger.dynamodb.records.RecordWrite;
+import io.claviger.dynamodb.records.DynamoKeyValueBackend;
+import io.claviger.dynamodb.records.DynalockPayloadCodec;
+import io.claviger.dynamodb.records.RecordMutation;
+import io.claviger.dynamodb.records.RetryingRecordWrite;
 import io.claviger.dynamodb.sdk.Attributes;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.ReadConsistency;
@@ -89,7 +89,7 @@ public final class Dynalock implements AutoCloseable {
     }
 
     static Dynalock over(DynamoBackend backend, String partition) {
-        return new Dynalock(backend, DynamoKeyValues.tableOf(backend), partition);
+        return new Dynalock(backend, DynamoKeyValueBackend.tableOf(backend), partition);
     }
 
     // ------------------------------------------------------------------------------------------ options
@@ -209,7 +209,7 @@ public final class Dynalock implements AutoCloseable {
     public void put(String key, WriteOption... options) {
         CombinedWriteOptions combined = combine(options);
         Optional<Duration> timeToLive = combined.effectiveTtl(backend.time().wallMillis());
-        write(key, OptionalLong.empty(), new RecordChange.Raw(combined.payload, timeToLive));
+        write(key, OptionalLong.empty(), new RecordMutation.RawPut(combined.payload, timeToLive));
     }
 
     /**
@@ -224,7 +224,7 @@ public final class Dynalock implements AutoCloseable {
         CombinedWriteOptions combined = combine(options);
         long expected = combined.previous.map(KVPair::version).orElse(KeyValueStore.ABSENT);
         Optional<Duration> timeToLive = combined.effectiveTtl(backend.time().wallMillis());
-        OptionalLong version = write(key, OptionalLong.of(expected), new RecordChange.Raw(combined.payload, timeToLive));
+        OptionalLong version = write(key, OptionalLong.of(expected), new RecordMutation.RawPut(combined.payload, timeToLive));
         if (version.isEmpty()) {
             throw combined.previous.isEmpty() ? new KeyExistsException(key) : new KeyModifiedException(key);
         }
@@ -274,7 +274,7 @@ public final class Dynalock implements AutoCloseable {
 
     /** Deletes a record, if there is one. */
     public void delete(String key) {
-        write(key, OptionalLong.empty(), new RecordChange.Delete());
+        write(key, OptionalLong.empty(), new RecordMutation.Delete());
     }
 
     /**
@@ -284,7 +284,7 @@ public final class Dynalock implements AutoCloseable {
      * @throws KeyNotFoundException if there is no such record
      */
     public void atomicDelete(String key, KVPair previous) {
-        if (write(key, OptionalLong.of(previous.version()), new RecordChange.Delete())
+        if (write(key, OptionalLong.of(previous.version()), new RecordMutation.Delete())
                 .isEmpty()) {
             throw exists(key) ? new KeyModifiedException(key) : new KeyNotFoundException(key);
         }
@@ -303,15 +303,15 @@ public final class Dynalock implements AutoCloseable {
         return combined;
     }
 
-    private OptionalLong write(String key, OptionalLong expected, RecordChange change) {
+    private OptionalLong write(String key, OptionalLong expected, RecordMutation change) {
         requireOpen();
-        DynamoKeyValues.checkKey(key);
-        return UserCallbacks.join(new RecordWrite(table, backend, key, expected, change, Optional.empty()).begin());
+        DynamoKeyValueBackend.checkKey(key);
+        return UserCallbacks.join(new RetryingRecordWrite(table, backend, key, expected, change, Optional.empty()).begin());
     }
 
     private Optional<KVPair> find(String key, ReadOption... options) {
         requireOpen();
-        DynamoKeyValues.checkKey(key);
+        DynamoKeyValueBackend.checkKey(key);
         DynamoOutcome outcome = UserCallbacks.join(table.read(key, consistency(options), backend.queryNanos()));
         return ((DynamoOutcome.Success) requireSuccess(key, outcome)).item().flatMap(item -> pair(key, item));
     }
@@ -330,7 +330,7 @@ public final class Dynalock implements AutoCloseable {
 
     private static DynamoOutcome requireSuccess(String key, DynamoOutcome outcome) {
         if (outcome instanceof DynamoOutcome.Failed failed) {
-            throw DynamoKeyValues.readFailure(key, failed);
+            throw DynamoKeyValueBackend.readFailure(key, failed);
         }
         return outcome;
     }
@@ -400,7 +400,7 @@ public final class Dynalock implements AutoCloseable {
          * or an L of numbers.
          */
         public Optional<byte[]> bytesValue() {
-            return payload.flatMap(Payload::bytes);
+            return payload.flatMap(DynalockPayloadCodec::bytes);
         }
 
         /** Returns the value as it is in the table; empty = the record has no value. */

@@ -12,7 +12,7 @@ import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoGrant;
-import io.claviger.dynamodb.records.DynamoKeyValues;
+import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.spi.BackendLease;
 import java.time.Duration;
 import java.util.Base64;
@@ -211,7 +211,7 @@ public final class DynalockLocker {
     private void writePayload(Lease lease, String payload) {
         ConditionalItemWrite write = ConditionalItemWrite.update(
                 key, List.of(AttributeChange.set(DynalockRecord.PAYLOAD, payload)), DynalockItemLayout.isHeld(lease.key()));
-        DynamoOutcome outcome = DynamoKeyValues.tableOf(backend)
+        DynamoOutcome outcome = DynamoKeyValueBackend.tableOf(backend)
                 .write(write, backend.queryNanos())
                 .join();
         if (!(outcome instanceof DynamoOutcome.Success)) {

@@ -17,7 +17,7 @@ import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
-import io.claviger.dynamodb.records.DynamoKeyValues;
+import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.sdk.NoAnswer;
 import io.claviger.dynamodb.sdk.SdkFailures;
 import io.claviger.dynamodb.sdk.SdkRecords;
@@ -80,7 +80,7 @@ final class DynamoTableConnector {
                 SystemTime.INSTANCE,
                 new DaemonThreadEventLoop(),
                 RandomSource.REAL,
-                records.map(DynamoKeyValues::over));
+                records.map(DynamoKeyValueBackend::over));
         backend.serviceClock().addSample(SdkTable.serviceMillis(described.sdkHttpResponse()), sent);
         return backend;
     }

@@ -10,7 +10,7 @@ import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
-import io.claviger.dynamodb.records.DynamoKeyValues;
+import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.sdk.SdkRecords;
 import io.claviger.dynamodb.sdk.SdkTable;
 import io.claviger.local.SystemTime;
@@ -72,7 +72,7 @@ class EmulatedSpace implements ContractBackend {
                 SystemTime.INSTANCE,
                 new DaemonThreadEventLoop(),
                 RandomSource.REAL,
-                records.map(DynamoKeyValues::over));
+                records.map(DynamoKeyValueBackend::over));
         clients.add(new Client(backend, counting));
         return LockClient.over(backend);
     }

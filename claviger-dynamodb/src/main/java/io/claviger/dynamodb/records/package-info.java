@@ -1,5 +1,5 @@
 /**
- * The key-value store in the layout dynalock. Start with {@link io.claviger.dynamodb.records.DynamoKeyValues}.
+ * The key-value store in the layout dynalock. Start with {@link io.claviger.dynamodb.records.DynamoKeyValueBackend}.
  *
  * <p>Internal; may change in any release.
  */

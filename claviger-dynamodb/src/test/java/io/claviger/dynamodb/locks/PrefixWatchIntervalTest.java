@@ -6,7 +6,7 @@ import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.DynamoLockTable;
-import io.claviger.dynamodb.records.DynamoKeyValues;
+import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.records.MemoryRecords;
 import io.claviger.kv.Value;
 import java.lang.reflect.InvocationHandler;
@@ -65,6 +65,6 @@ class PrefixWatchIntervalTest {
                 space.time,
                 new DirectLoop(),
                 new SeededRandom(2),
-                Optional.of(DynamoKeyValues.over(new MemoryRecords(space.items, table)))));
+                Optional.of(DynamoKeyValueBackend.over(new MemoryRecords(space.items, table)))));
     }
 }

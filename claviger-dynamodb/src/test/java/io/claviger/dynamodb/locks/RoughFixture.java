@@ -8,7 +8,7 @@ import io.claviger.dynamodb.DynamoConfig;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.records.DynamoKeyValues;
+import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.records.RoughRecords;
 import io.claviger.spi.SendTime;
 import java.time.Duration;
@@ -58,7 +58,7 @@ final class RoughFixture implements AutoCloseable {
                 loop,
                 new SeededRandom(loops.size()),
                 space.layout instanceof DynalockItemLayout
-                        ? Optional.of(DynamoKeyValues.over(new RoughRecords(table, items)))
+                        ? Optional.of(DynamoKeyValueBackend.over(new RoughRecords(table, items)))
                         : Optional.empty());
         backend.serviceClock().addSample(items.dateMillis(), SendTime.now(space.time));
         return new Party(LockClient.over(backend), table);

@@ -12,7 +12,7 @@ import io.claviger.dynamodb.items.MemoryItems;
 import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.DynamoLockTable;
-import io.claviger.dynamodb.records.DynamoKeyValues;
+import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.records.MemoryRecords;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
@@ -103,7 +103,7 @@ public final class VirtualSpace implements ContractBackend {
                 clock,
                 loop,
                 random,
-                records.map(DynamoKeyValues::over));
+                records.map(DynamoKeyValueBackend::over));
         // A real client also gets DynamoDB's time when it describes the table.
         backend.serviceClock().addSample(items.dateMillis(), SendTime.now(clock));
         return backend;

@@ -42,7 +42,7 @@ class RecordRetryTest {
                 time,
                 loop,
                 new SeededRandom(1),
-                Optional.of(DynamoKeyValues.over(throttled))))) {
+                Optional.of(DynamoKeyValueBackend.over(throttled))))) {
             CompletableFuture<?> write = client.keyValues().putAsync("k", Value.text("v"));
             onLoop.clear();
 

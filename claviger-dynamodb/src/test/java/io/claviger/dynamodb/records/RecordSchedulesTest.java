@@ -98,7 +98,7 @@ class RecordSchedulesTest {
                 time,
                 new DirectLoop(),
                 new SeededRandom(seed),
-                Optional.of(DynamoKeyValues.over(new RoughRecords(table, items)))));
+                Optional.of(DynamoKeyValueBackend.over(new RoughRecords(table, items)))));
     }
 
     private static int confirmed(List<RecordWriter> writers, Class<? extends RecordWriter> kind) {

@@ -34,11 +34,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>M, L, N, sets, BOOL and NULL are read as JSON. A B within them becomes a text in base64.
  * </ul>
  */
-public final class Payload {
+public final class DynalockPayloadCodec {
     /** The greatest number of bytes that are written in base64. */
     static final int MAX_BASE64_BYTES = 290_000;
 
-    private Payload() {}
+    private DynalockPayloadCodec() {}
 
     static String form(Value value) {
         return name(value.form());

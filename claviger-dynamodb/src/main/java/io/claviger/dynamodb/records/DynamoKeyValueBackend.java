@@ -36,34 +36,34 @@ import java.util.function.Function;
  * The records of one partition of a table in the layout of dynalock. Clients of dynalock read and write them too.
  * Thread-safe.
  *
- * <p>{@link Payload} describes how values are stored. A deletion leaves an expired record, so versions continue after
+ * <p>{@link DynalockPayloadCodec} describes how values are stored. A deletion leaves an expired record, so versions continue after
  * it. If dynalock or the table's time to live has removed the record, the versions start at the clock in milliseconds.
  * A record expires by the wall clock of the client that wrote it: to the millisecond for Claviger, rounded up to a
  * second for dynalock.
  */
-public final class DynamoKeyValues implements KeyValueBackend {
+public final class DynamoKeyValueBackend implements KeyValueBackend {
     private final DynamoBackend backend;
     private final KeyValueTable table;
 
-    private DynamoKeyValues(DynamoBackend backend, KeyValueTable table) {
+    private DynamoKeyValueBackend(DynamoBackend backend, KeyValueTable table) {
         this.backend = backend;
         this.table = table;
     }
 
     /** Returns the store of the records in a table, for the constructor of its client. */
     public static Function<DynamoBackend, KeyValueBackend> over(KeyValueTable table) {
-        return backend -> new DynamoKeyValues(backend, table);
+        return backend -> new DynamoKeyValueBackend(backend, table);
     }
 
     /** Returns the table with the records of a client in the layout dynalock. */
     public static KeyValueTable tableOf(DynamoBackend backend) {
-        return ((DynamoKeyValues) backend.keyValues()).table;
+        return ((DynamoKeyValueBackend) backend.keyValues()).table;
     }
 
     @Override
     public CompletableFuture<Optional<Entry>> put(PutRequest request) {
-        RecordChange change =
-                new RecordChange.Put(Payload.encode(request.value()), Payload.form(request.value()), request.options());
+        RecordMutation change =
+                new RecordMutation.Put(DynalockPayloadCodec.encode(request.value()), DynalockPayloadCodec.form(request.value()), request.options());
         return write(request.key(), request.expectedVersion(), change, request.guard())
                 .thenApply(version -> version.isEmpty()
                         ? Optional.empty()
@@ -76,14 +76,14 @@ public final class DynamoKeyValues implements KeyValueBackend {
 
     @Override
     public CompletableFuture<Boolean> delete(DeleteRequest request) {
-        return write(request.key(), request.expectedVersion(), new RecordChange.Delete(), request.guard())
+        return write(request.key(), request.expectedVersion(), new RecordMutation.Delete(), request.guard())
                 .thenApply(OptionalLong::isPresent);
     }
 
     private CompletableFuture<OptionalLong> write(
-            String key, OptionalLong expected, RecordChange change, Optional<WriteGuard> guard) {
+            String key, OptionalLong expected, RecordMutation change, Optional<WriteGuard> guard) {
         checkKey(key);
-        guard.ifPresent(held -> checkIsAnother(key, held.name()));
+        guard.ifPresent(held -> checkIsNotLock(key, held.name()));
         if (backend.isClosed()) {
             return CompletableFuture.failedFuture(closed());
         }
@@ -100,27 +100,27 @@ public final class DynamoKeyValues implements KeyValueBackend {
                 return CompletableFuture.failedFuture(notHolding(key, lock.name()));
             }
             // The lease may be that of another client in this process, which then sends the renewals.
-            return grant.guardedWrite(turn -> grant.mayBeHeld()
+            return grant.guardedWrite(sender -> grant.mayBeHeld()
                     ? begin(
                             key,
                             expected,
                             change,
-                            Optional.of(guarded(key, lock.name(), lease.key(), turn, grant::mayBeHeld)))
+                            Optional.of(lockGuard(key, lock.name(), lease.key(), sender, grant::mayBeHeld)))
                     : CompletableFuture.failedFuture(notHolding(key, lock.name())));
         }
         return backend.guardedWrite(
                 lock.name(),
-                turn -> grantOf(key, lock)
+                sender -> grantOf(key, lock)
                         .thenCompose(grant -> begin(
                                 key,
                                 expected,
                                 change,
-                                Optional.of(guarded(key, lock.name(), grant, turn, () -> true)))));
+                                Optional.of(lockGuard(key, lock.name(), grant, sender, () -> true)))));
     }
 
     private CompletableFuture<OptionalLong> begin(
-            String key, OptionalLong expected, RecordChange change, Optional<RecordWrite.Guarded> guard) {
-        return new RecordWrite(table, backend, key, expected, change, guard).begin();
+            String key, OptionalLong expected, RecordMutation change, Optional<RetryingRecordWrite.LockGuard> guard) {
+        return new RetryingRecordWrite(table, backend, key, expected, change, guard).begin();
     }
 
     // ------------------------------------------------------------------------------------------ guards
@@ -129,7 +129,7 @@ public final class DynamoKeyValues implements KeyValueBackend {
      * Refuses a guarded write to the record that is the lock itself. A DynamoDB transaction can either check an item or
      * write it, not both.
      */
-    private static void checkIsAnother(String key, String lockName) {
+    private static void checkIsNotLock(String key, String lockName) {
         if (key.equals(lockName)) {
             throw new IllegalArgumentException("in the layout dynalock '" + key
                     + "' is the lock itself, and no write that it guards can be to its own record; write another key");
@@ -138,19 +138,19 @@ public final class DynamoKeyValues implements KeyValueBackend {
 
     /** Finds the first version of the grant that has the token of a guard. */
     private CompletableFuture<String> grantOf(String key, WriteGuard guard) {
-        Optional<String> tokens = backend.layout().counterKey(guard.name());
-        if (tokens.isEmpty()) {
+        Optional<String> counterKey = backend.layout().counterKey(guard.name());
+        if (counterKey.isEmpty()) {
             return CompletableFuture.failedFuture(new UnsupportedOperationException(
                     "without tokens (token=off) no token can be asked for; use the lease itself"));
         }
-        return backend.read(tokens.get(), backend.queryNanos()).thenApply(answer -> drawnBy(key, guard, answer));
+        return backend.read(counterKey.get(), backend.queryNanos()).thenApply(outcome -> grantFromCounter(key, guard, outcome));
     }
 
-    private static String drawnBy(String key, WriteGuard guard, DynamoOutcome answer) {
-        if (answer instanceof DynamoOutcome.Failed failed) {
+    private static String grantFromCounter(String key, WriteGuard guard, DynamoOutcome outcome) {
+        if (outcome instanceof DynamoOutcome.Failed failed) {
             throw new CompletionException(readFailure(key, failed));
         }
-        return ((DynamoOutcome.Success) answer)
+        return ((DynamoOutcome.Success) outcome)
                 .item()
                 .filter(item ->
                         item.longValue(NativeItemLayout.TOKEN, 0) == guard.token().value())
@@ -158,9 +158,9 @@ public final class DynamoKeyValues implements KeyValueBackend {
                 .orElseThrow(() -> notHolding(key, guard.name()));
     }
 
-    private static RecordWrite.Guarded guarded(
-            String key, String lockName, String grant, GuardedWriteQueue.TransactionSender turn, BooleanSupplier mayBeHeld) {
-        return new RecordWrite.Guarded(lockName, grant, turn, mayBeHeld, () -> notHolding(key, lockName));
+    private static RetryingRecordWrite.LockGuard lockGuard(
+            String key, String lockName, String grant, GuardedWriteQueue.TransactionSender sender, BooleanSupplier mayBeHeld) {
+        return new RetryingRecordWrite.LockGuard(lockName, grant, sender, mayBeHeld, () -> notHolding(key, lockName));
     }
 
     private static NotHoldingException notHolding(String key, String lockName) {
@@ -175,11 +175,11 @@ public final class DynamoKeyValues implements KeyValueBackend {
         if (backend.isClosed()) {
             return CompletableFuture.failedFuture(closed());
         }
-        return table.read(key, consistency, backend.queryNanos()).thenApply(answer -> {
-            if (answer instanceof DynamoOutcome.Failed failed) {
+        return table.read(key, consistency, backend.queryNanos()).thenApply(outcome -> {
+            if (outcome instanceof DynamoOutcome.Failed failed) {
                 throw new CompletionException(readFailure(key, failed));
             }
-            return ((DynamoOutcome.Success) answer).item().flatMap(item -> entry(key, item));
+            return ((DynamoOutcome.Success) outcome).item().flatMap(item -> entry(key, item));
         });
     }
 
@@ -191,25 +191,25 @@ public final class DynamoKeyValues implements KeyValueBackend {
         String after = options.after();
         boolean within = after.startsWith(prefix);
         boolean tooLong = bytes(prefix) > DynalockItemLayout.MAX_NAME_BYTES || bytes(after) > DynalockItemLayout.MAX_NAME_BYTES;
-        if (tooLong || (!within && isBehind(after, prefix))) {
+        if (tooLong || (!within && sortsAfter(after, prefix))) {
             return CompletableFuture.completedFuture(new Page(List.of(), Optional.empty()));
         }
         return table.list(prefix, within ? after : "", options.limit(), options.consistency(), backend.queryNanos())
-                .thenApply(answer -> {
-                    if (answer instanceof DynamoOutcome.Failed failed) {
+                .thenApply(outcome -> {
+                    if (outcome instanceof DynamoOutcome.Failed failed) {
                         throw new CompletionException(readFailure(prefix, failed));
                     }
-                    DynamoOutcome.ItemPage listed = (DynamoOutcome.ItemPage) answer;
+                    DynamoOutcome.ItemPage page = (DynamoOutcome.ItemPage) outcome;
                     return new Page(
-                            listed.items().stream()
+                            page.items().stream()
                                     .flatMap(item -> entry(item.text(DynalockRecord.NAME, ""), item).stream())
                                     .toList(),
-                            listed.next());
+                            page.next());
                 });
     }
 
     /** Whether {@code text} comes after {@code other} in the order of code points. */
-    private static boolean isBehind(String text, String other) {
+    private static boolean sortsAfter(String text, String other) {
         return Arrays.compareUnsigned(text.getBytes(StandardCharsets.UTF_8), other.getBytes(StandardCharsets.UTF_8))
                 > 0;
     }
@@ -223,7 +223,7 @@ public final class DynamoKeyValues implements KeyValueBackend {
                     ? Optional.empty()
                     : Optional.of(Duration.ofMillis(record.endsMillis() - now));
             return new Entry(
-                    key, Payload.decode(item.attributes().get(DynalockRecord.PAYLOAD), form), record.version(), left);
+                    key, DynalockPayloadCodec.decode(item.attributes().get(DynalockRecord.PAYLOAD), form), record.version(), left);
         });
     }
 

@@ -39,31 +39,31 @@ import java.util.function.Supplier;
  * of this write, an earlier copy took effect. If the response was lost and other clients have written the record since,
  * the outcome is unknown.
  */
-public final class RecordWrite {
-    /** After this many lost races against other writers, the client pauses before each new attempt. */
-    private static final int QUICK_ROUNDS = 3;
+public final class RetryingRecordWrite {
+    /** After this many lost races against other writers, the client backs off before each new attempt. */
+    private static final int MAX_IMMEDIATE_RETRIES = 3;
 
-    /** A write is retried for the time of this many calls. The wait for its turn does not count. */
-    private static final int PATIENCE_CALLS = 2;
+    /** A write is retried for the time of this many calls. The wait in the queue of guarded writes does not count. */
+    private static final int RETRY_TIMEOUT_CALLS = 2;
 
     private final CompletableFuture<OptionalLong> outcome = new CompletableFuture<>();
     private final KeyValueTable table;
     private final TimeSource time;
-    private final ObjLongConsumer<Runnable> later;
+    private final ObjLongConsumer<Runnable> scheduler;
     private final RandomSource random;
     private final BooleanSupplier closed;
     private final String key;
     private final OptionalLong expected;
-    private final RecordChange change;
-    private final Optional<Guarded> guard;
+    private final RecordMutation change;
+    private final Optional<LockGuard> guard;
     private final String id;
     private final long callNanos;
-    private long giveUpNanos;
+    private long deadlineNanos;
     private int failures;
-    private int rounds;
+    private int lostRaces;
 
     /** Whether a copy of this write may have taken effect. */
-    private boolean unanswered;
+    private boolean mayHaveApplied;
 
     /**
      * The lock that must be held for the write to take effect.
@@ -73,23 +73,23 @@ public final class RecordWrite {
      * @param mayBeHeld false if this client knows that the grant has ended
      * @param refused creates the exception for a lock that is not held
      */
-    record Guarded(
+    record LockGuard(
             String name,
             String grant,
-            GuardedWriteQueue.TransactionSender turn,
+            GuardedWriteQueue.TransactionSender sender,
             BooleanSupplier mayBeHeld,
             Supplier<? extends RejectedException> refused) {}
 
-    public RecordWrite(
+    public RetryingRecordWrite(
             KeyValueTable table,
             DynamoBackend backend,
             String key,
             OptionalLong expected,
-            RecordChange change,
-            Optional<Guarded> guard) {
+            RecordMutation change,
+            Optional<LockGuard> guard) {
         this.table = table;
         this.time = backend.time();
-        this.later = backend::onLoopAfter;
+        this.scheduler = backend::onLoopAfter;
         this.random = backend.random();
         this.closed = backend::isClosed;
         this.callNanos = backend.queryNanos();
@@ -98,7 +98,7 @@ public final class RecordWrite {
         this.change = change;
         this.guard = guard;
         this.id = random.version();
-        this.giveUpNanos = time.nanoTime() + PATIENCE_CALLS * callNanos;
+        this.deadlineNanos = time.nanoTime() + RETRY_TIMEOUT_CALLS * callNanos;
     }
 
     /**
@@ -107,7 +107,7 @@ public final class RecordWrite {
      */
     public CompletableFuture<OptionalLong> begin() {
         if (expected.isEmpty()) {
-            look();
+            readRecord();
         } else if (expected.getAsLong() == KeyValueStore.ABSENT) {
             create();
         } else {
@@ -116,12 +116,12 @@ public final class RecordWrite {
         return outcome;
     }
 
-    private void look() {
-        table.read(key, ReadConsistency.CONSISTENT, callNanos).thenAccept(answer -> {
-            if (answer instanceof DynamoOutcome.Success done) {
-                decide(done.item());
-            } else if (answer instanceof DynamoOutcome.Failed failed) {
-                failed(failed, this::look);
+    private void readRecord() {
+        table.read(key, ReadConsistency.CONSISTENT, callNanos).thenAccept(result -> {
+            if (result instanceof DynamoOutcome.Success success) {
+                decide(success.item());
+            } else if (result instanceof DynamoOutcome.Failed failed) {
+                onFailure(failed, this::readRecord);
             }
         });
     }
@@ -172,43 +172,43 @@ public final class RecordWrite {
     }
 
     private void send(ConditionalItemWrite write, long version) {
-        CompletableFuture<DynamoOutcome> sent = guard.isEmpty() ? table.write(write, callNanos) : inTurn(guard.get(), write);
-        sent.thenAccept(answer -> answered(answer, write, version));
+        CompletableFuture<DynamoOutcome> sent = guard.isEmpty() ? table.write(write, callNanos) : sendGuarded(guard.get(), write);
+        sent.thenAccept(result -> onResponse(result, write, version));
     }
 
-    private CompletableFuture<DynamoOutcome> inTurn(Guarded lock, ConditionalItemWrite write) {
-        long asked = time.nanoTime();
-        return lock.turn().send(() -> {
-            giveUpNanos += time.nanoTime() - asked;
-            // Only the table can tell whether an unanswered copy has taken effect.
-            return unanswered || lock.mayBeHeld().getAsBoolean()
+    private CompletableFuture<DynamoOutcome> sendGuarded(LockGuard lock, ConditionalItemWrite write) {
+        long queuedNanos = time.nanoTime();
+        return lock.sender().send(() -> {
+            deadlineNanos += time.nanoTime() - queuedNanos;
+            // Only the table can show whether a copy without a response has taken effect.
+            return mayHaveApplied || lock.mayBeHeld().getAsBoolean()
                     ? table.writeIf(lock.name(), DynalockItemLayout.isHeld(lock.grant()), write, callNanos)
                     : CompletableFuture.completedFuture(new DynamoOutcome.GuardFailed(Optional.empty()));
         });
     }
 
-    private void answered(DynamoOutcome answer, ConditionalItemWrite write, long version) {
-        if (answer instanceof DynamoOutcome.Success) {
+    private void onResponse(DynamoOutcome result, ConditionalItemWrite write, long version) {
+        if (result instanceof DynamoOutcome.Success) {
             outcome.complete(OptionalLong.of(version));
-        } else if (answer instanceof DynamoOutcome.ConditionFailed refused) {
-            unanswered |= refused.repeated();
-            if (!isMine(refused.item()) && isSure(refused.item(), version)) {
-                refused(refused.item());
+        } else if (result instanceof DynamoOutcome.ConditionFailed refused) {
+            mayHaveApplied |= refused.repeated();
+            if (!completeIfApplied(refused.item()) && confirmNotApplied(refused.item(), version)) {
+                onConditionFailed(refused.item());
             }
-        } else if (answer instanceof DynamoOutcome.GuardFailed unguarded) {
+        } else if (result instanceof DynamoOutcome.GuardFailed guardFailed) {
             // If the record met its condition, no copy of this write has taken effect.
-            boolean done = unguarded.record().isPresent() && isMine(unguarded.record());
-            if (!done && (unguarded.record().isEmpty() || isSure(unguarded.record(), version))) {
+            boolean success = guardFailed.record().isPresent() && completeIfApplied(guardFailed.record());
+            if (!success && (guardFailed.record().isEmpty() || confirmNotApplied(guardFailed.record(), version))) {
                 fail(guard.orElseThrow().refused().get());
             }
-        } else if (answer instanceof DynamoOutcome.Failed failed) {
-            unanswered |= failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE;
-            failed(failed, () -> send(write, version));
+        } else if (result instanceof DynamoOutcome.Failed failed) {
+            mayHaveApplied |= failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE;
+            onFailure(failed, () -> send(write, version));
         }
     }
 
     /** Whether this write made the newest version of the record. Then the write is complete. */
-    private boolean isMine(Optional<DynamoItem> item) {
+    private boolean completeIfApplied(Optional<DynamoItem> item) {
         if (item.isEmpty() || !item.get().text(DynalockRecord.WRITE, "").equals(id)) {
             return false;
         }
@@ -217,15 +217,15 @@ public final class RecordWrite {
     }
 
     /** Whether no copy of the write with this version has taken effect. If that is unknown, this method fails the write. */
-    private boolean isSure(Optional<DynamoItem> item, long version) {
+    private boolean confirmNotApplied(Optional<DynamoItem> item, long version) {
         Optional<DynalockRecord> record = item.flatMap(DynalockRecord::of);
         // A version below {@code version - 1} shows that the record was removed and created again, perhaps after this
         // write took effect.
-        if (!unanswered
+        if (!mayHaveApplied
                 || (record.isPresent()
                         && record.get().version() <= version
                         && record.get().version() >= version - 1)) {
-            unanswered = false;
+            mayHaveApplied = false;
             return true;
         }
         fail(new IndeterminateException(
@@ -233,25 +233,25 @@ public final class RecordWrite {
         return false;
     }
 
-    private void refused(Optional<DynamoItem> item) {
+    private void onConditionFailed(Optional<DynamoItem> item) {
         if (expected.isPresent() && expected.getAsLong() != KeyValueStore.ABSENT) {
             outcome.complete(OptionalLong.empty());
             return;
         }
-        rounds++;
-        if (rounds <= QUICK_ROUNDS) {
+        lostRaces++;
+        if (lostRaces <= MAX_IMMEDIATE_RETRIES) {
             decide(item);
-        } else if (isTimeOver()) {
+        } else if (isTimedOut()) {
             fail(new UnavailableException("'" + key + "' was not written: others write it all the time"));
         } else {
-            later.accept(this::look, PollRateLimiter.backoffNanos(1, random));
+            scheduler.accept(this::readRecord, PollRateLimiter.backoffNanos(1, random));
         }
     }
 
-    private void failed(DynamoOutcome.Failed why, Runnable again) {
-        if (why.cause() != DynamoOutcome.FailureCause.PERMANENT && !isTimeOver()) {
-            later.accept(again, PollRateLimiter.backoffNanos(++failures, random));
-        } else if (unanswered) {
+    private void onFailure(DynamoOutcome.Failed why, Runnable retry) {
+        if (why.cause() != DynamoOutcome.FailureCause.PERMANENT && !isTimedOut()) {
+            scheduler.accept(retry, PollRateLimiter.backoffNanos(++failures, random));
+        } else if (mayHaveApplied) {
             fail(new IndeterminateException("'" + key + "' was perhaps written: " + why.message()));
         } else if (why.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
             fail(new RejectedException("'" + key + "' was not written: " + why.message()));
@@ -260,8 +260,8 @@ public final class RecordWrite {
         }
     }
 
-    private boolean isTimeOver() {
-        return time.nanoTime() - giveUpNanos >= 0 || closed.getAsBoolean();
+    private boolean isTimedOut() {
+        return time.nanoTime() - deadlineNanos >= 0 || closed.getAsBoolean();
     }
 
     private void fail(RuntimeException why) {

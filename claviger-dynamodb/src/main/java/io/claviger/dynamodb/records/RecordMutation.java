@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** The change that a write makes to a record, apart from its version. */
-public sealed interface RecordChange {
+public sealed interface RecordMutation {
     /** Whether this is a deletion, which needs an existing record. */
     boolean isDeletion();
 
@@ -24,10 +24,10 @@ public sealed interface RecordChange {
     /**
      * Sets the value and the time to live.
      *
-     * @param payload the value as {@link Payload#encode} returns it
+     * @param payload the value as {@link DynalockPayloadCodec#encode} returns it
      * @param form the type of the value
      */
-    record Put(Object payload, String form, PutOptions options) implements RecordChange {
+    record Put(Object payload, String form, PutOptions options) implements RecordMutation {
         @Override
         public boolean isDeletion() {
             return false;
@@ -38,13 +38,13 @@ public sealed interface RecordChange {
             List<AttributeChange> changes = withoutLock();
             changes.add(set(DynalockRecord.PAYLOAD, payload));
             changes.add(set(DynalockRecord.FORM, form));
-            changes.addAll(ending(options.timeToLive(), nowMillis));
+            changes.addAll(expiryChanges(options.timeToLive(), nowMillis));
             return changes;
         }
     }
 
     /** Sets an attribute value and the time to live. Without a value, the record keeps the value that it has. */
-    record Raw(Optional<Object> payload, Optional<Duration> timeToLive) implements RecordChange {
+    record RawPut(Optional<Object> payload, Optional<Duration> timeToLive) implements RecordMutation {
         @Override
         public boolean isDeletion() {
             return false;
@@ -57,13 +57,13 @@ public sealed interface RecordChange {
                 changes.add(set(DynalockRecord.PAYLOAD, value));
                 changes.add(remove(DynalockRecord.FORM));
             });
-            changes.addAll(ending(timeToLive, nowMillis));
+            changes.addAll(expiryChanges(timeToLive, nowMillis));
             return changes;
         }
     }
 
     /** Deletes a record by leaving an expired one, so that its version can continue. */
-    record Delete() implements RecordChange {
+    record Delete() implements RecordMutation {
         @Override
         public boolean isDeletion() {
             return true;
@@ -80,11 +80,11 @@ public sealed interface RecordChange {
         }
     }
 
-    private static List<AttributeChange> ending(Optional<Duration> life, long nowMillis) {
-        if (life.isEmpty()) {
+    private static List<AttributeChange> expiryChanges(Optional<Duration> ttl, long nowMillis) {
+        if (ttl.isEmpty()) {
             return List.of(remove(DynalockRecord.ENDS), remove(DynalockRecord.EXPIRES));
         }
-        long ends = nowMillis + life.get().plusNanos(999_999).toMillis();
+        long ends = nowMillis + ttl.get().plusNanos(999_999).toMillis();
         return List.of(
                 set(DynalockRecord.ENDS, BigDecimal.valueOf(ends)),
                 set(DynalockRecord.EXPIRES, DynalockRecord.secondsUp(ends)));
