@@ -12,7 +12,7 @@ import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.records.DynalockPayloadCodec;
 import io.claviger.dynamodb.records.RecordMutation;
 import io.claviger.dynamodb.records.RetryingRecordWrite;
-import io.claviger.dynamodb.sdk.Attributes;
+import io.claviger.dynamodb.sdk.AttributeValueConverter;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.ReadConsistency;
 import java.time.Duration;
@@ -139,7 +139,7 @@ public final class Dynalock implements AutoCloseable {
 
     /** Sets the value to an attribute value, unchanged except that a set becomes a list. */
     public static WriteOption writeWithAttributeValue(AttributeValue value) {
-        Object payload = Attributes.value(value);
+        Object payload = AttributeValueConverter.value(value);
         return new WriteOption(combined -> combined.payload = Optional.of(payload));
     }
 
@@ -405,7 +405,7 @@ public final class Dynalock implements AutoCloseable {
 
         /** Returns the value as it is in the table; empty = the record has no value. */
         public Optional<AttributeValue> attributeValue() {
-            return payload.map(Attributes::of);
+            return payload.map(AttributeValueConverter::of);
         }
     }
 

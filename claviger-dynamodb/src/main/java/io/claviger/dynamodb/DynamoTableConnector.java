@@ -18,10 +18,10 @@ import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.records.DynamoKeyValueBackend;
-import io.claviger.dynamodb.sdk.NoAnswer;
-import io.claviger.dynamodb.sdk.SdkFailures;
-import io.claviger.dynamodb.sdk.SdkRecords;
-import io.claviger.dynamodb.sdk.SdkTable;
+import io.claviger.dynamodb.sdk.NetworkErrorFormatter;
+import io.claviger.dynamodb.sdk.SdkExceptionClassifier;
+import io.claviger.dynamodb.sdk.SdkKeyValueTable;
+import io.claviger.dynamodb.sdk.SdkLockTable;
 import io.claviger.local.SystemTime;
 import io.claviger.spi.SendTime;
 import java.util.Optional;
@@ -47,8 +47,8 @@ final class DynamoTableConnector {
     /** Opens a client's backend, as {@link DynamoConfig#connect} specifies. */
     static DynamoBackend open(DynamoConfig config) {
         config.client().ifPresent(own -> checkRegion(config.table(), own));
-        SdkTable table = config.client()
-                .map(own -> SdkTable.borrowing(own, config.table(), keyMapper(config), MAX_ATTEMPTS))
+        SdkLockTable table = config.client()
+                .map(own -> SdkLockTable.borrowing(own, config.table(), keyMapper(config), MAX_ATTEMPTS))
                 .orElseGet(() -> openWithOwnClient(config));
         SendTime sent = SendTime.now(SystemTime.INSTANCE);
         DescribeTableResponse described;
@@ -71,7 +71,7 @@ final class DynamoTableConnector {
                 config.prefixWatchInterval(),
                 config.warnings());
         Optional<KeyValueTable> records = config.layout() == DynamoLayout.DYNALOCK
-                ? Optional.of(new SdkRecords(table, config.table(), config.partition()))
+                ? Optional.of(new SdkKeyValueTable(table, config.table(), config.partition()))
                 : Optional.empty();
         DynamoBackend backend = new DynamoBackend(
                 settings,
@@ -81,7 +81,7 @@ final class DynamoTableConnector {
                 new DaemonThreadEventLoop(),
                 RandomSource.REAL,
                 records.map(DynamoKeyValueBackend::over));
-        backend.serviceClock().addSample(SdkTable.serviceMillis(described.sdkHttpResponse()), sent);
+        backend.serviceClock().addSample(SdkLockTable.serviceMillis(described.sdkHttpResponse()), sent);
         return backend;
     }
 
@@ -109,7 +109,7 @@ final class DynamoTableConnector {
         };
     }
 
-    private static SdkTable openWithOwnClient(DynamoConfig config) {
+    private static SdkLockTable openWithOwnClient(DynamoConfig config) {
         AwsOptions options = new AwsOptions(
                 Optional.of(config.table()),
                 config.region(),
@@ -117,18 +117,18 @@ final class DynamoTableConnector {
                 config.layout() == DynamoLayout.LYNK,
                 config.warnings());
         OwnedSdkClient own = OwnedSdkClient.open(options, MAX_ATTEMPTS, config.connectTimeout());
-        return new SdkTable(own.client(), config.table(), keyMapper(config), own::close);
+        return new SdkLockTable(own.client(), config.table(), keyMapper(config), own::close);
     }
 
     /**
      * Describes the table, with one retry after a timeout. The first call also loads much of the SDK. If many programs
      * start at once, loading alone can take longer than the timeout.
      */
-    private static DescribeTableResponse describeWithRetry(DynamoConfig config, SdkTable table) {
+    private static DescribeTableResponse describeWithRetry(DynamoConfig config, SdkLockTable table) {
         try {
             return table.describe(describeRequest(config)).join();
         } catch (CompletionException failure) {
-            if (!NoAnswer.isLate(UserCallbacks.cause(failure))) {
+            if (!NetworkErrorFormatter.isTimeout(UserCallbacks.cause(failure))) {
                 throw failure;
             }
             return table.describe(describeRequest(config)).join();
@@ -146,7 +146,7 @@ final class DynamoTableConnector {
     private static void checkTable(DynamoConfig config, @Nullable TableDescription table) {
         if (table == null) {
             throw new RejectedException(
-                    SdkFailures.noDynamo("it does not describe the table '" + config.table() + "'"));
+                    SdkExceptionClassifier.notDynamoDbMessage("it does not describe the table '" + config.table() + "'"));
         }
         String key = TableSchema.key(table);
         String requiredKey = TableSchema.of(config.layout()).keyText();
@@ -161,11 +161,11 @@ final class DynamoTableConnector {
     }
 
     private static RuntimeException toApiException(DynamoConfig config, CompletionException failure) {
-        DynamoOutcome.Failed failed = SdkFailures.failed(failure, config.table());
+        DynamoOutcome.Failed failed = SdkExceptionClassifier.classify(failure, config.table());
         if (failed.effect() != DynamoOutcome.WriteEffect.HOPELESS) {
             return new UnavailableException(failed.message());
         }
-        String advice = SdkFailures.isMissingTable(failure)
+        String advice = SdkExceptionClassifier.isMissingTable(failure)
                 ? "; create it (claviger table create), or see whether region and endpoint are right"
                 : "";
         return new RejectedException(failed.message() + advice);

@@ -14,7 +14,7 @@ import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.ItemJsonCodec;
-import io.claviger.dynamodb.sdk.Attributes;
+import io.claviger.dynamodb.sdk.AttributeValueConverter;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
@@ -51,7 +51,7 @@ final class GoStructCodec {
                     in.getClass().getSimpleName() + " cannot be converted: " + unsupported.getMessage(), unsupported);
         }
         if (struct.exact() && struct.value() instanceof DynamoItem map) {
-            return AttributeValue.fromM(Attributes.of(map));
+            return AttributeValue.fromM(AttributeValueConverter.of(map));
         }
         throw new IllegalArgumentException(in.getClass().getSimpleName()
                 + " cannot be an item's map: DynamoDB has numbers of at most 38 digits, and at most "
@@ -86,7 +86,7 @@ final class GoStructCodec {
     }
 
     static <T extends Record> T unmarshal(AttributeValue item, Class<T> type) {
-        if (!(Attributes.value(item) instanceof DynamoItem map)) {
+        if (!(AttributeValueConverter.value(item) instanceof DynamoItem map)) {
             throw new IllegalArgumentException(
                     "a " + type.getSimpleName() + " is an M, but this is of type " + item.type());
         }

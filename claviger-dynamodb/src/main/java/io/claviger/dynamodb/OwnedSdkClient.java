@@ -9,7 +9,7 @@ import io.claviger.dynamodb.aws.AwsCredentialsResolver;
 import io.claviger.dynamodb.aws.AwsDestinationResolver;
 import io.claviger.dynamodb.aws.ProxyRoutingHttpClient;
 import io.claviger.dynamodb.aws.AwsSetting;
-import io.claviger.dynamodb.sdk.SdkTable;
+import io.claviger.dynamodb.sdk.SdkLockTable;
 import io.netty.channel.EventLoopGroup;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -138,7 +138,7 @@ record OwnedSdkClient(DynamoDbAsyncClient client, AwsCredentialsResolver credent
     /** Returns the settings of a client, except for its region, credentials and endpoint. */
     static DynamoDbAsyncClientBuilder builder(int attempts, EventLoopGroup threads) {
         return DynamoDbAsyncClient.builder()
-                .overrideConfiguration(all -> all.retryStrategy(SdkTable.retries(attempts)))
+                .overrideConfiguration(all -> all.retryStrategy(SdkLockTable.retries(attempts)))
                 // A completed response is only handed to another thread, so it needs no executor of its own.
                 .asyncConfiguration(async ->
                         async.advancedOption(SdkAdvancedAsyncClientOption.FUTURE_COMPLETION_EXECUTOR, Runnable::run))

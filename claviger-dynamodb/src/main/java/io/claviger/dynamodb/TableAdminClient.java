@@ -4,7 +4,7 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.sdk.SdkFailures;
+import io.claviger.dynamodb.sdk.SdkExceptionClassifier;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -20,7 +20,7 @@ import software.amazon.awssdk.services.dynamodb.model.TableDescription;
 final class TableAdminClient {
     /** The failure for a response without the requested part. The SDK returns null in that case. */
     private static final DynamoOutcome.Failed NOT_DYNAMODB =
-            new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.HOPELESS, SdkFailures.noDynamo("its response lacks the requested data"));
+            new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.HOPELESS, SdkExceptionClassifier.notDynamoDbMessage("its response lacks the requested data"));
 
     private final DynamoDbAsyncClient client;
     private final AwsRequestOverrideConfiguration timeouts;
@@ -81,12 +81,12 @@ final class TableAdminClient {
 
     /** Sends a request about a table. <b>Blocks</b> until the response arrives or the timeout is reached. */
     <T> AdminResponse<T> send(String table, Function<DynamoDbAsyncClient, CompletableFuture<T>> call) {
-        return send(call, failed -> SdkFailures.failed(failed, table));
+        return send(call, failed -> SdkExceptionClassifier.classify(failed, table));
     }
 
     /** Sends a request that concerns no single table. <b>Blocks</b> like {@link #send(String, Function)}. */
     <T> AdminResponse<T> send(Function<DynamoDbAsyncClient, CompletableFuture<T>> call) {
-        return send(call, failed -> SdkFailures.failedAt(failed, "DynamoDB"));
+        return send(call, failed -> SdkExceptionClassifier.classifyFor(failed, "DynamoDB"));
     }
 
     private <T> AdminResponse<T> send(

@@ -1,6 +1,6 @@
 package io.claviger.dynamodb;
 
-import io.claviger.dynamodb.sdk.SettingNames;
+import io.claviger.dynamodb.sdk.TableSettingNames;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -152,7 +152,7 @@ final class TableSettingsUpdater {
     void enableDeletionProtection() {
         if (!Boolean.TRUE.equals(table.deletionProtectionEnabled())) {
             recordResult(
-                    SettingNames.DELETION_PROTECTION,
+                    TableSettingNames.DELETION_PROTECTION,
                     failure(admin.send(
                                     name,
                                     client -> client.updateTable(request -> request.tableName(name)

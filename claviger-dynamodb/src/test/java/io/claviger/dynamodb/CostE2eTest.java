@@ -12,7 +12,7 @@ import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
-import io.claviger.dynamodb.sdk.SdkTable;
+import io.claviger.dynamodb.sdk.SdkLockTable;
 import io.claviger.local.SystemTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ class CostE2eTest {
     }
 
     private LockClient client() {
-        CountingTable counting = new CountingTable(new SdkTable(emulator.client(), table, () -> {}));
+        CountingTable counting = new CountingTable(new SdkLockTable(emulator.client(), table, () -> {}));
         tables.add(counting);
         return client(counting, new NativeItemLayout(SystemTime.INSTANCE));
     }
@@ -74,7 +74,7 @@ class CostE2eTest {
 
     private void assertCycleCosts(String what, LockItemLayout layout, int writes) {
         Bill bill = new Bill();
-        CountingTable counting = new CountingTable(new SdkTable(emulator.billed(bill), table, () -> {}));
+        CountingTable counting = new CountingTable(new SdkLockTable(emulator.billed(bill), table, () -> {}));
         try (LockClient client = client(counting, layout)) {
             for (int i = 0; i < CYCLES; i++) {
                 client.lock(what).tryAcquire().orElseThrow().release();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.RejectedException;
 import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.DynamoLockTable;
-import io.claviger.dynamodb.sdk.Attributes;
+import io.claviger.dynamodb.sdk.AttributeValueConverter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +80,7 @@ class DynamoTablesE2eTest {
     @Test
     void create_givesATableThatFitsWhatItLacks_andItemsStay() {
         String name = Emulator.running().newTable();
-        client.putItem(item -> item.tableName(name).item(Attributes.of(new DynamoItem(Map.of(DynamoLockTable.KEY, "mine")))))
+        client.putItem(item -> item.tableName(name).item(AttributeValueConverter.of(new DynamoItem(Map.of(DynamoLockTable.KEY, "mine")))))
                 .join();
         assertThat(tables.find(name).orElseThrow().layout()).isEmpty();
         assertThat(tables.create(name, TableOptions.of(DynamoLayout.LYNK).withDeletionProtection()))

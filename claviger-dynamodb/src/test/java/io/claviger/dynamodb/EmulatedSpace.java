@@ -11,8 +11,8 @@ import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.records.DynamoKeyValueBackend;
-import io.claviger.dynamodb.sdk.SdkRecords;
-import io.claviger.dynamodb.sdk.SdkTable;
+import io.claviger.dynamodb.sdk.SdkKeyValueTable;
+import io.claviger.dynamodb.sdk.SdkLockTable;
 import io.claviger.local.SystemTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.CountingExecutor;
@@ -59,10 +59,10 @@ class EmulatedSpace implements ContractBackend {
     public LockClient open() {
         boolean dynalock = layout instanceof DynalockItemLayout;
         PrimaryKeyMapper keys = dynalock ? PrimaryKeyMapper.locks(PARTITION) : PrimaryKeyMapper.singleAttribute();
-        SdkTable inner = new SdkTable(sdk, table, keys, () -> {});
+        SdkLockTable inner = new SdkLockTable(sdk, table, keys, () -> {});
         CountingTable counting = new CountingTable(inner);
         Optional<KeyValueTable> records =
-                dynalock ? Optional.of(new SdkRecords(inner, table, PARTITION)) : Optional.empty();
+                dynalock ? Optional.of(new SdkKeyValueTable(inner, table, PARTITION)) : Optional.empty();
         DynamoSettings settings =
                 new DynamoSettings("client", lease().toNanos(), DynamoConfig.DEFAULT_REQUESTS_PER_SECOND, executor);
         DynamoBackend backend = new DynamoBackend(

@@ -20,7 +20,7 @@ import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
-import io.claviger.dynamodb.sdk.SdkTable;
+import io.claviger.dynamodb.sdk.SdkLockTable;
 import io.claviger.local.SystemTime;
 import java.time.Duration;
 import java.util.HashMap;
@@ -51,12 +51,12 @@ class TakeoverE2eTest {
     }
 
     private void assertFollowed(LockItemLayout layout, Function<LockClient, DistributedLock> lock) throws InterruptedException {
-        DyingTable dying = new DyingTable(new SdkTable(emulator.client(), table, () -> {}));
+        DyingTable dying = new DyingTable(new SdkLockTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         Lease lost = lock.apply(dead).acquire();
         dying.die();
         long start = System.nanoTime();
-        try (LockClient alive = client(new SdkTable(emulator.client(), table, () -> {}), layout)) {
+        try (LockClient alive = client(new SdkLockTable(emulator.client(), table, () -> {}), layout)) {
             Lease next = lock.apply(alive).acquire(PATIENCE).orElseThrow();
             assertThat(Duration.ofNanos(System.nanoTime() - start))
                     .as("a whole lease was watched")
@@ -77,11 +77,11 @@ class TakeoverE2eTest {
     @Test
     void L3_deadReaderIsFollowedByAWriter() throws InterruptedException {
         NativeItemLayout layout = new NativeItemLayout(SystemTime.INSTANCE);
-        DyingTable dying = new DyingTable(new SdkTable(emulator.client(), table, () -> {}));
+        DyingTable dying = new DyingTable(new SdkLockTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         Lease lost = dead.readWriteLock("x").readLock().acquire();
         dying.die();
-        try (LockClient alive = client(new SdkTable(emulator.client(), table, () -> {}), layout)) {
+        try (LockClient alive = client(new SdkLockTable(emulator.client(), table, () -> {}), layout)) {
             Lease next = alive.readWriteLock("x").writeLock().acquire(PATIENCE).orElseThrow();
             assertThat(lost.isValid()).isFalse();
             assertThat(next.token()).isGreaterThan(lost.token());
@@ -103,7 +103,7 @@ class TakeoverE2eTest {
     @Test
     void L3_aClientThatDiesWithHundredsOfPermitsIsFollowed() throws InterruptedException {
         NativeItemLayout layout = new NativeItemLayout(SystemTime.INSTANCE);
-        DyingTable dying = new DyingTable(new SdkTable(emulator.client(), table, () -> {}));
+        DyingTable dying = new DyingTable(new SdkLockTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         for (int i = 0; i < PERMITS; i++) {
             dead.semaphore("x", PERMITS, LockOptions.lease(Duration.ofMinutes(10)))
@@ -111,7 +111,7 @@ class TakeoverE2eTest {
         }
         dying.die();
         shortenLeases("x");
-        try (LockClient alive = client(new SdkTable(emulator.client(), table, () -> {}), layout)) {
+        try (LockClient alive = client(new SdkLockTable(emulator.client(), table, () -> {}), layout)) {
             Lease all = alive.semaphore("x", PERMITS)
                     .permits(PERMITS)
                     .acquire(PATIENCE)
@@ -147,19 +147,19 @@ class TakeoverE2eTest {
         String records = emulator.newTable(DynalockRecord.ID, DynalockRecord.NAME);
         assertTakenForAWhile(
                 new NativeItemLayout(SystemTime.INSTANCE),
-                new SdkTable(emulator.client(), table, () -> {}),
+                new SdkLockTable(emulator.client(), table, () -> {}),
                 client -> client.lock("x", MINIMUM));
         assertTakenForAWhile(
                 new NativeItemLayout(SystemTime.INSTANCE),
-                new SdkTable(emulator.client(), table, () -> {}),
+                new SdkLockTable(emulator.client(), table, () -> {}),
                 client -> client.semaphore("y", 3, MINIMUM).permits(2));
         assertTakenForAWhile(
                 new LynkItemLayout(SystemTime.INSTANCE, true),
-                new SdkTable(emulator.client(), table, () -> {}),
+                new SdkLockTable(emulator.client(), table, () -> {}),
                 client -> client.lock("z", MINIMUM));
         assertTakenForAWhile(
                 new DynalockItemLayout(SystemTime.INSTANCE, true),
-                new SdkTable(emulator.client(), records, PrimaryKeyMapper.locks("p"), () -> {}),
+                new SdkLockTable(emulator.client(), records, PrimaryKeyMapper.locks("p"), () -> {}),
                 client -> client.lock("x", MINIMUM));
     }
 

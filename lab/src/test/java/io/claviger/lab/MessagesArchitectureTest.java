@@ -42,9 +42,9 @@ class MessagesArchitectureTest {
             "JsonPosition.java",
             "_background.py",
             // AWS
-            "SdkProblem.java",
-            "NoAnswer.java",
-            "NoCredentials.java",
+            "SdkErrorKind.java",
+            "NetworkErrorFormatter.java",
+            "CredentialsErrorFormatter.java",
             "DynamoRefusal.java",
             // JRaft, LDLM and the driver of PostgreSQL
             "DownloadFailure.java",

@@ -13,7 +13,7 @@ import io.claviger.dynamodb.DynamoTables;
 import io.claviger.dynamodb.TableCreation;
 import io.claviger.dynamodb.TableEntry;
 import io.claviger.dynamodb.TableOptions;
-import io.claviger.dynamodb.sdk.SettingNames;
+import io.claviger.dynamodb.sdk.TableSettingNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -103,7 +103,7 @@ final class TableCreateCommand extends TableBaseCommand {
         return protection
                 && outcome instanceof TableCreation.Existed existed
                 && !existed.shortcomings().isEmpty()
-                && !existed.added().contains(SettingNames.DELETION_PROTECTION)
+                && !existed.added().contains(TableSettingNames.DELETION_PROTECTION)
                 && tables.find(table).filter(TableEntry::guarded).isEmpty();
     }
 

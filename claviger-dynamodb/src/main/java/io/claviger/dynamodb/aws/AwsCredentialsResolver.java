@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.aws;
 
 import io.claviger.RejectedException;
-import io.claviger.dynamodb.sdk.NoCredentials;
-import io.claviger.dynamodb.sdk.SignInException;
+import io.claviger.dynamodb.sdk.CredentialsErrorFormatter;
+import io.claviger.dynamodb.sdk.AwsCredentialsException;
 import io.claviger.internal.RequiredModule;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -65,22 +65,22 @@ public final class AwsCredentialsResolver implements AutoCloseable {
             try {
                 return provider.resolveCredentials();
             } catch (RuntimeException none) {
-                throw new SignInException(explain(none), none);
+                throw new AwsCredentialsException(explain(none), none);
             }
         };
     }
 
     /** Explains in one line why the provider has no credentials. */
     public String explain(Throwable failure) {
-        if (failure instanceof SignInException explained) {
-            return explained.line();
+        if (failure instanceof AwsCredentialsException explained) {
+            return explained.explanation();
         }
         AwsCredentialSource credentialSource = destination.credentialSource();
         return switch (credentialSource.kind()) {
-            case MACHINE -> NoCredentials.NONE;
+            case MACHINE -> CredentialsErrorFormatter.NONE;
             case SINGLE_SIGN_ON ->
-                NoCredentials.from(credentialSource.toString(), failure) + ". If the session has ended, run: aws sso login";
-            default -> NoCredentials.from(credentialSource.toString(), failure);
+                CredentialsErrorFormatter.explainFor(credentialSource.toString(), failure) + ". If the session has ended, run: aws sso login";
+            default -> CredentialsErrorFormatter.explainFor(credentialSource.toString(), failure);
         };
     }
 

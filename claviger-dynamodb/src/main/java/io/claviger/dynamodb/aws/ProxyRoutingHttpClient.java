@@ -2,7 +2,7 @@ package io.claviger.dynamodb.aws;
 
 import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.aws.HttpProxyResolver.HttpProxy;
-import io.claviger.dynamodb.sdk.ProxyException;
+import io.claviger.dynamodb.sdk.ProxiedRequestException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -104,7 +104,7 @@ public final class ProxyRoutingHttpClient implements SdkAsyncHttpClient {
                 .httpExecutionAttributes(request.httpExecutionAttributes())
                 .build());
         CompletableFuture<Void> named = sent.exceptionallyCompose(failure ->
-                CompletableFuture.failedFuture(new ProxyException(proxy.toString(), UserCallbacks.cause(failure))));
+                CompletableFuture.failedFuture(new ProxiedRequestException(proxy.toString(), UserCallbacks.cause(failure))));
         // The SDK ends a request by failing its future.
         return CompletableFutureUtils.forwardExceptionTo(named, sent);
     }
@@ -123,7 +123,7 @@ public final class ProxyRoutingHttpClient implements SdkAsyncHttpClient {
 
         @Override
         public void onError(Throwable failure) {
-            handler.onError(new ProxyException(proxy.toString(), failure));
+            handler.onError(new ProxiedRequestException(proxy.toString(), failure));
         }
     }
 

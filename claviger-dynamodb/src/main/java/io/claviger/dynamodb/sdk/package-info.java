@@ -1,5 +1,5 @@
 /**
- * The requests to DynamoDB, with the AWS SDK. Start with {@link io.claviger.dynamodb.sdk.SdkTable}.
+ * The requests to DynamoDB, with the AWS SDK. Start with {@link io.claviger.dynamodb.sdk.SdkLockTable}.
  *
  * <p>Internal; may change in any release.
  */

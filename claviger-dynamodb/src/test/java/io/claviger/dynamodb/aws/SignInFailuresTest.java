@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
-import io.claviger.dynamodb.sdk.SdkTable;
+import io.claviger.dynamodb.sdk.SdkLockTable;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -84,7 +84,7 @@ class SignInFailuresTest {
                 .credentialsProvider(credentials)
                 .httpClient(new NoNetwork())
                 .build()) {
-            return (DynamoOutcome.Failed) new SdkTable(client, "locks", () -> {})
+            return (DynamoOutcome.Failed) new SdkLockTable(client, "locks", () -> {})
                     .read("nightly", Duration.ofHours(1).toNanos())
                     .join();
         }

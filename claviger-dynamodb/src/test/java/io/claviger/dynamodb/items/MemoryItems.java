@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.items;
 
-import io.claviger.dynamodb.sdk.Expressions;
+import io.claviger.dynamodb.sdk.DynamoExpressionBuilder;
 import io.claviger.spi.TimeSource;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -228,8 +228,8 @@ public final class MemoryItems {
 
     /** DynamoDB accepts expressions of up to 4,096 bytes with up to 300 operators, and up to 100 values in an IN. */
     private static boolean isWithinLimits(ConditionalItemWrite write) {
-        String condition = new Expressions().condition(write.condition());
-        String update = write.kind() == ConditionalItemWrite.WriteKind.UPDATE ? new Expressions().update(write.changes()) : "";
+        String condition = new DynamoExpressionBuilder().condition(write.condition());
+        String update = write.kind() == ConditionalItemWrite.WriteKind.UPDATE ? new DynamoExpressionBuilder().update(write.changes()) : "";
         return Math.max(condition.length(), update.length()) <= MAX_EXPRESSION_BYTES
                 && condition.split(" (AND|OR|IN|=|<|>|<>) ").length <= MAX_OPERATORS
                 && isWithinLimits(write.condition());

@@ -7,7 +7,7 @@ import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
 import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
-import io.claviger.dynamodb.sdk.Hedging;
+import io.claviger.dynamodb.sdk.HedgedRequestSender;
 import io.claviger.test.VirtualTime;
 import java.time.Duration;
 import java.util.Arrays;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A table behind the SDK and an unreliable network, in virtual time. {@link Fate} lists the failures of an attempt.
- * Like the SDK, it makes up to three attempts after errors; above that lies the real {@link Hedging}. A transaction takes
+ * Like the SDK, it makes up to three attempts after errors; above that lies the real {@link HedgedRequestSender}. A transaction takes
  * some time, in which its items refuse other writes. A read may return an old state.
  */
 public final class RoughTable implements DynamoLockTable {
@@ -45,7 +45,7 @@ public final class RoughTable implements DynamoLockTable {
 
     private final MemoryItems items;
     private final VirtualTime time;
-    private final Hedging hedging;
+    private final HedgedRequestSender hedging;
     private SplittableRandom random = new SplittableRandom(1);
     private int roughness;
     private boolean readsAreConsistent;
@@ -61,7 +61,7 @@ public final class RoughTable implements DynamoLockTable {
     public RoughTable(MemoryItems items, VirtualTime time) {
         this.items = items;
         this.time = time;
-        this.hedging = new Hedging(time, Runnable::run);
+        this.hedging = new HedgedRequestSender(time, Runnable::run);
     }
 
     /**

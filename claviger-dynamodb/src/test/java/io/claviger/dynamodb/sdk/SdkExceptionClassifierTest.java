@@ -33,18 +33,18 @@ import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
 /** The meaning of failed requests: whether the request took effect, whether to retry, and the message for the user. */
-class SdkFailuresTest {
+class SdkExceptionClassifierTest {
 
     private static DynamoOutcome.Failed failed(Throwable failure) {
-        return SdkFailures.failed(new CompletionException(failure), "locks");
+        return SdkExceptionClassifier.classify(new CompletionException(failure), "locks");
     }
 
     private static DynamoDbException.Builder answer(int status, @Nullable String code, @Nullable String message) {
-        DynamoDbException.Builder answer = DynamoDbException.builder();
-        answer.statusCode(status);
-        answer.awsErrorDetails(
+        DynamoDbException.Builder response = DynamoDbException.builder();
+        response.statusCode(status);
+        response.awsErrorDetails(
                 AwsErrorDetails.builder().errorCode(code).errorMessage(message).build());
-        return answer;
+        return response;
     }
 
     private static void assertFailure(Throwable failure, WriteEffect kind, String... words) {
@@ -173,7 +173,7 @@ class SdkFailuresTest {
                                     CancellationReason.builder().code("None").build(),
                                     CancellationReason.builder().code(code).build())
                             .build();
-                    assertThat(((DynamoOutcome.Failed) SdkRecords.cancelled(cancelled, "locks")).message())
+                    assertThat(((DynamoOutcome.Failed) SdkKeyValueTable.cancelled(cancelled, "locks")).message())
                             .contains(code, words);
                 });
     }
@@ -242,15 +242,15 @@ class SdkFailuresTest {
 
     @Test
     void missingCredentials_nameWhatIsSetUp() {
-        assertThat(NoCredentials.line(SdkClientException.create("ProfileCredentialsProvider(): Profile file contained "
+        assertThat(CredentialsErrorFormatter.explain(SdkClientException.create("ProfileCredentialsProvider(): Profile file contained "
                         + "no credentials for profile 'nosuch': ProfileFile(...)")))
                 .startsWith("no AWS credentials: set")
                 .endsWith("; the profile 'nosuch' has none");
         // Without a configured profile, the SDK uses the profile "default". The message does not mention that one.
-        assertThat(NoCredentials.line(
+        assertThat(CredentialsErrorFormatter.explain(
                         SdkClientException.create("Profile file contained no credentials for profile 'default': x")))
                 .endsWith("or give this machine a role");
-        assertThat(NoCredentials.line(SdkClientException.create(
+        assertThat(CredentialsErrorFormatter.explain(SdkClientException.create(
                         "To use web identity tokens, the 'sts' service module must be on the class path.")))
                 .endsWith("; those that are set up need the module sts of the AWS SDK, which is not here");
     }
@@ -286,7 +286,7 @@ class SdkFailuresTest {
     }
 
     private static void assertLacking(String message, String end) {
-        assertThat(NoCredentials.line(SdkClientException.create(message)))
+        assertThat(CredentialsErrorFormatter.explain(SdkClientException.create(message)))
                 .isEqualTo(
                         "no AWS credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile, or give this"
                                 + " machine a role" + end);
@@ -345,12 +345,12 @@ class SdkFailuresTest {
                 internal,
                 SdkClientException.create("Unable to execute HTTP request: " + internal.getMessage(), internal),
                 new io.netty.channel.ChannelException("executor not accepting a task"))) {
-            assertThat(NoAnswer.isOfNetty(failure)).isTrue();
+            assertThat(NetworkErrorFormatter.isNettyFailure(failure)).isTrue();
             assertThat(failed(failure))
                     .isEqualTo(new DynamoOutcome.Failed(
                             WriteEffect.PERHAPS_DONE, "no response from the table 'locks': the connection failed"));
         }
-        assertThat(NoAnswer.isOfNetty(new IOException("reset"))).isFalse();
+        assertThat(NetworkErrorFormatter.isNettyFailure(new IOException("reset"))).isFalse();
     }
 
     @Test
@@ -370,7 +370,7 @@ class SdkFailuresTest {
                 new Class<?>[] {DynamoDbAsyncClient.class},
                 (proxy, method, arguments) ->
                         CompletableFuture.failedFuture(new IllegalStateException("Connection pool shut down")));
-        SdkTable table = new SdkTable(closing, "locks", () -> {});
+        SdkLockTable table = new SdkLockTable(closing, "locks", () -> {});
         ConditionalItemWrite write =
                 ConditionalItemWrite.update("x", List.of(AttributeChange.set("a", "b")), new WriteCondition.EqualTo(AttributePath.of(NativeItemLayout.VERSION), "v"));
         for (WriteEffect kind : List.of(WriteEffect.PERHAPS_DONE, WriteEffect.HOPELESS, WriteEffect.HOPELESS)) {

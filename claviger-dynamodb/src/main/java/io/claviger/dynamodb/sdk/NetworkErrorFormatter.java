@@ -13,8 +13,8 @@ import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 
 /** Explains in a few words why a request got no response. The SDK's own messages need knowledge of its internals. */
-public final class NoAnswer {
-    private static final int LONGEST = 200;
+public final class NetworkErrorFormatter {
+    private static final int MAX_LENGTH = 200;
     private static final Pattern COUNT = Pattern.compile(" \\(SDK Attempt Count: \\d+\\)$");
     private static final Pattern PREFIX = Pattern.compile("^Unable to execute HTTP request: ");
 
@@ -23,29 +23,29 @@ public final class NoAnswer {
 
     private static final String NETTY = "io.netty.";
 
-    private NoAnswer() {}
+    private NetworkErrorFormatter() {}
 
     /** Returns the reason, without a full stop. */
     static String reason(Throwable failure) {
-        Optional<Throwable> proxied = ProxyException.in(failure);
+        Optional<Throwable> proxied = ProxiedRequestException.in(failure);
         if (proxied.isPresent()) {
             return reason(Objects.requireNonNull(proxied.get().getCause())) + " ("
                     + proxied.get().getMessage() + ")";
         }
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            Optional<String> words = words(cause);
-            if (words.isPresent()) {
-                return words.get();
+            Optional<String> known = knownReason(cause);
+            if (known.isPresent()) {
+                return known.get();
             }
         }
-        return isOfNetty(failure) ? "the connection failed" : shortened(String.valueOf(failure.getMessage()));
+        return isNettyFailure(failure) ? "the connection failed" : shortened(String.valueOf(failure.getMessage()));
     }
 
     /**
      * Whether the failure comes from Netty itself, for example when a connection is closed while it is being opened.
      * Netty's messages do not help users.
      */
-    public static boolean isOfNetty(Throwable failure) {
+    public static boolean isNettyFailure(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             StackTraceElement[] stack = cause.getStackTrace();
             if (cause.getClass().getName().startsWith(NETTY)
@@ -67,15 +67,15 @@ public final class NoAnswer {
     }
 
     /** Whether the request ran into its timeout. */
-    public static boolean isLate(Throwable failure) {
+    public static boolean isTimeout(Throwable failure) {
         return failure instanceof ApiCallTimeoutException || failure instanceof ApiCallAttemptTimeoutException;
     }
 
-    private static Optional<String> words(Throwable cause) {
+    private static Optional<String> knownReason(Throwable cause) {
         String message = String.valueOf(cause.getMessage());
         if (cause instanceof UnknownHostException) {
             return Optional.of("there is no host of the name " + message.split(":", 2)[0]);
-        } else if (isLate(cause)) {
+        } else if (isTimeout(cause)) {
             return Optional.of("the request timed out");
         } else if (cause instanceof TimeoutException) {
             return Optional.of(
@@ -91,8 +91,8 @@ public final class NoAnswer {
             return Optional.of("no TLS with it: " + shortened(message)
                     + "; an endpoint without TLS begins with http://, not https://" + RequiredModule.adviceForTls());
         } else if (cause.getClass().getSimpleName().equals(NO_JSON)) {
-            return Optional.of(SdkFailures.noDynamo("it does not write JSON"));
-        } else if (SdkProblem.of(cause) == SdkProblem.CLOSED_BEFORE_RESPONSE) {
+            return Optional.of(SdkExceptionClassifier.notDynamoDbMessage("it does not write JSON"));
+        } else if (SdkErrorKind.of(cause) == SdkErrorKind.CLOSED_BEFORE_RESPONSE) {
             return Optional.of("the connection was closed before it came");
         }
         return Optional.empty();
@@ -103,6 +103,6 @@ public final class NoAnswer {
         String first = PREFIX.matcher(
                         COUNT.matcher(message.lines().findFirst().orElse("")).replaceFirst(""))
                 .replaceFirst("");
-        return first.length() <= LONGEST ? first : first.substring(0, LONGEST) + "…";
+        return first.length() <= MAX_LENGTH ? first : first.substring(0, MAX_LENGTH) + "…";
     }
 }

@@ -14,9 +14,10 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a copy of a request that stays unanswered, and leaves the first one running. A client cannot tell a lost request
- * from a slow one. So a lost one costs a second, and a slow one still counts until the timeout of its call. The SDK
- * retries errors within each copy, but can only repeat a slow request by aborting it. Thread-safe.
+ * Sends a copy of a request that has no response after a delay, and leaves the first one running. A client cannot
+ * distinguish a lost request from a slow one. So a lost one costs a second, and a slow one still counts until the
+ * timeout of its call. The SDK retries errors within each copy, but can only repeat a slow request by aborting it.
+ * Thread-safe.
  *
  * <p><b>Safety.</b> Every write has a condition under which at most one of its copies takes effect. Callers count a
  * lease from the start of the call, which is never later than the sending of that copy. One exception costs only time: a
@@ -24,15 +25,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Load.</b> The delay before a copy follows the recent response times, so a table that stays slow gets no copies.
  */
-public final class Hedging {
-    /** The most copies of a client that are under way, besides the first request of each call. Each takes a connection. */
+public final class HedgedRequestSender {
+    /**
+     * The maximum number of a client's copies in flight, besides the first request of each call. Each takes a
+     * connection.
+     */
     static final int MAX_COPIES = 8;
 
     /** The delay before the first copy while the table is fast: 1 s, or half of a shorter timeout. */
     private static final long FIRST_DELAY_NANOS = 1_000_000_000L;
 
     /** The delay doubles with each copy, up to the timeout divided by this. */
-    private static final long LONGEST_DELAY_PART = 3;
+    private static final long MAX_DELAY_DIVISOR = 3;
 
     private final TimeSource time;
     private final Executor executor;
@@ -42,7 +46,7 @@ public final class Hedging {
     private final AtomicLong responseNanos = new AtomicLong();
 
     /** @param executor sends the copies. The SDK may block while it fetches credentials, which the timers' thread must not */
-    public Hedging(TimeSource time, Executor executor) {
+    public HedgedRequestSender(TimeSource time, Executor executor) {
         this.time = time;
         this.executor = executor;
     }
@@ -53,22 +57,22 @@ public final class Hedging {
      * @param request sends one copy with the given timeout. Its future must not fail, and is cancelled when the call ends
      */
     public CompletableFuture<DynamoOutcome> call(long timeoutNanos, LongFunction<CompletableFuture<DynamoOutcome>> request) {
-        Call call = new Call(timeoutNanos, request);
+        HedgedCall call = new HedgedCall(timeoutNanos, request);
         call.begin();
         return call.result;
     }
 
     /** One copy of a request. The first one has the number 0. */
-    private record Copy(int number, long sentNanos, CompletableFuture<Void> ended) {}
+    private record RequestCopy(int number, long sentNanos, CompletableFuture<Void> ended) {}
 
-    private final class Call {
+    private final class HedgedCall {
         final CompletableFuture<DynamoOutcome> result = new CompletableFuture<>();
         private final long timeoutNanos;
         private final long startNanos = time.nanoTime();
         private final LongFunction<CompletableFuture<DynamoOutcome>> request;
 
         /** All fields below are guarded by this. */
-        private final List<Copy> running = new ArrayList<>();
+        private final List<RequestCopy> running = new ArrayList<>();
 
         private int sent;
         private boolean decided;
@@ -81,7 +85,7 @@ public final class Hedging {
         private int refusedNumber = -1;
         private TimeSource.@Nullable Timer timer;
 
-        Call(long timeoutNanos, LongFunction<CompletableFuture<DynamoOutcome>> request) {
+        HedgedCall(long timeoutNanos, LongFunction<CompletableFuture<DynamoOutcome>> request) {
             this.timeoutNanos = timeoutNanos;
             this.request = request;
         }
@@ -91,16 +95,16 @@ public final class Hedging {
             copyAfter(Math.max(Math.min(FIRST_DELAY_NANOS, timeoutNanos / 2), 2 * responseNanos.get()));
         }
 
-        private synchronized Copy add() {
-            Copy copy = new Copy(sent++, time.nanoTime(), new CompletableFuture<>());
+        private synchronized RequestCopy add() {
+            RequestCopy copy = new RequestCopy(sent++, time.nanoTime(), new CompletableFuture<>());
             running.add(copy);
             return copy;
         }
 
-        private void send(Copy copy) {
+        private void send(RequestCopy copy) {
             CompletableFuture<DynamoOutcome> response = request.apply(leftNanos());
             copy.ended().thenRun(() -> response.cancel(false));
-            response.thenAccept(outcome -> answered(copy, outcome));
+            response.thenAccept(outcome -> onResponse(copy, outcome));
         }
 
         private long leftNanos() {
@@ -114,7 +118,7 @@ public final class Hedging {
         }
 
         private void copy(long delayNanos) {
-            Copy copy;
+            RequestCopy copy;
             synchronized (this) {
                 if (decided || refusal != null || leftNanos() <= 0) {
                     return;
@@ -125,19 +129,19 @@ public final class Hedging {
                 }
                 copy = add();
                 copy.ended().thenRun(copies::decrementAndGet);
-                copyAfter(Math.max(delayNanos, Math.min(2 * delayNanos, timeoutNanos / LONGEST_DELAY_PART)));
+                copyAfter(Math.max(delayNanos, Math.min(2 * delayNanos, timeoutNanos / MAX_DELAY_DIVISOR)));
             }
             send(copy);
         }
 
-        private void answered(Copy copy, DynamoOutcome outcome) {
+        private void onResponse(RequestCopy copy, DynamoOutcome outcome) {
             if (!(outcome instanceof DynamoOutcome.Failed failed && failed.cause() == FailureCause.NO_RESPONSE)) {
                 long took = time.nanoTime() - copy.sentNanos();
                 responseNanos.updateAndGet(before -> Math.max(took, before / 2));
             }
             copy.ended().complete(null);
             DynamoOutcome end;
-            List<Copy> others;
+            List<RequestCopy> others;
             synchronized (this) {
                 running.remove(copy);
                 end = decided ? null : decide(copy, outcome);
@@ -154,8 +158,8 @@ public final class Hedging {
             result.complete(end);
         }
 
-        /** Returns the outcome of the call; null = it depends on a copy that is under way. */
-        private @Nullable DynamoOutcome decide(Copy copy, DynamoOutcome outcome) {
+        /** Returns the outcome of the call; null = it depends on a copy that is in flight. */
+        private @Nullable DynamoOutcome decide(RequestCopy copy, DynamoOutcome outcome) {
             if (outcome instanceof DynamoOutcome.Failed failed) {
                 perhapsDone |= failed.effect() == WriteEffect.PERHAPS_DONE;
                 // A response explains more than a timeout.

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 
 /** Writes conditions and changes as DynamoDB expressions, with a placeholder for every name and value. Each instance serves one request. */
-public final class Expressions {
+public final class DynamoExpressionBuilder {
     private final Map<String, String> names = new LinkedHashMap<>();
     private final Map<String, AttributeValue> values = new LinkedHashMap<>();
 
@@ -34,21 +34,21 @@ public final class Expressions {
             return "attribute_not_exists(" + path(absent.path()) + ")";
         } else if (condition instanceof WriteCondition.AttributePresent present) {
             return "attribute_exists(" + path(present.path()) + ")";
-        } else if (condition instanceof WriteCondition.EqualTo is) {
-            return path(is.path()) + " = " + value(is.value());
-        } else if (condition instanceof WriteCondition.NotEqualTo isNot) {
-            String path = path(isNot.path());
-            return "attribute_exists(" + path + ") AND " + path + " <> " + value(isNot.value());
+        } else if (condition instanceof WriteCondition.EqualTo equalTo) {
+            return path(equalTo.path()) + " = " + value(equalTo.value());
+        } else if (condition instanceof WriteCondition.NotEqualTo notEqualTo) {
+            String path = path(notEqualTo.path());
+            return "attribute_exists(" + path + ") AND " + path + " <> " + value(notEqualTo.value());
         } else if (condition instanceof WriteCondition.AttributesEqual same) {
             return path(same.path()) + " = " + path(same.other());
         } else if (condition instanceof WriteCondition.AttributesDiffer differ) {
             String path = path(differ.path());
             String other = path(differ.other());
             return "attribute_exists(" + path + ") AND attribute_exists(" + other + ") AND " + path + " <> " + other;
-        } else if (condition instanceof WriteCondition.GreaterThan above) {
-            return path(above.path()) + " > " + value(BigDecimal.valueOf(above.number()));
-        } else if (condition instanceof WriteCondition.LessThan below) {
-            return path(below.path()) + " < " + value(BigDecimal.valueOf(below.number()));
+        } else if (condition instanceof WriteCondition.GreaterThan greaterThan) {
+            return path(greaterThan.path()) + " > " + value(BigDecimal.valueOf(greaterThan.number()));
+        } else if (condition instanceof WriteCondition.LessThan lessThan) {
+            return path(lessThan.path()) + " < " + value(BigDecimal.valueOf(lessThan.number()));
         } else if (condition instanceof WriteCondition.OneOfValues in) {
             return in.values().stream()
                     .map(this::value)
@@ -61,11 +61,11 @@ public final class Expressions {
     }
 
     /** Joins conditions, with parentheses around each unless there is only one: DynamoDB refuses double parentheses. */
-    private String joined(List<WriteCondition> conditions, String word) {
+    private String joined(List<WriteCondition> conditions, String operator) {
         if (conditions.size() == 1) {
             return condition(conditions.get(0));
         }
-        return conditions.stream().map(this::condition).collect(Collectors.joining(")" + word + "(", "(", ")"));
+        return conditions.stream().map(this::condition).collect(Collectors.joining(")" + operator + "(", "(", ")"));
     }
 
     public String update(List<AttributeChange> changes) {
@@ -75,9 +75,9 @@ public final class Expressions {
             String path = path(change.path());
             if (change instanceof AttributeChange.Set given) {
                 set.add(path + " = " + value(given.value()));
-            } else if (change instanceof AttributeChange.Increment count) {
-                set.add(path + " = if_not_exists(" + path(count.from()) + ", "
-                        + value(BigDecimal.valueOf(count.otherwise())) + ") + " + value(BigDecimal.ONE));
+            } else if (change instanceof AttributeChange.Increment increment) {
+                set.add(path + " = if_not_exists(" + path(increment.from()) + ", "
+                        + value(BigDecimal.valueOf(increment.otherwise())) + ") + " + value(BigDecimal.ONE));
             } else {
                 remove.add(path);
             }
@@ -95,7 +95,7 @@ public final class Expressions {
 
     private String value(Object value) {
         String placeholder = ":v" + values.size();
-        values.put(placeholder, Attributes.of(value));
+        values.put(placeholder, AttributeValueConverter.of(value));
         return placeholder;
     }
 }

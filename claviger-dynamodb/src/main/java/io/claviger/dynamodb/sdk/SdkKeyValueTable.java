@@ -26,16 +26,16 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledExcepti
 import software.amazon.awssdk.services.dynamodb.model.Update;
 
 /** Reads and writes the records of a partition with the AWS SDK. */
-public final class SdkRecords implements KeyValueTable {
+public final class SdkKeyValueTable implements KeyValueTable {
     private static final String CONDITION_FAILED = "ConditionalCheckFailed";
     private static final String NO_ERROR = "None";
 
-    private final SdkTable table;
+    private final SdkLockTable table;
     private final String name;
     private final String partition;
     private final PrimaryKeyMapper keys;
 
-    public SdkRecords(SdkTable table, String name, String partition) {
+    public SdkKeyValueTable(SdkLockTable table, String name, String partition) {
         this.table = table;
         this.name = name;
         this.partition = partition;
@@ -65,15 +65,15 @@ public final class SdkRecords implements KeyValueTable {
                 .build();
         return table.call(
                 timeoutNanos,
-                limits -> table.client()
+                timeouts -> table.client()
                         .transactWriteItems(request.toBuilder()
-                                .overrideConfiguration(limits)
+                                .overrideConfiguration(timeouts)
                                 .build()),
-                answer -> SdkTable.done(false, Map.of(), answer));
+                response -> SdkLockTable.success(false, Map.of(), response));
     }
 
     private ConditionCheck check(String key, WriteCondition condition) {
-        Expressions expressions = new Expressions();
+        DynamoExpressionBuilder expressions = new DynamoExpressionBuilder();
         return ConditionCheck.builder()
                 .tableName(name)
                 .key(keys.of(key))
@@ -84,7 +84,7 @@ public final class SdkRecords implements KeyValueTable {
     }
 
     private Update update(ConditionalItemWrite write) {
-        Expressions expressions = new Expressions();
+        DynamoExpressionBuilder expressions = new DynamoExpressionBuilder();
         return Update.builder()
                 .tableName(name)
                 .key(keys.of(write.key()))
@@ -101,7 +101,7 @@ public final class SdkRecords implements KeyValueTable {
         List<CancellationReason> reasons = cancelled.cancellationReasons();
         for (CancellationReason reason : reasons) {
             if (!NO_ERROR.equals(reason.code()) && !CONDITION_FAILED.equals(reason.code())) {
-                return SdkFailures.cancelled(
+                return SdkExceptionClassifier.cancelled(
                         cancelled,
                         Objects.toString(reason.code(), ""),
                         Objects.toString(reason.message(), "without a reason"),
@@ -111,9 +111,9 @@ public final class SdkRecords implements KeyValueTable {
         boolean held = NO_ERROR.equals(reasons.get(0).code());
         CancellationReason record = reasons.get(reasons.size() - 1);
         Optional<DynamoItem> item = record.hasItem() && !record.item().isEmpty()
-                ? Optional.of(Attributes.item(record.item()))
+                ? Optional.of(AttributeValueConverter.item(record.item()))
                 : Optional.empty();
-        return held ? new DynamoOutcome.ConditionFailed(item, SdkFailures.mayBeRepeated(cancelled), 0) : new DynamoOutcome.GuardFailed(item);
+        return held ? new DynamoOutcome.ConditionFailed(item, SdkExceptionClassifier.mayBeRepeated(cancelled), 0) : new DynamoOutcome.GuardFailed(item);
     }
 
     @Override
@@ -139,15 +139,15 @@ public final class SdkRecords implements KeyValueTable {
         QueryRequest query = request.build();
         return table.call(
                 timeoutNanos,
-                limits -> table.client()
-                        .query(query.toBuilder().overrideConfiguration(limits).build()),
-                SdkRecords::listed);
+                timeouts -> table.client()
+                        .query(query.toBuilder().overrideConfiguration(timeouts).build()),
+                SdkKeyValueTable::toPage);
     }
 
-    private static DynamoOutcome listed(QueryResponse answer) {
-        AttributeValue last = answer.lastEvaluatedKey().get(DynalockRecord.NAME);
+    private static DynamoOutcome toPage(QueryResponse response) {
+        AttributeValue last = response.lastEvaluatedKey().get(DynalockRecord.NAME);
         return new DynamoOutcome.ItemPage(
-                answer.items().stream().map(Attributes::item).toList(),
+                response.items().stream().map(AttributeValueConverter::item).toList(),
                 last == null ? Optional.empty() : Optional.of(last.s()));
     }
 }

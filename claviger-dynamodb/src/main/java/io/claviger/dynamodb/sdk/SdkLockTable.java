@@ -44,26 +44,26 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledExcepti
 import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
 
 /** Reads and writes the items of a table with the AWS SDK. */
-public final class SdkTable implements DynamoLockTable {
+public final class SdkLockTable implements DynamoLockTable {
     private final DynamoDbAsyncClient client;
     private final String name;
     private final Runnable onClose;
     private final PrimaryKeyMapper keys;
     private final List<SdkPlugin> plugins;
-    private final Hedging hedging = new Hedging(SystemTime.INSTANCE, new DaemonThreadEventLoop());
+    private final HedgedRequestSender hedging = new HedgedRequestSender(SystemTime.INSTANCE, new DaemonThreadEventLoop());
 
-    /** Whether the SDK has said that its client is closed. */
+    /** Whether the SDK has reported that its client is closed. */
     private volatile boolean closed;
 
-    public SdkTable(DynamoDbAsyncClient client, String name, Runnable onClose) {
+    public SdkLockTable(DynamoDbAsyncClient client, String name, Runnable onClose) {
         this(client, name, PrimaryKeyMapper.singleAttribute(), onClose);
     }
 
-    public SdkTable(DynamoDbAsyncClient client, String name, PrimaryKeyMapper keys, Runnable onClose) {
+    public SdkLockTable(DynamoDbAsyncClient client, String name, PrimaryKeyMapper keys, Runnable onClose) {
         this(client, name, keys, onClose, List.of());
     }
 
-    private SdkTable(DynamoDbAsyncClient client, String name, PrimaryKeyMapper keys, Runnable onClose, List<SdkPlugin> plugins) {
+    private SdkLockTable(DynamoDbAsyncClient client, String name, PrimaryKeyMapper keys, Runnable onClose, List<SdkPlugin> plugins) {
         this.client = client;
         this.name = name;
         this.keys = keys;
@@ -75,17 +75,17 @@ public final class SdkTable implements DynamoLockTable {
      * Uses a client of the caller, and never closes it. The requests get Claviger's timeouts and retries. With its own
      * defaults, the SDK would retry a throttled request beyond the timeout, and then report only the timeout.
      */
-    public static SdkTable borrowing(DynamoDbAsyncClient client, String name, PrimaryKeyMapper keys, int attempts) {
+    public static SdkLockTable borrowing(DynamoDbAsyncClient client, String name, PrimaryKeyMapper keys, int attempts) {
         RetryStrategy retries = retries(attempts);
         SdkPlugin plugin = config -> config.overrideConfiguration(all -> all.retryStrategy(retries));
-        return new SdkTable(client, name, keys, () -> {}, List.of(plugin));
+        return new SdkLockTable(client, name, keys, () -> {}, List.of(plugin));
     }
 
     /** Returns how the SDK retries a request after an error, with at most this many attempts. */
     public static RetryStrategy retries(int attempts) {
         return AwsRetryStrategy.standardRetryStrategy().toBuilder()
                 .maxAttempts(attempts)
-                .retryOnException(NoAnswer::isOfNetty)
+                .retryOnException(NetworkErrorFormatter::isNettyFailure)
                 .build();
     }
 
@@ -106,20 +106,20 @@ public final class SdkTable implements DynamoLockTable {
     CompletableFuture<DynamoOutcome> read(Map<String, AttributeValue> key, boolean consistent, long timeoutNanos) {
         return call(
                 timeoutNanos,
-                limits -> client.getItem(GetItemRequest.builder()
+                timeouts -> client.getItem(GetItemRequest.builder()
                         .tableName(name)
                         .key(key)
                         .consistentRead(consistent)
-                        .overrideConfiguration(limits)
+                        .overrideConfiguration(timeouts)
                         .build()),
-                answer -> done(answer.hasItem(), answer.item(), answer));
+                response -> success(response.hasItem(), response.item(), response));
     }
 
     @Override
     public CompletableFuture<DynamoOutcome> list(String prefix, String after, long timeoutNanos) {
         AttributeValue partition = keys.of("").get(DynalockRecord.ID);
         if (partition != null) {
-            return new SdkRecords(this, name, partition.s())
+            return new SdkKeyValueTable(this, name, partition.s())
                     .list(prefix, after, ListOptions.MAX_LIMIT, ReadConsistency.CONSISTENT, timeoutNanos);
         }
         ScanRequest.Builder request = ScanRequest.builder().tableName(name).consistentRead(true);
@@ -134,11 +134,11 @@ public final class SdkTable implements DynamoLockTable {
         ScanRequest scan = request.build();
         return call(
                 timeoutNanos,
-                limits -> client.scan(
-                        scan.toBuilder().overrideConfiguration(limits).build()),
-                answer -> new DynamoOutcome.ItemPage(
-                        answer.items().stream().map(Attributes::item).toList(),
-                        Optional.ofNullable(answer.lastEvaluatedKey().get(KEY)).map(AttributeValue::s)));
+                timeouts -> client.scan(
+                        scan.toBuilder().overrideConfiguration(timeouts).build()),
+                response -> new DynamoOutcome.ItemPage(
+                        response.items().stream().map(AttributeValueConverter::item).toList(),
+                        Optional.ofNullable(response.lastEvaluatedKey().get(KEY)).map(AttributeValue::s)));
     }
 
     DynamoDbAsyncClient client() {
@@ -152,7 +152,7 @@ public final class SdkTable implements DynamoLockTable {
 
     /** Updates an item whose primary key comes from another mapping. */
     CompletableFuture<DynamoOutcome> update(ConditionalItemWrite write, long timeoutNanos, PrimaryKeyMapper found) {
-        Expressions expressions = new Expressions();
+        DynamoExpressionBuilder expressions = new DynamoExpressionBuilder();
         UpdateItemRequest request = UpdateItemRequest.builder()
                 .tableName(name)
                 .key(found.of(write.key()))
@@ -165,18 +165,18 @@ public final class SdkTable implements DynamoLockTable {
                 .build();
         return call(
                 timeoutNanos,
-                limits -> client.updateItem(
-                        request.toBuilder().overrideConfiguration(limits).build()),
-                answer -> done(true, answer.attributes(), answer));
+                timeouts -> client.updateItem(
+                        request.toBuilder().overrideConfiguration(timeouts).build()),
+                response -> success(true, response.attributes(), response));
     }
 
     private CompletableFuture<DynamoOutcome> put(ConditionalItemWrite write, long timeoutNanos) {
         Map<String, AttributeValue> item = new HashMap<>(keys.of(write.key()));
         for (AttributeChange change : write.changes()) {
             AttributeChange.Set set = (AttributeChange.Set) change;
-            item.put(set.path().steps().get(0), Attributes.of(set.value()));
+            item.put(set.path().steps().get(0), AttributeValueConverter.of(set.value()));
         }
-        Expressions expressions = new Expressions();
+        DynamoExpressionBuilder expressions = new DynamoExpressionBuilder();
         PutItemRequest.Builder request = PutItemRequest.builder()
                 .tableName(name)
                 .item(item)
@@ -189,13 +189,13 @@ public final class SdkTable implements DynamoLockTable {
         PutItemRequest put = request.build();
         return call(
                 timeoutNanos,
-                limits -> client.putItem(
-                        put.toBuilder().overrideConfiguration(limits).build()),
-                answer -> done(true, item, answer));
+                timeouts -> client.putItem(
+                        put.toBuilder().overrideConfiguration(timeouts).build()),
+                response -> success(true, item, response));
     }
 
     private CompletableFuture<DynamoOutcome> delete(ConditionalItemWrite write, long timeoutNanos) {
-        Expressions expressions = new Expressions();
+        DynamoExpressionBuilder expressions = new DynamoExpressionBuilder();
         DeleteItemRequest request = DeleteItemRequest.builder()
                 .tableName(name)
                 .key(keys.of(write.key()))
@@ -206,19 +206,19 @@ public final class SdkTable implements DynamoLockTable {
                 .build();
         return call(
                 timeoutNanos,
-                limits -> client.deleteItem(
-                        request.toBuilder().overrideConfiguration(limits).build()),
-                answer -> done(false, Map.of(), answer));
+                timeouts -> client.deleteItem(
+                        request.toBuilder().overrideConfiguration(timeouts).build()),
+                response -> success(false, Map.of(), response));
     }
 
-    static DynamoOutcome done(boolean found, Map<String, AttributeValue> item, SdkResponse answer) {
+    static DynamoOutcome success(boolean found, Map<String, AttributeValue> item, SdkResponse response) {
         return new DynamoOutcome.Success(
-                found ? Optional.of(Attributes.item(item)) : Optional.empty(), serviceMillis(answer.sdkHttpResponse()));
+                found ? Optional.of(AttributeValueConverter.item(item)) : Optional.empty(), serviceMillis(response.sdkHttpResponse()));
     }
 
     /** Returns DynamoDB's time from the header of a response, in milliseconds since 1970; 0 = unknown. */
-    public static long serviceMillis(@Nullable SdkHttpResponse answer) {
-        Optional<String> date = answer == null ? Optional.empty() : answer.firstMatchingHeader("Date");
+    public static long serviceMillis(@Nullable SdkHttpResponse response) {
+        Optional<String> date = response == null ? Optional.empty() : response.firstMatchingHeader("Date");
         try {
             return date.map(text -> ZonedDateTime.parse(text, DateTimeFormatter.RFC_1123_DATE_TIME)
                             .toInstant()
@@ -240,11 +240,11 @@ public final class SdkTable implements DynamoLockTable {
             Function<R, DynamoOutcome> reader) {
         return hedging.call(timeoutNanos, leftNanos -> {
             boolean closedBefore = closed;
-            CompletableFuture<R> asked = send(request, leftNanos);
-            CompletableFuture<DynamoOutcome> outcome = asked.thenApply(reader)
+            CompletableFuture<R> pending = send(request, leftNanos);
+            CompletableFuture<DynamoOutcome> outcome = pending.thenApply(reader)
                     .exceptionally(failure -> failed(UserCallbacks.cause(failure), closedBefore));
             // Frees the connection of a copy that is no longer needed.
-            outcome.whenComplete((any, cancelled) -> asked.cancel(false));
+            outcome.whenComplete((any, cancelled) -> pending.cancel(false));
             return outcome;
         });
     }
@@ -266,17 +266,17 @@ public final class SdkTable implements DynamoLockTable {
 
     private DynamoOutcome failed(Throwable failure, boolean closedBefore) {
         if (failure instanceof ConditionalCheckFailedException refused) {
-            Optional<DynamoItem> item = refused.hasItem() ? Optional.of(Attributes.item(refused.item())) : Optional.empty();
-            SdkHttpResponse answer = refused.awsErrorDetails() == null
+            Optional<DynamoItem> item = refused.hasItem() ? Optional.of(AttributeValueConverter.item(refused.item())) : Optional.empty();
+            SdkHttpResponse response = refused.awsErrorDetails() == null
                     ? null
                     : refused.awsErrorDetails().sdkHttpResponse();
-            return new DynamoOutcome.ConditionFailed(item, SdkFailures.mayBeRepeated(refused), serviceMillis(answer));
+            return new DynamoOutcome.ConditionFailed(item, SdkExceptionClassifier.mayBeRepeated(refused), serviceMillis(response));
         } else if (failure instanceof TransactionCanceledException cancelled
                 && !cancelled.cancellationReasons().isEmpty()) {
-            return SdkRecords.cancelled(cancelled, name);
+            return SdkKeyValueTable.cancelled(cancelled, name);
         }
-        DynamoOutcome.Failed failed = SdkFailures.failed(failure, name);
-        if (SdkFailures.isClosed(failure)) {
+        DynamoOutcome.Failed failed = SdkExceptionClassifier.classify(failure, name);
+        if (SdkExceptionClassifier.isClosed(failure)) {
             closed = true;
             // The SDK client was closed during this request, so its first attempt may have arrived. Later requests are
             // not sent at all.

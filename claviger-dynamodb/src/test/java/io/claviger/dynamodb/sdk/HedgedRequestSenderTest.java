@@ -13,13 +13,13 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 @SuppressWarnings("MemberName")
-class HedgingTest {
+class HedgedRequestSenderTest {
     private static final DynamoOutcome DONE = new DynamoOutcome.Success(Optional.empty(), 0);
     private static final DynamoOutcome REFUSED = new DynamoOutcome.ConditionFailed(Optional.empty(), false, 0);
     private static final DynamoOutcome.Failed THROTTLED = new DynamoOutcome.Failed(WriteEffect.NOT_DONE, "throttled");
 
     private final VirtualTime time = new VirtualTime();
-    private final Hedging hedging = new Hedging(time, Runnable::run);
+    private final HedgedRequestSender hedging = new HedgedRequestSender(time, Runnable::run);
     private final List<CompletableFuture<DynamoOutcome>> sent = new ArrayList<>();
 
     private CompletableFuture<DynamoOutcome> call() {
@@ -94,10 +94,10 @@ class HedgingTest {
             call();
         }
         time.advance(Duration.ofSeconds(2));
-        assertThat(sent).hasSize(calls + Hedging.MAX_COPIES);
+        assertThat(sent).hasSize(calls + HedgedRequestSender.MAX_COPIES);
 
         sent.get(calls).complete(THROTTLED);
         time.advance(Duration.ofSeconds(1));
-        assertThat(sent).hasSize(calls + Hedging.MAX_COPIES + 1);
+        assertThat(sent).hasSize(calls + HedgedRequestSender.MAX_COPIES + 1);
     }
 }

@@ -9,9 +9,9 @@ import java.util.Map;
 import software.amazon.awssdk.core.SdkBytes;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 
-/** Converts the SDK's attribute values to the values of an {@link Item}, and back. */
-public final class Attributes {
-    private Attributes() {}
+/** Converts the SDK's attribute values to the values of a {@link DynamoItem}, and back. */
+public final class AttributeValueConverter {
+    private AttributeValueConverter() {}
 
     public static AttributeValue of(Object value) {
         if (value instanceof String text) {
@@ -22,10 +22,10 @@ public final class Attributes {
             return AttributeValue.fromM(of(map));
         } else if (value instanceof Bytes bytes) {
             return AttributeValue.fromB(SdkBytes.fromByteArray(bytes.toArray()));
-        } else if (value instanceof Boolean truth) {
-            return AttributeValue.fromBool(truth);
+        } else if (value instanceof Boolean flag) {
+            return AttributeValue.fromBool(flag);
         } else if (value instanceof List<?> list) {
-            return AttributeValue.fromL(list.stream().map(Attributes::of).toList());
+            return AttributeValue.fromL(list.stream().map(AttributeValueConverter::of).toList());
         } else if (value == DynamoItem.NULL) {
             return AttributeValue.fromNul(true);
         }
@@ -56,10 +56,10 @@ public final class Attributes {
             case B -> bytes(value.b());
             case BOOL -> value.bool();
             case NUL -> DynamoItem.NULL;
-            case L -> value.l().stream().map(Attributes::value).toList();
+            case L -> value.l().stream().map(AttributeValueConverter::value).toList();
             case SS -> List.copyOf(value.ss());
             case NS -> value.ns().stream().map(BigDecimal::new).toList();
-            case BS -> value.bs().stream().map(Attributes::bytes).toList();
+            case BS -> value.bs().stream().map(AttributeValueConverter::bytes).toList();
             default -> DynamoItem.OTHER;
         };
     }

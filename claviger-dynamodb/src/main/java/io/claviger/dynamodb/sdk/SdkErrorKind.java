@@ -7,7 +7,7 @@ import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.SdkClientException;
 
 /** A problem for which DynamoDB and its SDK have neither a class nor a code, but only a message. No other class decides by those messages. */
-enum SdkProblem {
+enum SdkErrorKind {
     /** The item would exceed DynamoDB's limit. */
     ITEM_TOO_LARGE,
     /** The SDK found no credentials. */
@@ -23,7 +23,7 @@ enum SdkProblem {
             "(?s)Request attempt \\d+ failure: .*\\(Service: \\w+, Status Code: 400, [^()]*\\)( \\(SDK Attempt Count: \\d+\\))?");
 
     /** Returns the problem of this exception itself, not that of its causes. */
-    static SdkProblem of(Throwable failure) {
+    static SdkErrorKind of(Throwable failure) {
         if (failure instanceof AwsServiceException response) {
             AwsErrorDetails details = response.awsErrorDetails();
             return details != null && String.valueOf(details.errorMessage()).contains("Item size")

@@ -15,7 +15,7 @@ import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
 
 /** Converts the SDK's exceptions to outcomes of a write, with a message for users. */
-public final class SdkFailures {
+public final class SdkExceptionClassifier {
     /** The codes of errors and of cancelled transactions that mean that another write is using the item. */
     private static final Set<String> CONFLICTS =
             Set.of("TransactionConflictException", "ReplicatedWriteConflictException", "TransactionConflict");
@@ -25,7 +25,7 @@ public final class SdkFailures {
             Set.of("LimitExceededException", "ThrottlingError", "ProvisionedThroughputExceeded");
 
     /** The error code while an earlier copy of the same transaction is still running. */
-    private static final String UNDER_WAY = "TransactionInProgressException";
+    private static final String TRANSACTION_IN_PROGRESS = "TransactionInProgressException";
 
     private static final Set<String> DENIALS = Set.of(
             "AccessDeniedException",
@@ -39,86 +39,86 @@ public final class SdkFailures {
     /** The network code reports a status of 600 or more for a response that is not HTTP. */
     private static final int NO_STATUS = 600;
 
-    private SdkFailures() {}
+    private SdkExceptionClassifier() {}
 
     /** Whether an earlier attempt may have taken effect: the SDK has sent the request before, and DynamoDB has not refused it. */
     static boolean mayBeRepeated(Throwable failure) {
         Integer attempts = failure instanceof SdkException known ? known.numAttempts() : null;
         long refused = Arrays.stream(failure.getSuppressed())
-                .filter(attempt -> SdkProblem.of(attempt) == SdkProblem.REFUSED_ATTEMPT)
+                .filter(attempt -> SdkErrorKind.of(attempt) == SdkErrorKind.REFUSED_ATTEMPT)
                 .count();
         return attempts != null && attempts - 1 > refused;
     }
 
-    public static DynamoOutcome.Failed failed(Throwable wrapped, String table) {
+    public static DynamoOutcome.Failed classify(Throwable wrapped, String table) {
         if (isMissingTable(wrapped)) {
             return refused(UserCallbacks.cause(wrapped), "there is no table '" + table + "'");
         }
-        return failedAt(wrapped, "the table '" + table + "'");
+        return classifyFor(wrapped, "the table '" + table + "'");
     }
 
     /**
-     * Converts an exception as {@link #failed} does, for any part of the service.
+     * Converts an exception as {@link #classify} does, for any part of the service.
      *
-     * @param place the name of that part within a sentence
+     * @param subject that part, as a message names it
      */
-    public static DynamoOutcome.Failed failedAt(Throwable wrapped, String place) {
+    public static DynamoOutcome.Failed classifyFor(Throwable wrapped, String subject) {
         Throwable failure = UserCallbacks.cause(wrapped);
-        Optional<SignInException> signIn = SignInException.in(failure);
-        if (signIn.isPresent()) {
-            return signIn.get().isTransient()
-                    ? unsent(failure, signIn.get().line())
-                    : refused(failure, signIn.get().line());
-        } else if (failure instanceof AwsServiceException answer) {
-            return answered(answer, place);
-        } else if (SdkProblem.of(failure) == SdkProblem.NO_CREDENTIALS) {
-            return refused(failure, NoCredentials.line(failure));
+        Optional<AwsCredentialsException> credentialsError = AwsCredentialsException.in(failure);
+        if (credentialsError.isPresent()) {
+            return credentialsError.get().isTransient()
+                    ? unsent(failure, credentialsError.get().explanation())
+                    : refused(failure, credentialsError.get().explanation());
+        } else if (failure instanceof AwsServiceException response) {
+            return classifyResponse(response, subject);
+        } else if (SdkErrorKind.of(failure) == SdkErrorKind.NO_CREDENTIALS) {
+            return refused(failure, CredentialsErrorFormatter.explain(failure));
         } else if (isClosed(failure)) {
             return new DynamoOutcome.Failed(WriteEffect.HOPELESS, "the client of DynamoDB is closed");
         }
-        return new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, "no response from " + place + ": " + NoAnswer.reason(failure));
+        return new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, "no response from " + subject + ": " + NetworkErrorFormatter.reason(failure));
     }
 
-    private static DynamoOutcome.Failed answered(AwsServiceException answer, String place) {
-        AwsErrorDetails details = answer.awsErrorDetails();
+    private static DynamoOutcome.Failed classifyResponse(AwsServiceException response, String subject) {
+        AwsErrorDetails details = response.awsErrorDetails();
         String code = details == null || details.errorCode() == null ? "" : details.errorCode();
         String given = details == null ? "" : Objects.toString(details.errorMessage(), "");
-        String said = given.isEmpty() ? "without a reason" : given;
-        if (code.equals(UNDER_WAY)) {
+        String reason = given.isEmpty() ? "without a reason" : given;
+        if (code.equals(TRANSACTION_IN_PROGRESS)) {
             return new DynamoOutcome.Failed(
-                    WriteEffect.PERHAPS_DONE, FailureCause.CONFLICT, place + " has not finished yet (" + code + ")");
+                    WriteEffect.PERHAPS_DONE, FailureCause.CONFLICT, subject + " has not finished yet (" + code + ")");
         } else if (DENIALS.contains(code)) {
-            return refused(answer, "access to " + place + " is denied (" + code + "): " + said);
-        } else if (answer.isThrottlingException() || isBusy(code)) {
-            return busy(answer, code, place);
-        } else if (answer.statusCode() >= 500 && answer.statusCode() < NO_STATUS) {
-            String how = given.isEmpty() ? "HTTP status " + answer.statusCode() : given;
-            return new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, FailureCause.TRANSIENT, place + " is in trouble: " + how);
+            return refused(response, "access to " + subject + " is denied (" + code + "): " + reason);
+        } else if (response.isThrottlingException() || isBusy(code)) {
+            return busy(response, code, subject);
+        } else if (response.statusCode() >= 500 && response.statusCode() < NO_STATUS) {
+            String detail = given.isEmpty() ? "HTTP status " + response.statusCode() : given;
+            return new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, FailureCause.TRANSIENT, subject + " is in trouble: " + detail);
         } else if (code.isEmpty()) {
-            return refused(answer, noDynamo("HTTP status " + answer.statusCode()));
-        } else if (SdkProblem.of(answer) == SdkProblem.ITEM_TOO_LARGE) {
-            return refused(answer, "the item would be longer than the 400 KB that DynamoDB allows");
+            return refused(response, notDynamoDbMessage("HTTP status " + response.statusCode()));
+        } else if (SdkErrorKind.of(response) == SdkErrorKind.ITEM_TOO_LARGE) {
+            return refused(response, "the item would be longer than the 400 KB that DynamoDB allows");
         }
-        return refused(answer, place + " refuses (" + code + "): " + said);
+        return refused(response, subject + " refuses (" + code + "): " + reason);
     }
 
     /** Returns the outcome of a transaction that was cancelled for another reason than its conditions. */
-    static DynamoOutcome.Failed cancelled(Throwable failure, String code, String said, String table) {
-        String place = "the table '" + table + "'";
-        return isBusy(code) ? busy(failure, code, place) : refused(failure, place + " refuses (" + code + "): " + said);
+    static DynamoOutcome.Failed cancelled(Throwable failure, String code, String reason, String table) {
+        String subject = "the table '" + table + "'";
+        return isBusy(code) ? busy(failure, code, subject) : refused(failure, subject + " refuses (" + code + "): " + reason);
     }
 
     private static boolean isBusy(String code) {
         return CONFLICTS.contains(code) || THROTTLING.contains(code);
     }
 
-    private static DynamoOutcome.Failed busy(Throwable failure, String code, String place) {
+    private static DynamoOutcome.Failed busy(Throwable failure, String code, String subject) {
         // An earlier attempt may have taken effect although its response was lost.
-        WriteEffect kind = mayBeRepeated(failure) ? WriteEffect.PERHAPS_DONE : WriteEffect.NOT_DONE;
+        WriteEffect effect = mayBeRepeated(failure) ? WriteEffect.PERHAPS_DONE : WriteEffect.NOT_DONE;
         return CONFLICTS.contains(code)
                 ? new DynamoOutcome.Failed(
-                        kind, FailureCause.CONFLICT, "another write is using the item in " + place + " (" + code + ")")
-                : new DynamoOutcome.Failed(kind, FailureCause.TRANSIENT, place + " throttles requests (" + code + ")");
+                        effect, FailureCause.CONFLICT, "another write is using the item in " + subject + " (" + code + ")")
+                : new DynamoOutcome.Failed(effect, FailureCause.TRANSIENT, subject + " throttles requests (" + code + ")");
     }
 
     private static DynamoOutcome.Failed unsent(Throwable failure, String message) {
@@ -133,15 +133,15 @@ public final class SdkFailures {
     }
 
     /** Returns the message for a response that does not come from DynamoDB, but from another server or a proxy. */
-    public static String noDynamo(String answer) {
-        return "what answers at the endpoint is no DynamoDB (" + answer + "); see whether the endpoint is right";
+    public static String notDynamoDbMessage(String response) {
+        return "what answers at the endpoint is no DynamoDB (" + response + "); see whether the endpoint is right";
     }
 
     /** Whether the request failed because the SDK client is closed. */
     static boolean isClosed(Throwable failure) {
         return failure instanceof IllegalStateException
                 && !(failure instanceof CancellationException)
-                && !NoAnswer.isOfNetty(failure);
+                && !NetworkErrorFormatter.isNettyFailure(failure);
     }
 
     /** Whether a request about a table failed because there is no such table. */
