@@ -9,17 +9,17 @@ import java.util.Optional;
  *
  * @param lease the time to live of a leadership, which the client renews automatically; empty if a leadership lasts as
  *     long as its client
- * @param observeEvery the pause between two polls of an observer, if the backend pushes no changes
+ * @param observeEvery the interval between two polls of an observer, if the backend pushes no changes
  */
 public record ElectionOptions(Optional<Duration> lease, Duration observeEvery) {
 
-    /** The default pause between two polls of an observer: 500 ms. */
+    /** The default interval between two polls of an observer: 500 ms. */
     public static final Duration DEFAULT_OBSERVE_EVERY = Duration.ofMillis(500);
 
-    /** The shortest pause between two polls: 10 ms. */
+    /** The shortest interval between two polls: 10 ms. */
     public static final Duration MIN_OBSERVE_EVERY = Duration.ofMillis(10);
 
-    /** The longest pause between two polls: one day. */
+    /** The longest interval between two polls: one day. */
     public static final Duration MAX_OBSERVE_EVERY = Duration.ofDays(1);
 
     /** The defaults: a leadership lasts as long as its client, and an observer polls twice a second. */
@@ -44,7 +44,7 @@ public record ElectionOptions(Optional<Duration> lease, Duration observeEvery) {
         return new ElectionOptions(Optional.of(length), observeEvery);
     }
 
-    /** Returns these options with another pause between two polls. */
+    /** Returns these options with another interval between two polls. */
     public ElectionOptions withObserveEvery(Duration time) {
         return new ElectionOptions(lease, time);
     }

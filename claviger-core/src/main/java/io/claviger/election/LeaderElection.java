@@ -75,7 +75,7 @@ public final class LeaderElection {
      * @param name the name of the lock that the leader holds, as for {@link LockClient#lock}
      * @param candidate the candidate's name for other clients, such as host and process: 1 to 1,000 characters of
      *     well-formed Unicode. It need not be unique
-     * @param options the lease of a leadership, and the pause between two polls of an observer
+     * @param options the lease of a leadership, and the interval between two polls of an observer
      * @throws IllegalArgumentException if the name or the candidate is not allowed
      */
     public static LeaderElection of(LockClient client, String name, String candidate, ElectionOptions options) {
@@ -85,7 +85,7 @@ public final class LeaderElection {
         }
         LeaderElection election = new LeaderElection(client, name, candidate, options);
         // Reports an invalid name here instead of at the first campaign.
-        election.office();
+        election.campaignLock();
         return election;
     }
 
@@ -112,13 +112,13 @@ public final class LeaderElection {
      * @throws IndeterminateException as {@link DistributedLock#acquire()}
      */
     public Leadership campaign() throws InterruptedException {
-        return new Leadership(office().acquire());
+        return new Leadership(campaignLock().acquire());
     }
 
     /**
      * Campaigns, but not longer than a timeout.
      *
-     * <p><b>Blocks</b> until this candidate is elected or the limit has passed. With a limit of zero, it asks once.
+     * <p><b>Blocks</b> until this candidate is elected or the limit has passed. With a limit of zero, it tries once.
      *
      * @param wait the limit, not negative
      * @return the leadership; empty if the limit passed first
@@ -126,7 +126,7 @@ public final class LeaderElection {
      * @throws RejectedException as {@link #campaign()}
      */
     public Optional<Leadership> campaign(Duration wait) throws InterruptedException {
-        return office().acquire(wait).map(Leadership::new);
+        return campaignLock().acquire(wait).map(Leadership::new);
     }
 
     /**
@@ -136,9 +136,9 @@ public final class LeaderElection {
      * future fails with the exceptions of {@link #campaign()}. Dependent stages run on the client's executor.
      */
     public CompletableFuture<Leadership> campaignAsync() {
-        CompletableFuture<Lease> asked = office().acquireAsync();
-        GrantFuture<Leadership> elected = GrantFuture.withdrawnBy(() -> asked.cancel(true));
-        asked.whenComplete((lease, failure) -> {
+        CompletableFuture<Lease> pending = campaignLock().acquireAsync();
+        GrantFuture<Leadership> elected = GrantFuture.withdrawnBy(() -> pending.cancel(true));
+        pending.whenComplete((lease, failure) -> {
             if (failure != null) {
                 elected.completeExceptionally(failure);
             } else if (!elected.deliver(new Leadership(lease))) {
@@ -166,14 +166,13 @@ public final class LeaderElection {
      * Calls a listener with the current leader, and again after each change. The value is empty if there is no leader.
      * The listener runs on the client's executor, in one thread at a time, and gets the changes in their order.
      *
-     * <p><b>Missed changes.</b> The observer is a {@link Watch}, so a server tells it each change at once. Without
-     * {@link Capability#PUSHED_CHANGES}, or at a limit of watches, it polls.
-     * It then does not see a leader, or a time without one, between two polls.
-     * A change is then reported after at most {@link ElectionOptions#observeEvery}, one round trip, and the time that the
-     * previous call of the listener takes. The next pause starts when the listener returns, so a listener that never
-     * returns gets no more calls.
+     * <p><b>Missed changes.</b> The observer is a {@link Watch}, so a server notifies it of each change at once.
+     * Without {@link Capability#PUSHED_CHANGES}, or at a limit of watches, it polls. It then does not see a leader, or
+     * a time without one, between two polls. A change is then reported after at most
+     * {@link ElectionOptions#observeEvery}, one round trip, and the time that the previous call of the listener takes.
+     * The next interval starts when the listener returns, so a listener that never returns gets no more calls.
      *
-     * <p><b>Failures.</b> While the server does not answer, the observer keeps trying and does not call the listener.
+     * <p><b>Failures.</b> While the server does not respond, the observer keeps trying and does not call the listener.
      * An exception from the listener goes to the uncaught exception handler of its thread, and the observer continues.
      * If the client's identity may not see the election, the observation ends, and that handler gets the
      * {@link RejectedException}.
@@ -189,17 +188,17 @@ public final class LeaderElection {
         return "LeaderElection[" + name + ", candidate " + candidate + "]";
     }
 
-    private DistributedLock office() {
+    private DistributedLock campaignLock() {
         String actor = Candidates.newActor(candidate);
         return client.lock(
                 name, new LockOptions(options.lease(), Renewal.AUTOMATIC, Optional.of(actor), Optional.empty()));
     }
 
     static Optional<Leader> leader(List<Holder> holders) {
-        return holders.stream().findFirst().map(holder -> new Leader(named(holder), holder.token()));
+        return holders.stream().findFirst().map(holder -> new Leader(candidateName(holder), holder.token()));
     }
 
-    private static String named(Holder holder) {
+    private static String candidateName(Holder holder) {
         String actor = holder.actor().orElse(holder.label());
         return Candidates.nameIn(actor).orElse(actor);
     }

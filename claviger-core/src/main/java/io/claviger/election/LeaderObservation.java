@@ -27,21 +27,21 @@ public final class LeaderObservation implements AutoCloseable {
     private final LockBackend backend;
     private final String name;
     private final WatchRequest request;
-    private final Leaders leaders;
+    private final LeaderChangeNotifier notifier;
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
-    LeaderObservation(LockBackend backend, String name, Duration every, Consumer<Optional<Leader>> listener) {
+    LeaderObservation(LockBackend backend, String name, Duration pollInterval, Consumer<Optional<Leader>> listener) {
         this.backend = backend;
         this.name = name;
-        this.request = new WatchRequest(name, false, every);
-        this.leaders = new Leaders(name, listener);
+        this.request = new WatchRequest(name, false, pollInterval);
+        this.notifier = new LeaderChangeNotifier(name, listener);
         follow(backend.watchLocks(request));
     }
 
     private void follow(ChangeFeed<LockChange> feed) {
         Consumer<LockChange> listener = change -> {
             if (!closed.isDone()) {
-                leaders.accept(change);
+                notifier.accept(change);
             }
         };
         Watch watch =
@@ -53,11 +53,11 @@ public final class LeaderObservation implements AutoCloseable {
         if (Reasons.has(failure, Denial.LIMIT) && !(feed instanceof PollingFeed)) {
             // Unlike watches, observations have no limit.
             follow(PollingFeed.ofLocks(backend, request));
-        } else if (failure instanceof RejectedException refusal
-                && (Reasons.has(refusal, Denial.ROLE) || Reasons.has(refusal, Denial.TABLE))) {
-            // Otherwise the listener would wait for a leader for ever, and nobody would know why.
+        } else if (failure instanceof RejectedException denial
+                && (Reasons.has(denial, Denial.ROLE) || Reasons.has(denial, Denial.TABLE))) {
+            // Otherwise the listener would wait for a leader forever, with no sign of the cause.
             UserCallbacks.run(backend.executor(), () -> {
-                throw refusal;
+                throw denial;
             });
         } else if (!backend.isClientClosed()) {
             WatchLog.failed(WatchLog.describe("election", request), failure);
@@ -79,13 +79,13 @@ public final class LeaderObservation implements AutoCloseable {
     }
 
     /** Turns the changes of the lock into changes of the leader. */
-    private static final class Leaders implements Consumer<LockChange> {
+    private static final class LeaderChangeNotifier implements Consumer<LockChange> {
         private final String name;
         private final Consumer<Optional<Leader>> listener;
-        private boolean began;
-        private Optional<Leader> told = Optional.empty();
+        private boolean hasNotified;
+        private Optional<Leader> lastNotified = Optional.empty();
 
-        Leaders(String name, Consumer<Optional<Leader>> listener) {
+        LeaderChangeNotifier(String name, Consumer<Optional<Leader>> listener) {
             this.name = name;
             this.listener = listener;
         }
@@ -93,19 +93,19 @@ public final class LeaderObservation implements AutoCloseable {
         @Override
         public void accept(LockChange change) {
             if (change instanceof LockChange.Snapshot snapshot) {
-                found(snapshot.holders(name));
+                notifyIfChanged(snapshot.holders(name));
             } else if (change instanceof LockChange.Granted granted) {
-                found(List.of(granted.holder()));
+                notifyIfChanged(List.of(granted.holder()));
             } else if (change instanceof LockChange.Ended ended && ended.free()) {
-                found(List.of());
+                notifyIfChanged(List.of());
             }
         }
 
-        private void found(List<Holder> holders) {
+        private void notifyIfChanged(List<Holder> holders) {
             Optional<Leader> leader = LeaderElection.leader(holders);
-            if (!began || !leader.equals(told)) {
-                began = true;
-                told = leader;
+            if (!hasNotified || !leader.equals(lastNotified)) {
+                hasNotified = true;
+                lastNotified = leader;
                 UserCallbacks.runHere(() -> listener.accept(leader));
             }
         }
