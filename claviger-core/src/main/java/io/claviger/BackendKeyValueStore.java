@@ -2,7 +2,7 @@ package io.claviger;
 
 import io.claviger.backend.TimeLimitedLease;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.ListOptions;
@@ -206,7 +206,7 @@ final class BackendKeyValueStore implements KeyValueStore {
     }
 
     private static String key(String key) {
-        if (key.isEmpty() || !Limits.isWellFormed(key, MAX_KEY_LENGTH)) {
+        if (key.isEmpty() || !EngineLimits.isWellFormed(key, MAX_KEY_LENGTH)) {
             throw new IllegalArgumentException("a key has 1 to " + MAX_KEY_LENGTH
                     + " characters of well-formed Unicode, but this one has " + key.length());
         }
@@ -223,7 +223,7 @@ final class BackendKeyValueStore implements KeyValueStore {
     }
 
     private static String checkPartialKey(String what, String text) {
-        if (!Limits.isWellFormed(text, MAX_KEY_LENGTH)) {
+        if (!EngineLimits.isWellFormed(text, MAX_KEY_LENGTH)) {
             throw new IllegalArgumentException(what + " has up to " + MAX_KEY_LENGTH
                     + " characters of well-formed Unicode, but this one has " + text.length());
         }
@@ -231,7 +231,7 @@ final class BackendKeyValueStore implements KeyValueStore {
     }
 
     private static OptionalLong version(long expected, long min) {
-        if (expected < min || expected >= Limits.MAX_NUMBER) {
+        if (expected < min || expected >= EngineLimits.MAX_NUMBER) {
             throw new IllegalArgumentException(
                     "an expected version is from " + min + " and below 2^53, but this is " + expected);
         }

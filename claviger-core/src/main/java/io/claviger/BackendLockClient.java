@@ -1,7 +1,7 @@
 package io.claviger;
 
 import io.claviger.backend.UserCallbacks;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.spi.LockBackend;
 import java.util.List;
@@ -34,7 +34,7 @@ final class BackendLockClient implements LockClient {
     @Override
     public DistributedReadWriteLock readWriteLock(String name, LockOptions options) {
         require(Capability.READ_WRITE_LOCKS);
-        int all = Limits.READ_WRITE_CAPACITY;
+        int all = EngineLimits.READ_WRITE_CAPACITY;
         DistributedLock read = new BackendLock(backend, checkName(name), 1, all, options);
         DistributedLock write = new BackendLock(backend, name, all, all, options);
         return new ReadWriteLockPair(name, read, write);
@@ -109,8 +109,8 @@ final class BackendLockClient implements LockClient {
     }
 
     static String checkName(String name) {
-        if (name.isEmpty() || !Limits.isWellFormed(name, Limits.MAX_NAME_LENGTH)) {
-            throw new IllegalArgumentException("a name has 1 to " + Limits.MAX_NAME_LENGTH
+        if (name.isEmpty() || !EngineLimits.isWellFormed(name, EngineLimits.MAX_NAME_LENGTH)) {
+            throw new IllegalArgumentException("a name has 1 to " + EngineLimits.MAX_NAME_LENGTH
                     + " characters of well-formed Unicode, but this one has " + name.length());
         }
         return name;

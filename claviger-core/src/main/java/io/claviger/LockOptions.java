@@ -1,6 +1,6 @@
 package io.claviger;
 
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -58,8 +58,8 @@ public record LockOptions(
                     "a lease lasts from " + MIN_LEASE + " to " + MAX_LEASE + ", but this is " + lease.get());
         }
         if (actor.isPresent()
-                && (actor.get().isEmpty() || !Limits.isWellFormed(actor.get(), Limits.MAX_ACTOR_LENGTH))) {
-            throw new IllegalArgumentException("an actor has 1 to " + Limits.MAX_ACTOR_LENGTH
+                && (actor.get().isEmpty() || !EngineLimits.isWellFormed(actor.get(), EngineLimits.MAX_ACTOR_LENGTH))) {
+            throw new IllegalArgumentException("an actor has 1 to " + EngineLimits.MAX_ACTOR_LENGTH
                     + " characters of well-formed Unicode, but this one has "
                     + actor.get().length());
         }

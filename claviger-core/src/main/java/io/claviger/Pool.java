@@ -1,6 +1,6 @@
 package io.claviger;
 
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.internal.DerivedNames;
 import io.claviger.internal.holds.LockTargets;
 import io.claviger.kv.KeyValueStore;
@@ -95,7 +95,7 @@ public final class Pool {
             if (item.isBlank()) {
                 throw new IllegalArgumentException(position + " is empty. Give it a name, or remove it");
             }
-            if (!Limits.isWellFormed(item, MAX_ITEM_LENGTH) || item.chars().anyMatch(Character::isISOControl)) {
+            if (!EngineLimits.isWellFormed(item, MAX_ITEM_LENGTH) || item.chars().anyMatch(Character::isISOControl)) {
                 throw new IllegalArgumentException(position + " is invalid: an item has up to " + MAX_ITEM_LENGTH
                         + " characters of well-formed Unicode, without control characters");
             }

@@ -3,7 +3,7 @@ package io.claviger.cli;
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.ByteWriter;
 import io.claviger.engine.Command;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.limits.MemoryPlan;
@@ -122,7 +122,7 @@ final class MemoryFillers implements AutoCloseable {
         }
         for (Peer peer : peers) {
             boolean isOpen = true;
-            while (isOpen && peer.sequence - peer.acknowledged < Limits.MAX_UNACKNOWLEDGED - 2 * BATCH) {
+            while (isOpen && peer.sequence - peer.acknowledged < EngineLimits.MAX_UNACKNOWLEDGED - 2 * BATCH) {
                 // Releases of unknown keys get into the log, and their replies are kept, even if the state is full.
                 isOpen = peer.apply(BATCH, () -> new Command.Release(Origin.NONE, key()));
             }

@@ -7,7 +7,7 @@ import io.claviger.UnavailableException;
 import io.claviger.client.AdminConnection.ConnectionEndedException;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.LockView;
 import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.OwnerKey;
@@ -99,7 +99,7 @@ public final class RemoteAdmin implements AutoCloseable {
     public record Lock(
             String name, int capacity, int available, List<Claim> holders, List<Claim> waiters, int waiting) {
         /** The capacity of a reader-writer lock. A reader takes one permit, a writer takes all. */
-        public static final int READER_WRITER_CAPACITY = Limits.READ_WRITE_CAPACITY;
+        public static final int READER_WRITER_CAPACITY = EngineLimits.READ_WRITE_CAPACITY;
 
         /** Returns how many permits are held by grants that were cut from {@link #holders()}; 0 if the list is complete. */
         public int unlistedPermits() {
@@ -507,7 +507,7 @@ public final class RemoteAdmin implements AutoCloseable {
             }
             // An administrator of some names may not read the server's status. Without any role, the server refuses the
             // revocation itself, and names the role that it needs.
-            return Limits.MAX_NUMBER;
+            return EngineLimits.MAX_NUMBER;
         }
     }
 

@@ -13,7 +13,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.Origin;
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.ChangeFeed;
@@ -139,7 +139,7 @@ final class RemoteBackend implements LockBackend {
     public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
         return session.watches()
                 .feed(
-                        new Selection(true, request.name(), request.isPrefix()),
+                        new WatchSelection(true, request.name(), request.isPrefix()),
                         ApiChanges::ofLocks,
                         () -> PollingFeed.ofLocks(this, request));
     }
@@ -148,7 +148,7 @@ final class RemoteBackend implements LockBackend {
     public ChangeFeed<RecordChange> watchRecords(WatchRequest request) {
         return session.watches()
                 .feed(
-                        new Selection(false, request.name(), request.isPrefix()),
+                        new WatchSelection(false, request.name(), request.isPrefix()),
                         ApiChanges::ofRecords,
                         () -> PollingFeed.ofRecords(this, request));
     }

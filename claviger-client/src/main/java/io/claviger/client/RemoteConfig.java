@@ -3,7 +3,7 @@ package io.claviger.client;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.internal.ClientLabel;
 import io.claviger.local.SystemTime;
 import java.nio.file.Path;
@@ -286,7 +286,7 @@ public final class RemoteConfig {
          */
         public Builder sessionTtl(Duration ttl) {
             long nanos = ttl.compareTo(Duration.ofHours(1)) > 0 ? Long.MAX_VALUE : ttl.toNanos();
-            if (nanos != 0 && (nanos < Limits.MIN_SESSION_TTL_NANOS || nanos > Limits.MAX_SESSION_TTL_NANOS)) {
+            if (nanos != 0 && (nanos < EngineLimits.MIN_SESSION_TTL_NANOS || nanos > EngineLimits.MAX_SESSION_TTL_NANOS)) {
                 throw new IllegalArgumentException(
                         "a session lives 1 s to 10 min without contact, or 0 s to end with its connection, but not "
                                 + ttl.toMillis() + " ms");

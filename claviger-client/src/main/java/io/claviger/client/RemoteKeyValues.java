@@ -4,7 +4,7 @@ import io.claviger.RejectedException;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Guard;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
 import io.claviger.engine.RecordView;
 import io.claviger.kv.Entry;
@@ -86,8 +86,8 @@ final class RemoteKeyValues implements KeyValueBackend {
                 .send();
     }
 
-    private static Optional<Guard> guard(Optional<WriteGuard> guard) {
-        return guard.map(grant -> new Guard(grant.name(), grant.token().value()));
+    private static Optional<RecordWriteGuard> guard(Optional<WriteGuard> guard) {
+        return guard.map(grant -> new RecordWriteGuard(grant.name(), grant.token().value()));
     }
 
     @Override

@@ -4,7 +4,7 @@ import io.claviger.RejectedException;
 import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.ChangeBatch;
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
 import io.claviger.spi.ChangeFeed;
@@ -69,7 +69,7 @@ final class RemoteWatches {
 
     /** Returns a new feed. Thread-safe. */
     <C> ChangeFeed<C> feed(
-            Selection selection, Function<ChangeBatch, List<C>> events, Supplier<ChangeFeed<C>> polling) {
+            WatchSelection selection, Function<ChangeBatch, List<C>> events, Supplier<ChangeFeed<C>> polling) {
         return new WatchFeed<>(selection, events, polling);
     }
 
@@ -161,7 +161,7 @@ final class RemoteWatches {
 
     private final class WatchFeed<C> implements ChangeFeed<C> {
         private final long id = ids.incrementAndGet();
-        private final Selection selection;
+        private final WatchSelection selection;
         private final Function<ChangeBatch, List<C>> events;
         private final Supplier<ChangeFeed<C>> polling;
         private volatile @Nullable ChangeFeed<C> poller;
@@ -177,7 +177,7 @@ final class RemoteWatches {
         /** The same connection, once the listener has handled that response. */
         private volatile int currentOn;
 
-        WatchFeed(Selection selection, Function<ChangeBatch, List<C>> events, Supplier<ChangeFeed<C>> polling) {
+        WatchFeed(WatchSelection selection, Function<ChangeBatch, List<C>> events, Supplier<ChangeFeed<C>> polling) {
             this.selection = selection;
             this.events = events;
             this.polling = polling;

@@ -7,7 +7,7 @@ import io.claviger.Lease;
 import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Page;
@@ -176,7 +176,7 @@ class RemoteKeyValuesTest extends VirtualFixture {
 
     @Test
     void noFrameIsLargerThanTheServerTakes() {
-        String longName = "\u20ac".repeat(Limits.MAX_NAME_LENGTH);
+        String longName = "\u20ac".repeat(EngineLimits.MAX_NAME_LENGTH);
         KeyValueStore guarded = store(a).ifHolding(take(a, longName));
         List<CompletableFuture<Entry>> puts = new ArrayList<>();
         for (int i = 0; i < 12; i++) {

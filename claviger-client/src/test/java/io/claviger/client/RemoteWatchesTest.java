@@ -11,7 +11,7 @@ import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.election.Leader;
 import io.claviger.election.LeaderElection;
 import io.claviger.engine.ChangeLog;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.kv.RecordChange;
 import io.claviger.kv.Value;
 import io.claviger.spi.WatchRequest;
@@ -163,7 +163,7 @@ class RemoteWatchesTest extends VirtualFixture {
         network.settle();
         assertThat(List.of(watch, quiet)).noneMatch(Watch::isCurrent);
         // These need two answers.
-        IntStream.range(0, 3).forEach(i -> b.locks.keyValues().put("k", Value.bytes(new byte[Limits.MAX_VALUE_BYTES])));
+        IntStream.range(0, 3).forEach(i -> b.locks.keyValues().put("k", Value.bytes(new byte[EngineLimits.MAX_VALUE_BYTES])));
         passSeconds(4);
         assertThat(logged).isEmpty();
         passSeconds(60);
@@ -217,7 +217,7 @@ class RemoteWatchesTest extends VirtualFixture {
         a.locks.keyValues().watchPrefix("k", change -> {});
         network.settle();
         for (String key : "0 1 2 3 4 5 6 7 8 9 9 9 a b".split(" ", -1)) {
-            b.locks.keyValues().put("k" + key, Value.bytes(new byte[Limits.MAX_VALUE_BYTES]));
+            b.locks.keyValues().put("k" + key, Value.bytes(new byte[EngineLimits.MAX_VALUE_BYTES]));
             network.settle();
             assertThat(logged).as(key).hasSize(Character.isDigit(key.charAt(0)) ? 0 : 1);
         }
@@ -244,7 +244,7 @@ class RemoteWatchesTest extends VirtualFixture {
     @Test
     void aSnapshotBeyondTheLimitEndsTheWatch_alsoIfItPolls() {
         IntStream.range(0, 11)
-                .forEach(i -> b.locks.keyValues().put("k" + i, Value.bytes(new byte[Limits.MAX_VALUE_BYTES])));
+                .forEach(i -> b.locks.keyValues().put("k" + i, Value.bytes(new byte[EngineLimits.MAX_VALUE_BYTES])));
         assertThat(failure(a.locks.keyValues().watchPrefix("k", this::note).ended()))
                 .hasMessageContaining("use a longer prefix");
         assertThat(failure(PollingFeed.ofRecords(a.backend, new WatchRequest("k", true))

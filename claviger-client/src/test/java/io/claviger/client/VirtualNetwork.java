@@ -6,7 +6,7 @@ import io.claviger.ServerAddress;
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.ByteWriter;
 import io.claviger.engine.Command;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.Gate;
@@ -154,7 +154,7 @@ final class VirtualNetwork implements ContractBackend {
 
     /** Leaves the server no memory for anything new, or all of it. */
     void fullMemory(boolean full) {
-        onLoop(() -> server.submit(new Command.LimitMemory(Limits.MAX_RECORD_BYTES, full ? 0 : Long.MAX_VALUE)));
+        onLoop(() -> server.submit(new Command.LimitMemory(EngineLimits.MAX_RECORD_BYTES, full ? 0 : Long.MAX_VALUE)));
         settle();
     }
 

@@ -2,7 +2,7 @@ package io.claviger.backend;
 
 import io.claviger.LockOptions;
 import io.claviger.LockOptions.Renewal;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.OwnerKey;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -58,7 +58,7 @@ public record EncodedHandOff(String name, OwnerKey ticket, LockOptions options) 
                     Optional.empty(),
                     Optional.empty());
             String name = new String(Base64.getUrlDecoder().decode(parts[4]), StandardCharsets.UTF_8);
-            if (name.isEmpty() || !Limits.isWellFormed(name, Limits.MAX_NAME_LENGTH)) {
+            if (name.isEmpty() || !EngineLimits.isWellFormed(name, EngineLimits.MAX_NAME_LENGTH)) {
                 throw new IllegalArgumentException("no lock has such a name");
             }
             return new EncodedHandOff(name, OwnerKey.parse(parts[1]).orElseThrow(), options);

@@ -4,7 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.DeadlockException;
 import io.claviger.RejectedException;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Rejection;
 import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
@@ -55,7 +55,7 @@ public final class EngineErrorTranslator {
                 name + " is in use with another capacity than " + request.capacity()
                         + "; all who use a name must agree on its capacity";
             case TOO_MANY_WAITERS ->
-                name + " has " + Limits.MAX_WAITERS_PER_NAME + " waiters, which is the limit; try again later";
+                name + " has " + EngineLimits.MAX_WAITERS_PER_NAME + " waiters, which is the limit; try again later";
             case TOO_MANY_CLAIMS, UNKNOWN_SESSION, NO_MEMORY, NO_STORAGE -> describe(reason);
             default -> name + " was refused: " + describe(reason);
         };
@@ -65,9 +65,9 @@ public final class EngineErrorTranslator {
     public static String describe(Rejection reason) {
         return switch (reason) {
             case TOO_MANY_CLAIMS ->
-                "the client has " + Limits.MAX_CLAIMS_PER_SESSION + " grants and waiters, which is the limit";
+                "the client has " + EngineLimits.MAX_CLAIMS_PER_SESSION + " grants and waiters, which is the limit";
             case TOO_MANY_RECORDS ->
-                "there are " + Limits.MAX_RECORDS + " records, or they take " + Limits.MAX_RECORD_BYTES
+                "there are " + EngineLimits.MAX_RECORDS + " records, or they take " + EngineLimits.MAX_RECORD_BYTES
                         + " bytes or a quarter of the server's memory, which is the limit; delete some";
             case TOO_MANY_SESSIONS -> "the server has as many sessions as it allows; try again later";
             case INVALID_RECORD_KEY ->

@@ -13,7 +13,7 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.Watch;
 import io.claviger.backend.GrantFuture;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.internal.Candidates;
 import java.time.Duration;
 import java.util.List;
@@ -79,7 +79,7 @@ public final class LeaderElection {
      * @throws IllegalArgumentException if the name or the candidate is not allowed
      */
     public static LeaderElection of(LockClient client, String name, String candidate, ElectionOptions options) {
-        if (candidate.isEmpty() || !Limits.isWellFormed(candidate, MAX_CANDIDATE_LENGTH)) {
+        if (candidate.isEmpty() || !EngineLimits.isWellFormed(candidate, MAX_CANDIDATE_LENGTH)) {
             throw new IllegalArgumentException("a candidate has 1 to " + MAX_CANDIDATE_LENGTH
                     + " characters of well-formed Unicode, but this one has " + candidate.length());
         }

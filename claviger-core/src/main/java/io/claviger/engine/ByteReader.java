@@ -46,7 +46,7 @@ public final class ByteReader {
 
     /** Reads one byte, as a number from 0 to 255. */
     public int readByte() {
-        need(1);
+        require(1);
         return buffer.get() & 0xFF;
     }
 
@@ -109,7 +109,7 @@ public final class ByteReader {
 
     /** Reads a key of 128 bits. */
     public OwnerKey readKey() {
-        need(16);
+        require(16);
         return new OwnerKey(buffer.getLong(), buffer.getLong());
     }
 
@@ -119,7 +119,7 @@ public final class ByteReader {
         if (length == 0) {
             return "";
         }
-        need(length);
+        require(length);
         byte[] bytes = new byte[length];
         buffer.get(bytes);
         try {
@@ -171,19 +171,19 @@ public final class ByteReader {
     }
 
     private ByteBuffer readSlice(int length) {
-        need(length);
+        require(length);
         ByteBuffer slice = buffer.slice(buffer.position(), length);
         buffer.position(buffer.position() + length);
         return slice;
     }
 
-    private void need(int length) {
+    private void require(int length) {
         if (buffer.remaining() < length) {
             refill(length);
         }
     }
 
-    /** A method of its own, so that {@link #need} is short enough for Java's first compiler to inline it. */
+    /** A method of its own, so that {@link #require} is short enough for Java's first compiler to inline it. */
     private void refill(int length) {
         if (parts == null || remaining() < length) {
             throw new CorruptDataException("cut at position " + buffer.position() + ": " + length + " bytes expected, "

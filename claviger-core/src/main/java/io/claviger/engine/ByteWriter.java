@@ -83,7 +83,7 @@ public final class ByteWriter {
      *     UTF-8
      */
     public void writeText(String text) {
-        if (!Limits.isWellFormed(text, Integer.MAX_VALUE)) {
+        if (!EngineLimits.isWellFormed(text, Integer.MAX_VALUE)) {
             throw new IllegalArgumentException("a text that is not well-formed Unicode cannot be written");
         }
         writeBytes(text.getBytes(StandardCharsets.UTF_8));

@@ -7,12 +7,12 @@ import java.util.List;
  *
  * @param position the index of the command up to which the watcher is informed afterwards
  */
-public record ChangeBatch(long position, boolean isSnapshot, List<Change> changes) {
+public record ChangeBatch(long position, boolean isSnapshot, List<WatchedChange> changes) {
     /** The memory of a change without its texts and its value. */
     private static final int CHANGE_BYTES = 64;
 
     /** Returns the approximate memory of a change. */
-    public static long bytesOf(Change change) {
+    public static long bytesOf(WatchedChange change) {
         return (long) CHANGE_BYTES + change.textLength() + change.valueLength();
     }
 

@@ -19,19 +19,19 @@ public final class ChangeCursor {
     private static final int CHANGE_BYTES = 32;
 
     final long number;
-    final Selection selection;
+    final WatchSelection selection;
     final ChangeLog log;
-    private final Runnable wake;
+    private final Runnable wakeUp;
     private long position;
     private boolean waits;
-    private @Nullable Rehearsal rehearsal;
+    private @Nullable SnapshotPresorter presorter;
 
-    ChangeCursor(ChangeLog log, long number, Selection selection, long position, Runnable wake) {
+    ChangeCursor(ChangeLog log, long number, WatchSelection selection, long position, Runnable wakeUp) {
         this.log = log;
         this.number = number;
         this.selection = selection;
         this.position = position;
-        this.wake = wake;
+        this.wakeUp = wakeUp;
     }
 
     /** Returns false after {@link LockMachine#closeCursors}. The cursor must not be read then. */
@@ -46,14 +46,14 @@ public final class ChangeCursor {
         }
         waits = false;
         position = NO_POSITION;
-        rehearsal = null;
+        presorter = null;
     }
 
     /**
      * Returns the next changes, which may be none, or a snapshot if some are no longer kept.
      *
      * @param visible selects the names that the watcher may see
-     * @return empty if a snapshot is needed, and exceeds {@link SnapshotSize}
+     * @return empty if a snapshot is needed, and exceeds {@link WatchSnapshotLimiter}
      */
     public Optional<ChangeBatch> read(KeyFilter<String> visible) {
         Optional<ChangeBatch> batch =
@@ -72,7 +72,7 @@ public final class ChangeCursor {
     /** Moves this cursor behind a batch that was made for it since the newest command. */
     public void advance(ChangeBatch batch) {
         position = batch.position();
-        rehearsal = null;
+        presorter = null;
         if (!waits && position == log.state().lastIndex) {
             waits = true;
             log.topicOf(selection).waiting().add(this);
@@ -87,20 +87,20 @@ public final class ChangeCursor {
     void changed() {
         waits = false;
         position = log.state().lastIndex - 1;
-        wake.run();
+        wakeUp.run();
     }
 
     /** Returns the changes of as many whole commands as fit; empty if some are missing, or if the first command has too many. */
     private Optional<ChangeBatch> fromRing(Predicate<String> names) {
-        ChangeRing ring = log.topicOf(selection).ring();
+        ChangeRingBuffer ring = log.topicOf(selection).ring();
         if (!ring.isCompleteAfter(position)) {
             return Optional.empty();
         }
-        List<ChangeRing.Slot> slots = ring.after(position, names);
-        List<Change> changes = new ArrayList<>();
+        List<ChangeRingBuffer.ChangeSlot> slots = ring.after(position, names);
+        List<WatchedChange> changes = new ArrayList<>();
         long bytes = 0;
         int whole = 0;
-        for (ChangeRing.Slot slot : slots) {
+        for (ChangeRingBuffer.ChangeSlot slot : slots) {
             if (slot.index != slots.get(whole).index) {
                 whole = changes.size();
             }
@@ -115,11 +115,11 @@ public final class ChangeCursor {
         return Optional.of(new ChangeBatch(log.state().lastIndex, false, changes));
     }
 
-    private Change withTimeLeft(ChangeRing.Slot slot) {
-        if (slot.change instanceof Change.Put put && put.record().leftNanos() != Long.MAX_VALUE) {
+    private WatchedChange withTimeLeft(ChangeRingBuffer.ChangeSlot slot) {
+        if (slot.change instanceof WatchedChange.Put put && put.record().leftNanos() != Long.MAX_VALUE) {
             RecordView then = put.record();
-            long left = Math.max(0, then.leftNanos() - (log.state().shownNanos - slot.nanos));
-            return new Change.Put(new RecordView(then.key(), then.value(), then.version(), left));
+            long left = Math.max(0, then.leftNanos() - (log.state().queryNanos - slot.nanos));
+            return new WatchedChange.Put(new RecordView(then.key(), then.value(), then.version(), left));
         }
         return slot.change;
     }
@@ -129,51 +129,51 @@ public final class ChangeCursor {
      * Commands may be applied between the steps.
      */
     public boolean prepareSnapshot(KeyFilter<String> visible) {
-        if (rehearsal == null) {
-            rehearsal = new Rehearsal(Walk.ofNames(log.state().sortedLocks, selection.name(), "", visible));
+        if (presorter == null) {
+            presorter = new SnapshotPresorter(IncrementalScan.ofNames(log.state().sortedLocks, selection.name(), "", visible));
         }
-        boolean isReady = rehearsal.advance();
+        boolean isReady = presorter.advance();
         if (isReady) {
-            rehearsal = null;
+            presorter = null;
         }
         return isReady;
     }
 
-    /** Reads the names of a snapshot, and keeps nothing. */
-    private static final class Rehearsal {
-        private final Walk<String, LockState> walk;
+    /** Reads the names of a snapshot only to get them sorted, and keeps nothing. */
+    private static final class SnapshotPresorter {
+        private final IncrementalScan<String, LockState> scan;
         private int names;
 
-        Rehearsal(Walk<String, LockState> walk) {
-            this.walk = walk;
+        SnapshotPresorter(IncrementalScan<String, LockState> scan) {
+            this.scan = scan;
         }
 
         boolean advance() {
-            return walk.advance(lock -> ++names <= SnapshotSize.MAX_ENTRIES);
+            return scan.advance(lock -> ++names <= WatchSnapshotLimiter.MAX_ENTRIES);
         }
     }
 
-    /** Makes a snapshot without moving this cursor; empty if it exceeds {@link SnapshotSize}. */
+    /** Makes a snapshot without moving this cursor; empty if it exceeds {@link WatchSnapshotLimiter}. */
     public Optional<WatchSnapshot> snapshot(KeyFilter<String> visible) {
-        SnapshotSize size = new SnapshotSize();
-        List<Change> entries = new ArrayList<>();
-        Predicate<Change> add = entry -> {
+        WatchSnapshotLimiter size = new WatchSnapshotLimiter();
+        List<WatchedChange> entries = new ArrayList<>();
+        Predicate<WatchedChange> add = entry -> {
             size.add(entry.textLength() + entry.valueLength());
             return size.fits() && entries.add(entry);
         };
         MachineState state = log.state();
-        if (selection.ofLocks()) {
+        if (selection.watchesLocks()) {
             visitSelected(state.sortedLocks, visible, lock -> visitHolders(lock, add));
         } else {
-            Queries queries = new Queries(state);
-            visitSelected(state.records, visible, record -> add.test(new Change.Put(queries.view(record))));
+            EngineStateQueries queries = new EngineStateQueries(state);
+            visitSelected(state.records, visible, record -> add.test(new WatchedChange.Put(queries.view(record))));
         }
         return size.fits() ? Optional.of(new WatchSnapshot(log, selection, entries)) : Optional.empty();
     }
 
-    private <E> void visitSelected(Ordered<String, E> all, KeyFilter<String> visible, Predicate<E> visitor) {
+    private <E> void visitSelected(SortedIndex<String, E> all, KeyFilter<String> visible, Predicate<E> visitor) {
         if (selection.isPrefix()) {
-            Walk.ofNames(all, selection.name(), "", visible).finish(visitor);
+            IncrementalScan.ofNames(all, selection.name(), "", visible).finish(visitor);
             return;
         }
         E only = all.find(selection.name());
@@ -183,7 +183,7 @@ public final class ChangeCursor {
     }
 
     /** Returns false if the visitor has stopped. */
-    private boolean visitHolders(LockState lock, Predicate<Change> visitor) {
+    private boolean visitHolders(LockState lock, Predicate<WatchedChange> visitor) {
         for (Claim holder = lock.holders; holder != null; ) {
             if (!visitor.test(log.grantOf(holder))) {
                 return false;

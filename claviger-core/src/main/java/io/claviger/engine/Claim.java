@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Most of the memory of a held lock is its claim, so the fields are arranged to take 88 bytes.
  */
-class Claim extends Timed {
+class Claim extends Expirable {
     private static final int REVOKED_BIT = 1 << 31;
     private static final int BY_KEY_BIT = 1 << 30;
     private static final int ACTOR_BIT = 1 << 29;
@@ -114,7 +114,7 @@ class Claim extends Timed {
         sinceSecondsAndMarks |= BY_KEY_BIT;
     }
 
-    /** Returns whether {@link Actors} has the actor of this claim. */
+    /** Returns whether {@link ActorClaimIndex} has the actor of this claim. */
     boolean hasActor() {
         return (sinceSecondsAndMarks & ACTOR_BIT) != 0;
     }

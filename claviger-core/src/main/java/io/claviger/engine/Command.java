@@ -25,10 +25,10 @@ public sealed interface Command {
     }
 
     /**
-     * Applies this command and returns the reply. Notifications are added to the step. Only the engine can create a step, so
-     * callers must use {@link LockMachine#apply} instead.
+     * Applies this command and returns the reply. Notifications are added to the applier. Only the engine can create an
+     * applier, so callers must use {@link LockMachine#apply} instead.
      */
-    Event.Reply applyTo(Step step);
+    Event.Reply applyTo(CommandApplier applier);
 
     /**
      * Opens a session.
@@ -49,8 +49,8 @@ public sealed interface Command {
         }
 
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.openSession(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.openSession(this);
         }
     }
 
@@ -65,38 +65,38 @@ public sealed interface Command {
      */
     record AttachSession(long session, OwnerKey secret, int attachment) implements NodeCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.attachSession(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.attachSession(this);
         }
     }
 
     /**
-     * Reports that the client of a {@link SessionKind#KEPT} session is gone. The waiters of the session end. Its grants
-     * stay, and the session ends with the last of them.
+     * Reports that the client of a {@link SessionKind#KEPT} session has disconnected for good. The waiters of the
+     * session end. Its grants stay, and the session ends with the last of them.
      *
      * @param session the id of the session
      * @param leaseNanos the new lease of the grants that have none; 0 if they stay without a lease
      */
     record DetachSession(long session, long leaseNanos) implements NodeCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.detachSession(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.detachSession(this);
         }
     }
 
     /** Renews a session and the leases of its grants. */
     record RenewSession(Origin origin) implements ClientCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.renewSession(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.renewSession(this);
         }
     }
 
     /** Ends a session with its grants and its waiters. */
     record EndSession(Origin origin) implements ClientCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.endSession(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.endSession(this);
         }
     }
 
@@ -147,12 +147,12 @@ public sealed interface Command {
         }
 
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.acquire(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.acquire(this);
         }
     }
 
-    /** Says how an acquire command behaves if it cannot be granted at once. */
+    /** Specifies how an acquire command behaves if it cannot be granted at once. */
     enum Waiting {
         /** The request waits in the queue. */
         QUEUE,
@@ -160,7 +160,7 @@ public sealed interface Command {
         NEVER
     }
 
-    /** Says which commands renew the lease of a grant. */
+    /** Specifies which commands renew the lease of a grant. */
     enum Renewing {
         /** Both {@link RenewSession} and {@link Renew} renew the lease. */
         BY_SESSION,
@@ -178,8 +178,8 @@ public sealed interface Command {
      */
     record Withdraw(Origin origin, OwnerKey key) implements ClientCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.withdraw(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.withdraw(this);
         }
     }
 
@@ -198,8 +198,8 @@ public sealed interface Command {
         }
 
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.release(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.release(this);
         }
     }
 
@@ -212,8 +212,8 @@ public sealed interface Command {
      */
     record Renew(Origin origin, OwnerKey key, long leaseNanos) implements ClientCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.renew(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.renew(this);
         }
     }
 
@@ -227,8 +227,8 @@ public sealed interface Command {
      */
     record HandOff(Origin origin, OwnerKey key, OwnerKey ticket, long parkNanos) implements ClientCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.handOff(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.handOff(this);
         }
     }
 
@@ -242,8 +242,8 @@ public sealed interface Command {
     record Adopt(Origin origin, OwnerKey ticket, OwnerKey key, long leaseNanos, Renewing renewing, String actor)
             implements ClientCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.adopt(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.adopt(this);
         }
     }
 
@@ -261,16 +261,16 @@ public sealed interface Command {
             implements AdminCommand {
         /** Creates a command that revokes grants with any token. */
         public Revoke(String name, Optional<OwnerKey> key, Urgency urgency) {
-            this(name, key, 0, Limits.MAX_NUMBER, urgency);
+            this(name, key, 0, EngineLimits.MAX_NUMBER, urgency);
         }
 
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.revoke(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.revoke(this);
         }
     }
 
-    /** Says when the permits of a revoked grant become free. */
+    /** Specifies when the permits of a revoked grant become free. */
     enum Urgency {
         /** When the holder confirms the revocation with a release, or when its validity has ended. */
         WHEN_SAFE,
@@ -287,17 +287,17 @@ public sealed interface Command {
     /**
      * Writes a record of the key-value store. The index of this command becomes the version of the record.
      *
-     * @param key 1 to {@link Limits#MAX_RECORD_KEY_LENGTH} characters
+     * @param key 1 to {@link EngineLimits#MAX_RECORD_KEY_LENGTH} characters
      * @param value the value of the record
      * @param ttlNanos the new time to live of the record; 0 for none
      * @param expected the version that the record must have, {@link #ABSENT} or {@link #ANY_VERSION}
      * @param guard the grant that must be held; empty for none
      */
-    record PutRecord(Origin origin, String key, Bytes value, long ttlNanos, long expected, Optional<Guard> guard)
+    record PutRecord(Origin origin, String key, Bytes value, long ttlNanos, long expected, Optional<RecordWriteGuard> guard)
             implements ClientCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.putRecord(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.putRecord(this);
         }
     }
 
@@ -308,10 +308,10 @@ public sealed interface Command {
      * @param expected the version that the record must have, or {@link #ANY_VERSION}
      * @param guard the grant that must be held; empty for none
      */
-    record DeleteRecord(Origin origin, String key, long expected, Optional<Guard> guard) implements ClientCommand {
+    record DeleteRecord(Origin origin, String key, long expected, Optional<RecordWriteGuard> guard) implements ClientCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.deleteRecord(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.deleteRecord(this);
         }
     }
 
@@ -319,13 +319,13 @@ public sealed interface Command {
      * Limits the memory that clients can use. Existing data stays, even if it exceeds the new limits. Releases,
      * renewals and withdrawals always work.
      *
-     * @param recordBytes the limit for all records, see {@link Limits#MAX_RECORD_BYTES}
+     * @param recordBytes the limit for all records, see {@link EngineLimits#MAX_RECORD_BYTES}
      * @param allBytes the limit for all data of clients: records, sessions, names, grants and waiters
      */
     record LimitMemory(long recordBytes, long allBytes) implements NodeCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.limitMemory(this);
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.limitMemory(this);
         }
     }
 
@@ -333,20 +333,20 @@ public sealed interface Command {
      * Raises the newest token and the newest index to a number, unless they are greater. Later tokens and versions are
      * greater than it, including those of waiters that this step grants. Otherwise it is a {@link Tick}.
      *
-     * @param floor the number. Above {@link Limits#MAX_FLOOR}, nothing is raised
+     * @param floor the number. Above {@link EngineLimits#MAX_FLOOR}, nothing is raised
      */
     record RaiseCounters(long floor) implements NodeCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.tick();
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.tick();
         }
     }
 
     /** Has no effect of its own. Like every command, it first ends everything that has expired. */
     record Tick() implements NodeCommand {
         @Override
-        public Event.Reply applyTo(Step step) {
-            return step.tick();
+        public Event.Reply applyTo(CommandApplier applier) {
+            return applier.tick();
         }
     }
 }

@@ -124,12 +124,12 @@ public final class CommandCodec {
             out.writeText(delete.key());
             writeConditions(delete.expected(), delete.guard(), out);
         } else {
-            writeOfServer(command, out);
+            writeServerCommand(command, out);
         }
     }
 
     /** Writes a command that ordinary clients never send. */
-    private static void writeOfServer(Command command, ByteWriter out) {
+    private static void writeServerCommand(Command command, ByteWriter out) {
         if (command instanceof OpenSession open) {
             out.writeByte(OPEN_SESSION);
             out.writeNumber(open.session());
@@ -182,7 +182,7 @@ public final class CommandCodec {
         out.writeNumber(command.minimumNanos());
     }
 
-    private static void writeConditions(long expected, Optional<Guard> guard, ByteWriter out) {
+    private static void writeConditions(long expected, Optional<RecordWriteGuard> guard, ByteWriter out) {
         out.writeNumber(expected);
         out.writeFlag(guard.isPresent());
         guard.ifPresent(grant -> {
@@ -267,7 +267,7 @@ public final class CommandCodec {
         };
     }
 
-    private static Optional<Guard> readGuard(ByteReader in) {
-        return in.readFlag() ? Optional.of(new Guard(in.readText(), in.readNumber())) : Optional.empty();
+    private static Optional<RecordWriteGuard> readGuard(ByteReader in) {
+        return in.readFlag() ? Optional.of(new RecordWriteGuard(in.readText(), in.readNumber())) : Optional.empty();
     }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class DeadlineHeap {
     private static final int INITIAL_SLOTS = 16;
 
-    private @Nullable Timed[] elements = new Timed[INITIAL_SLOTS];
+    private @Nullable Expirable[] elements = new Expirable[INITIAL_SLOTS];
     private long[] armedNanos = new long[INITIAL_SLOTS];
     private int size;
 
@@ -27,11 +27,11 @@ final class DeadlineHeap {
     }
 
     /** Arms an element for its deadline. An element that is already armed for an earlier time does not change. */
-    void arm(Timed element) {
+    void arm(Expirable element) {
         long when = element.deadlineNanos();
         if (when == Long.MAX_VALUE) {
             disarm(element);
-        } else if (element.heapSlot == Timed.NOT_ARMED) {
+        } else if (element.heapSlot == Expirable.NOT_ARMED) {
             ensureSlot();
             siftUp(size++, element, when);
         } else if (when < armedNanos[element.heapSlot]) {
@@ -39,14 +39,14 @@ final class DeadlineHeap {
         }
     }
 
-    void disarm(Timed element) {
+    void disarm(Expirable element) {
         int slot = element.heapSlot;
-        if (slot == Timed.NOT_ARMED) {
+        if (slot == Expirable.NOT_ARMED) {
             return;
         }
-        element.heapSlot = Timed.NOT_ARMED;
+        element.heapSlot = Expirable.NOT_ARMED;
         size--;
-        Timed last = at(size);
+        Expirable last = at(size);
         long lastWhen = armedNanos[size];
         elements[size] = null;
         if (slot < size) {
@@ -63,9 +63,9 @@ final class DeadlineHeap {
      * Removes all elements whose deadline is not after {@code nowNanos}, and adds them to {@code due} in no particular
      * order.
      */
-    void drainDue(long nowNanos, List<Timed> due) {
+    void drainDue(long nowNanos, List<Expirable> due) {
         while (size > 0 && armedNanos[0] <= nowNanos) {
-            Timed first = at(0);
+            Expirable first = at(0);
             disarm(first);
             if (first.deadlineNanos() <= nowNanos) {
                 due.add(first);
@@ -78,7 +78,7 @@ final class DeadlineHeap {
     /** Returns whether any element has a deadline that is not after {@code nowNanos}. */
     boolean isAnyDue(long nowNanos) {
         while (size > 0 && armedNanos[0] <= nowNanos) {
-            Timed first = at(0);
+            Expirable first = at(0);
             if (first.deadlineNanos() <= nowNanos) {
                 return true;
             }
@@ -92,15 +92,15 @@ final class DeadlineHeap {
      * Returns whether the element is armed for a time that is not after its deadline, and is in the right order with
      * its parent.
      */
-    boolean isArmedInTime(Timed element) {
+    boolean isArmedInTime(Expirable element) {
         int slot = element.heapSlot;
-        return slot != Timed.NOT_ARMED
+        return slot != Expirable.NOT_ARMED
                 && at(slot) == element
                 && armedNanos[slot] <= element.deadlineNanos()
                 && (slot == 0 || armedNanos[parent(slot)] <= armedNanos[slot]);
     }
 
-    private void siftUp(int slot, Timed element, long when) {
+    private void siftUp(int slot, Expirable element, long when) {
         int hole = slot;
         while (hole > 0 && when < armedNanos[parent(hole)]) {
             place(hole, at(parent(hole)), armedNanos[parent(hole)]);
@@ -109,7 +109,7 @@ final class DeadlineHeap {
         place(hole, element, when);
     }
 
-    private void siftDown(int slot, Timed element, long when) {
+    private void siftDown(int slot, Expirable element, long when) {
         int hole = slot;
         while (2 * hole + 1 < size) {
             int child = 2 * hole + 1;
@@ -125,14 +125,14 @@ final class DeadlineHeap {
         place(hole, element, when);
     }
 
-    private void place(int slot, Timed element, long when) {
+    private void place(int slot, Expirable element, long when) {
         elements[slot] = element;
         armedNanos[slot] = when;
         element.heapSlot = slot;
     }
 
-    private Timed at(int slot) {
-        Timed element = elements[slot];
+    private Expirable at(int slot) {
+        Expirable element = elements[slot];
         if (element == null) {
             throw new IllegalStateException("empty slot " + slot + " among " + size);
         }

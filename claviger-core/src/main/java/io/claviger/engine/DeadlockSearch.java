@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
  * stuck forever, because no release by other parties can help them. This is the reduction of a resource-allocation
  * graph (Holt, "Some deadlock properties of computer systems", 1972).
  *
- * <p>The search checks at most {@link Limits#MAX_DEADLOCK_SEARCH} claims, and finds nothing if there are more. Its
+ * <p>The search checks at most {@link EngineLimits#MAX_DEADLOCK_SEARCH} claims, and finds nothing if there are more. Its
  * result does not depend on the order of hashes, because every replica must get the same result.
  */
 final class DeadlockSearch {
     /** Determines the party to which a claim belongs, and the other claims of that party. */
-    private interface Parties {
+    private interface PartyResolver {
         /** Returns the party of a claim; null if it is unknown. An unknown party is assumed to go on. */
         @Nullable
         Object of(Claim claim);
@@ -39,7 +39,7 @@ final class DeadlockSearch {
         String nameOf(Claim claim);
     }
 
-    private final Parties parties;
+    private final PartyResolver parties;
 
     /** The waiting claims that are relevant, and whether each can be granted. */
     private final Map<Claim, Boolean> waits = new LinkedHashMap<>();
@@ -47,15 +47,15 @@ final class DeadlockSearch {
     /** The waiting claims of each party. */
     private final Map<Object, List<Claim>> waitsOf = new LinkedHashMap<>();
 
-    private int looked;
+    private int checkedClaims;
 
-    private DeadlockSearch(Parties parties) {
+    private DeadlockSearch(PartyResolver parties) {
         this.parties = parties;
     }
 
     /** Creates a search with the known actors as parties. A cycle that it finds is certain. */
     static DeadlockSearch amongActors(MachineState state) {
-        return new DeadlockSearch(new ByActor(state.actors));
+        return new DeadlockSearch(new ActorPartyResolver(state.actors));
     }
 
     /**
@@ -63,7 +63,7 @@ final class DeadlockSearch {
      * suspected.
      */
     static DeadlockSearch amongSessions(MachineState state) {
-        return new DeadlockSearch(new BySession(state.actors));
+        return new DeadlockSearch(new SessionPartyResolver(state.actors));
     }
 
     /**
@@ -96,7 +96,7 @@ final class DeadlockSearch {
             if (waits.putIfAbsent(wait, false) != null) {
                 continue;
             }
-            if (looked > Limits.MAX_DEADLOCK_SEARCH) {
+            if (checkedClaims > EngineLimits.MAX_DEADLOCK_SEARCH) {
                 return false;
             }
             Claim before = before(wait);
@@ -106,13 +106,13 @@ final class DeadlockSearch {
             addWaitsOf(wait, open);
             Claim holder = wait.lock.holders;
             for (Claim next = holder; next != null; next = next.lockNext == holder ? null : next.lockNext) {
-                if (++looked > Limits.MAX_DEADLOCK_SEARCH) {
+                if (++checkedClaims > EngineLimits.MAX_DEADLOCK_SEARCH) {
                     return false;
                 }
                 addWaitsOf(next, open);
             }
         }
-        return looked <= Limits.MAX_DEADLOCK_SEARCH;
+        return checkedClaims <= EngineLimits.MAX_DEADLOCK_SEARCH;
     }
 
     private void addWaitsOf(Claim member, Deque<Claim> open) {
@@ -122,7 +122,7 @@ final class DeadlockSearch {
         }
         List<Claim> waiting = new ArrayList<>();
         for (Claim claim : parties.claimsOf(member)) {
-            if (++looked > Limits.MAX_DEADLOCK_SEARCH) {
+            if (++checkedClaims > EngineLimits.MAX_DEADLOCK_SEARCH) {
                 break;
             }
             if (claim.waits() && party.equals(parties.of(claim))) {
@@ -164,9 +164,9 @@ final class DeadlockSearch {
     /** Follows the stuck claims until one of them occurs again, and returns the cycle. */
     private List<Event.Wait> cycle(Claim start) {
         List<Claim> path = new ArrayList<>();
-        Set<Claim> been = new LinkedHashSet<>();
+        Set<Claim> visited = new LinkedHashSet<>();
         Claim wait = start;
-        while (been.add(wait)) {
+        while (visited.add(wait)) {
             path.add(wait);
             wait = next(wait);
         }
@@ -194,7 +194,7 @@ final class DeadlockSearch {
         return queue == null || queue.head == wait ? null : wait.lockPrevious;
     }
 
-    private record ByActor(Actors actors) implements Parties {
+    private record ActorPartyResolver(ActorClaimIndex actors) implements PartyResolver {
         @Override
         public @Nullable Object of(Claim claim) {
             return claim.hasActor() ? actors.of(claim) : null;
@@ -211,7 +211,7 @@ final class DeadlockSearch {
         }
     }
 
-    private record BySession(Actors actors) implements Parties {
+    private record SessionPartyResolver(ActorClaimIndex actors) implements PartyResolver {
         @Override
         public Object of(Claim claim) {
             return claim.hasActor() ? actors.of(claim) : claim.session;
@@ -225,7 +225,7 @@ final class DeadlockSearch {
             List<Claim> claims = new ArrayList<>();
             Claim first = member.session.claims;
             for (Claim claim = first;
-                    claim != null && claims.size() <= Limits.MAX_DEADLOCK_SEARCH;
+                    claim != null && claims.size() <= EngineLimits.MAX_DEADLOCK_SEARCH;
                     claim = claim.sessionNext == first ? null : claim.sessionNext) {
                 claims.add(claim);
             }

@@ -78,7 +78,7 @@ public sealed interface Event {
     /** The session has a new connection epoch. Commands of older connection epochs no longer have an effect. */
     record SessionAttached(long session, int attachment) implements Reply {}
 
-    /** The client of the session is gone. The grants of the session stay. */
+    /** The client of the session has disconnected for good. The grants of the session stay. */
     record SessionDetached(long session) implements Reply {}
 
     /**
@@ -138,17 +138,17 @@ public sealed interface Event {
      *     Only a server sets it, never the engine
      */
     record Rejected(long session, Rejection reason, String denial) implements Reply {
-        /** Creates a refusal that does not depend on the client's identity. */
+        /** Creates a rejection that does not depend on the client's identity. */
         public Rejected(long session, Rejection reason) {
             this(session, reason, "");
         }
 
-        /** Returns the refusal for an identity that lacks a role. */
+        /** Returns the rejection for an identity that lacks a role. */
         public static Rejected notAllowed(long session, String denial) {
             return new Rejected(session, Rejection.INVALID_NAME, denial);
         }
 
-        /** Returns the refusal for an identity that has reached one of its limits. */
+        /** Returns the rejection for an identity that has reached one of its limits. */
         public static Rejected atLimit(long session, String denial) {
             return new Rejected(session, Rejection.TOO_MANY_CLAIMS, denial);
         }
@@ -171,8 +171,8 @@ public sealed interface Event {
      * @param denial the reason, as in {@link Rejected}
      */
     record Dismissed(long session, OwnerKey key, String denial) implements Notice {
-        /** Returns the refusal that a new request for the lock would get. */
-        public Rejected asRefusal() {
+        /** Returns the rejection that a new request for the lock would get. */
+        public Rejected asRejection() {
             return Rejected.notAllowed(session, denial);
         }
     }

@@ -88,7 +88,7 @@ public final class EventCodec {
      *
      * @param names writes each name only once; null to write every name in full
      */
-    static void write(Event event, @Nullable NameIndex names, ByteWriter out) {
+    static void write(Event event, @Nullable SnapshotNameDictionary names, ByteWriter out) {
         if (event instanceof Granted granted) {
             begin(GRANTED, granted.key(), out);
             writeName(granted.name(), names, out);
@@ -161,7 +161,7 @@ public final class EventCodec {
         }
     }
 
-    static Event read(int type, long session, @Nullable NameIndex names, ByteReader in) {
+    static Event read(int type, long session, @Nullable SnapshotNameDictionary names, ByteReader in) {
         return switch (type) {
             case GRANTED ->
                 new Granted(session, in.readKey(), readName(names, in), in.readInt(), in.readNumber(), in.readNumber());
@@ -194,7 +194,7 @@ public final class EventCodec {
         out.writeKey(key);
     }
 
-    private static void writeName(String name, @Nullable NameIndex names, ByteWriter out) {
+    private static void writeName(String name, @Nullable SnapshotNameDictionary names, ByteWriter out) {
         if (names == null) {
             out.writeText(name);
         } else {
@@ -202,7 +202,7 @@ public final class EventCodec {
         }
     }
 
-    private static String readName(@Nullable NameIndex names, ByteReader in) {
+    private static String readName(@Nullable SnapshotNameDictionary names, ByteReader in) {
         return names == null ? in.readText() : names.read(in);
     }
 }

@@ -3,7 +3,7 @@ package io.claviger.engine;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Selects the keys of a listing. If it knows where they can lie, the listing leaps over the others without reading them. */
+/** Selects the keys of a listing. If it knows where they can lie, the listing skips the others without reading them. */
 @FunctionalInterface
 public interface KeyFilter<K> extends Predicate<K> {
     /** Returns the filter that accepts every key. */
@@ -16,7 +16,7 @@ public interface KeyFilter<K> extends Predicate<K> {
         return key;
     }
 
-    /** Returns a filter of the keys that also pass a test. It leaps like this one. */
+    /** Returns a filter of the keys that also pass a test. It skips the same ranges as this one. */
     default KeyFilter<K> where(Predicate<K> condition) {
         KeyFilter<K> wider = this;
         return new KeyFilter<>() {

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  *
  * <p>A single primitive implements every kind of lock: a named semaphore with a first-in-first-out queue, in which each
  * request takes one or more permits. A mutex has capacity 1. A reader-writer lock has capacity
- * {@link Limits#READ_WRITE_CAPACITY}: a reader takes one permit, and a writer takes all. A request never overtakes an
+ * {@link EngineLimits#READ_WRITE_CAPACITY}: a reader takes one permit, and a writer takes all. A request never overtakes an
  * older one (L2), so writers do not starve. A name without holders and waiters is removed at once, so it costs nothing
  * (L8). This is safe because tokens are counted for the whole machine and not for each name (S3).
  *
@@ -30,7 +30,7 @@ import java.util.function.Consumer;
  * <pre>{@code
  * LockMachine machine = new LockMachine(wallClockMicros, randomSeed);
  * List<Event> events = machine.apply(machine.lastIndex() + 1, elapsedNanos, command);
- * Event answer = events.get(0);
+ * Event reply = events.get(0);
  * }</pre>
  */
 public final class LockMachine {
@@ -42,7 +42,7 @@ public final class LockMachine {
     public static final int LEVEL = 1;
 
     private final MachineState state;
-    private final Holdings holdings;
+    private final ClientHoldingsView holdings;
 
     /**
      * Creates an empty machine.
@@ -54,13 +54,13 @@ public final class LockMachine {
      * @throws IllegalArgumentException if {@code start} is negative or not below 2^53
      */
     public LockMachine(long start, long hashSeed) {
-        this(start, hashSeed, Limits.MAX_RECORD_BYTES, Long.MAX_VALUE);
+        this(start, hashSeed, EngineLimits.MAX_RECORD_BYTES, Long.MAX_VALUE);
     }
 
     /**
      * Creates an empty machine with lower memory limits. All machines of a group must have the same limits.
      *
-     * @param maxRecordBytes the limit for all records, at most {@link Limits#MAX_RECORD_BYTES}
+     * @param maxRecordBytes the limit for all records, at most {@link EngineLimits#MAX_RECORD_BYTES}
      * @param maxBytes the limit for all data of clients, see {@link Command.LimitMemory}
      * @throws IllegalArgumentException also if the limit for records is negative or too great
      */
@@ -70,7 +70,7 @@ public final class LockMachine {
 
     private LockMachine(MachineState state) {
         this.state = state;
-        this.holdings = new Holdings(state);
+        this.holdings = new ClientHoldingsView(state);
     }
 
     /**
@@ -93,7 +93,7 @@ public final class LockMachine {
     public List<Event> apply(long index, long nowNanos, Command command) {
         Objects.requireNonNull(command, "command");
         state.advance(index, nowNanos);
-        List<Event> events = new Step(state, index).run(command);
+        List<Event> events = new CommandApplier(state, index).run(command);
         state.observer.applied();
         if (state.changes != null) {
             state.changes.applied();
@@ -109,8 +109,8 @@ public final class LockMachine {
     /**
      * Returns the log of changes. The first call starts it, and sets its limits.
      *
-     * @param maxChanges the most changes of records, and the most of locks
-     * @param maxBytes the most memory of all changes
+     * @param maxChanges the maximum number of record changes, and separately of lock changes
+     * @param maxBytes the maximum memory of all changes
      */
     public ChangeLog keepChanges(int maxChanges, long maxBytes) {
         if (state.changes == null) {
@@ -180,12 +180,12 @@ public final class LockMachine {
     }
 
     /** Returns what identifies a command for {@link #replyTo}. */
-    public Retry asRetry(Command command) {
-        return Retry.of(state, command);
+    public RetriedCommandId asRetry(Command command) {
+        return RetriedCommandId.of(state, command);
     }
 
     /** Returns the reply to a command that is not applied; empty if no copy of it has taken effect. Changes nothing. */
-    public Optional<Event.Reply> replyTo(Retry retry) {
+    public Optional<Event.Reply> replyTo(RetriedCommandId retry) {
         return Optional.ofNullable(retry.reply(state));
     }
 
@@ -204,8 +204,8 @@ public final class LockMachine {
         return new MemoryAdmission(state).areRecordsFull();
     }
 
-    /** Returns who has what in this engine. */
-    public Holdings holdings() {
+    /** Returns a view of what clients hold in this engine. */
+    public ClientHoldingsView holdings() {
         return holdings;
     }
 
@@ -218,8 +218,8 @@ public final class LockMachine {
      * Sets the engine time for the queries below, until the next command. Nothing else changes: an element that has
      * expired by then is still included, with no time left.
      */
-    public void showAt(long nowNanos) {
-        state.shownNanos = Math.max(state.nowNanos, nowNanos);
+    public void setQueryTime(long nowNanos) {
+        state.queryNanos = Math.max(state.nowNanos, nowNanos);
     }
 
     /** Returns the number of names in use. */
@@ -255,8 +255,8 @@ public final class LockMachine {
     }
 
     /** Returns the grant or the waiter of a key; empty if there is none. */
-    public Optional<KeyedClaim> claim(OwnerKey key) {
-        return Optional.ofNullable(state.claims.find(key)).map(new Queries(state)::keyed);
+    public Optional<ClaimLookupResult> claim(OwnerKey key) {
+        return Optional.ofNullable(state.claims.find(key)).map(new EngineStateQueries(state)::lookupResult);
     }
 
     /** Returns whether a session is live, and was opened with this secret. */
@@ -298,7 +298,7 @@ public final class LockMachine {
      *     there is no cycle
      */
     public List<Event.Wait> suspectedCycle(String name) {
-        return new Queries(state).suspectedCycle(name);
+        return new EngineStateQueries(state).suspectedCycle(name);
     }
 
     /**
@@ -313,7 +313,7 @@ public final class LockMachine {
 
     /** Returns the state of a name like the other method, with a limit for the number of holders, the oldest first. */
     public Optional<LockView> lock(String name, int maxHolders, int maxWaiters) {
-        return Optional.ofNullable(new Queries(state).lock(name, maxHolders, maxWaiters));
+        return Optional.ofNullable(new EngineStateQueries(state).lock(name, maxHolders, maxWaiters));
     }
 
     /**
@@ -322,7 +322,7 @@ public final class LockMachine {
      * @param contended whether to return only names with waiters
      */
     public List<LockSummary> summaries(boolean contended) {
-        LockCopy copy = startCopy(contended);
+        IncrementalLockCopy copy = startCopy(contended);
         boolean complete = false;
         while (!complete) {
             complete = copy.advance();
@@ -335,13 +335,13 @@ public final class LockMachine {
      *
      * @param contended whether to copy only names with waiters
      */
-    public LockCopy startCopy(boolean contended) {
-        return new LockCopy(state, contended);
+    public IncrementalLockCopy startCopy(boolean contended) {
+        return new IncrementalLockCopy(state, contended);
     }
 
     /** Returns what a session holds and waits for, the oldest request first, up to a limit. */
     public List<SessionClaim> claims(long session, int limit) {
-        return new Queries(state).claims(session, limit);
+        return new EngineStateQueries(state).claims(session, limit);
     }
 
     /**
@@ -350,7 +350,7 @@ public final class LockMachine {
      * @param limit the maximum number of grants
      */
     public List<LockView.ClaimView> holders(String name, int limit) {
-        return new Queries(state).holders(name, limit);
+        return new EngineStateQueries(state).holders(name, limit);
     }
 
     /**
@@ -365,7 +365,7 @@ public final class LockMachine {
      */
     public PageSearch<LockView> searchLocks(
             String prefix, String after, KeyFilter<String> names, int limit, int maxHolders, int maxWaiters) {
-        return new Queries(state).locks(prefix, after, names, limit, maxHolders, maxWaiters);
+        return new EngineStateQueries(state).locks(prefix, after, names, limit, maxHolders, maxWaiters);
     }
 
     /** Returns a page like {@link #searchLocks} at once, with all holders. */
@@ -376,7 +376,7 @@ public final class LockMachine {
 
     /** Returns the live sessions, in the order of their ids. */
     public List<SessionView> sessions() {
-        return new Queries(state).sessions();
+        return new EngineStateQueries(state).sessions();
     }
 
     /**
@@ -386,22 +386,22 @@ public final class LockMachine {
      * @param after the last id of the previous page; 0 for the first page
      */
     public PageSearch<SessionView> searchSessions(long after, int limit) {
-        return new Queries(state).sessions(after, limit);
+        return new EngineStateQueries(state).sessions(after, limit);
     }
 
     /** Starts a copy of the live sessions that is made in short steps. */
-    public SessionCopy startSessionCopy() {
-        return new SessionCopy(state);
+    public IncrementalSessionCopy startSessionCopy() {
+        return new IncrementalSessionCopy(state);
     }
 
     /** Returns the session with the most grants and waiters; empty if there is no session. Takes O(sessions) time. */
     public Optional<SessionView> sessionWithMostClaims() {
-        return new Queries(state).sessionWithMostClaims();
+        return new EngineStateQueries(state).sessionWithMostClaims();
     }
 
     /** Returns the position of a waiter in its queue, 1 for the next to be granted; empty if the key does not wait. */
     public OptionalInt position(OwnerKey key) {
-        return new Queries(state).position(key);
+        return new EngineStateQueries(state).position(key);
     }
 
     /** Returns the number of records. */
@@ -411,7 +411,7 @@ public final class LockMachine {
 
     /** Returns a record of the key-value store; empty if it does not exist. */
     public Optional<RecordView> record(String key) {
-        return Optional.ofNullable(new Queries(state).record(key));
+        return Optional.ofNullable(new EngineStateQueries(state).record(key));
     }
 
     /**
@@ -422,7 +422,7 @@ public final class LockMachine {
      * @param prefix the start of the keys; empty for all records
      * @param after the last key of the previous page; empty for the first page
      * @param limit the maximum number of records
-     * @param maxBytes the maximum size of the records, as in {@link Limits#MAX_RECORD_BYTES}
+     * @param maxBytes the maximum size of the records, as in {@link EngineLimits#MAX_RECORD_BYTES}
      */
     public List<RecordView> records(String prefix, String after, int limit, long maxBytes) {
         return searchRecords(prefix, after, KeyFilter.all(), limit)
@@ -432,7 +432,7 @@ public final class LockMachine {
 
     /** Starts the search for a page like that of {@link #records}, of the keys that a filter accepts. */
     public PageSearch<RecordView> searchRecords(String prefix, String after, KeyFilter<String> keys, int limit) {
-        return new Queries(state).records(prefix, after, keys, limit);
+        return new EngineStateQueries(state).records(prefix, after, keys, limit);
     }
 
     /**
@@ -445,8 +445,8 @@ public final class LockMachine {
     }
 
     /**
-     * Passes on the bytes of {@link #snapshot()} in parts, for a state that fits into memory only once. Each buffer is valid during the call
-     * only.
+     * Writes the bytes of {@link #snapshot()} in parts, for a state that fits into memory only once. Each buffer is
+     * valid during the call only.
      */
     public void writeSnapshot(Consumer<ByteBuffer> target) {
         SnapshotWriter.write(state, target);
@@ -502,7 +502,7 @@ public final class LockMachine {
         long first = Math.max(start, Math.max(other.lastIndex(), other.lastToken()));
         MachineState state = new MachineState(first, hashSeed, other.state.maxRecordBytes, other.state.maxBytes);
         state.nowNanos = other.nowNanos();
-        state.shownNanos = state.nowNanos;
+        state.queryNanos = state.nowNanos;
         other.state
                 .records
                 .all()
@@ -514,19 +514,19 @@ public final class LockMachine {
     /**
      * Returns the longest time for which a client can hold a lock without contact: the longest lease or time to live.
      */
-    public long longestLeaseNanos() {
-        long[] longest = {0};
-        state.sessions.forEach(session -> longest[0] = Math.max(longest[0], session.ttlNanos));
-        state.claims.forEach(claim -> longest[0] = Math.max(longest[0], claim.leaseNanos));
-        return longest[0];
+    public long maxLeaseNanos() {
+        long[] max = {0};
+        state.sessions.forEach(session -> max[0] = Math.max(max[0], session.ttlNanos));
+        state.claims.forEach(claim -> max[0] = Math.max(max[0], claim.leaseNanos));
+        return max[0];
     }
 
     /**
      * Checks the invariants of the whole state, which takes time in proportion to its size.
      *
-     * @throws IllegalStateException if an invariant is broken. The message names the invariant and the place
+     * @throws IllegalStateException if an invariant is broken. The message names the invariant and the location
      */
     public void checkInvariants() {
-        new Invariants(state).check();
+        new InvariantChecker(state).check();
     }
 }

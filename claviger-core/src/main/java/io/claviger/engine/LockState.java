@@ -28,11 +28,11 @@ class LockState {
     }
 
     /** A name with more than one permit. */
-    private static final class Shared extends LockState {
+    private static final class MultiPermitLockState extends LockState {
         private final int capacity;
         private int used;
 
-        Shared(String name, int capacity) {
+        MultiPermitLockState(String name, int capacity) {
             super(name);
             this.capacity = capacity;
         }
@@ -58,7 +58,7 @@ class LockState {
     }
 
     static LockState of(String name, int capacity) {
-        return capacity == 1 ? new LockState(name) : new Shared(name, capacity);
+        return capacity == 1 ? new LockState(name) : new MultiPermitLockState(name, capacity);
     }
 
     int capacity() {

@@ -14,18 +14,18 @@ final class MachineState {
     /** If a command ends more than some claims and an eighth of all, reading the whole tables is faster than searching them. */
     private static final int FEW_CLAIMS = 16;
 
-    private static final int PART_FOR_SWEEP = 8;
+    private static final int SWEEP_DIVISOR = 8;
 
     final KeyedHash hash;
-    final Tables.ByName locks;
-    final Tables.ByKey claims;
-    final Tables.ById sessions;
-    final Orders.ByName sortedLocks;
-    final Orders.ById sortedSessions;
+    final EngineHashTables.LocksByNameTable locks;
+    final EngineHashTables.ClaimsByKeyTable claims;
+    final EngineHashTables.SessionsByIdTable sessions;
+    final SortedIndexes.SortedLockIndex sortedLocks;
+    final SortedIndexes.SortedSessionIndex sortedSessions;
     final DeadlineHeap deadlines = new DeadlineHeap();
-    final Actors actors = new Actors();
-    final Records records = new Records();
-    private final Map<String, AddressShare> shares = new TreeMap<>();
+    final ActorClaimIndex actors = new ActorClaimIndex();
+    final RecordStore records = new RecordStore();
+    private final Map<String, AddressMemoryShare> shares = new TreeMap<>();
 
     /**
      * The session of all grants that were handed off and not adopted yet. Clients cannot find it, attach to it or renew
@@ -52,7 +52,7 @@ final class MachineState {
     long nowNanos;
 
     /** The engine time for queries. It does not influence commands, and snapshots do not contain it. */
-    long shownNanos;
+    long queryNanos;
 
     /** The approximate memory of sessions, names, grants and waiters. Records are counted separately. */
     long bytes;
@@ -63,52 +63,52 @@ final class MachineState {
     /** The limit for {@link #bytes} and all records together. */
     long maxBytes;
 
-    /** The limit for all records, counted as in {@link Limits#MAX_RECORD_BYTES}. */
+    /** The limit for all records, counted as in {@link EngineLimits#MAX_RECORD_BYTES}. */
     long maxRecordBytes;
 
     MachineState(long start, long hashSeed, long maxRecordBytes, long maxBytes) {
-        if (start < 0 || start >= Limits.MAX_NUMBER) {
+        if (start < 0 || start >= EngineLimits.MAX_NUMBER) {
             throw new IllegalArgumentException("start must be at least 0 and below 2^53, but is " + start);
         }
-        if (maxRecordBytes < 0 || maxRecordBytes > Limits.MAX_RECORD_BYTES) {
+        if (maxRecordBytes < 0 || maxRecordBytes > EngineLimits.MAX_RECORD_BYTES) {
             throw new IllegalArgumentException(
-                    "records take 0 to " + Limits.MAX_RECORD_BYTES + " bytes, but not " + maxRecordBytes);
+                    "records take 0 to " + EngineLimits.MAX_RECORD_BYTES + " bytes, but not " + maxRecordBytes);
         }
         this.maxRecordBytes = maxRecordBytes;
         this.maxBytes = maxBytes;
         this.hash = new KeyedHash(hashSeed);
-        this.locks = new Tables.ByName(hash);
-        this.claims = new Tables.ByKey(hash);
-        this.sessions = new Tables.ById(hash);
-        this.sortedLocks = new Orders.ByName(locks, hash);
-        this.sortedSessions = new Orders.ById(sessions, hash);
+        this.locks = new EngineHashTables.LocksByNameTable(hash);
+        this.claims = new EngineHashTables.ClaimsByKeyTable(hash);
+        this.sessions = new EngineHashTables.SessionsByIdTable(hash);
+        this.sortedLocks = new SortedIndexes.SortedLockIndex(locks, hash);
+        this.sortedSessions = new SortedIndexes.SortedSessionIndex(sessions, hash);
         this.lastIndex = start;
         this.lastToken = start;
     }
 
     private static SessionState withoutClient(String address) {
-        return new SessionState(0, SessionKind.CONNECTION, 0, new OwnerKey(0, 0), "", new AddressShare(address), 0);
+        return new SessionState(0, SessionKind.CONNECTION, 0, new OwnerKey(0, 0), "", new AddressMemoryShare(address), 0);
     }
 
     /**
      * Sets the index and the time of the next command. Time never goes back: with a smaller value, no time has passed.
      */
     void advance(long index, long givenNanos) {
-        if (index <= lastIndex || index >= Limits.MAX_NUMBER) {
+        if (index <= lastIndex || index >= EngineLimits.MAX_NUMBER) {
             throw new IllegalArgumentException("index must be above " + lastIndex + " and below 2^53, but is " + index);
         }
         // A step grants at most every existing claim and one more. If the tokens could run out, stop before the step
         // and not within it.
-        if (lastToken + claims.size() + 1 >= Limits.MAX_NUMBER) {
+        if (lastToken + claims.size() + 1 >= EngineLimits.MAX_NUMBER) {
             throw new IllegalStateException("tokens have reached 2^53");
         }
         lastIndex = index;
         nowNanos = Math.max(nowNanos, givenNanos);
-        shownNanos = nowNanos;
+        queryNanos = nowNanos;
     }
 
     void raiseCounters(long floor) {
-        if (floor <= Limits.MAX_FLOOR) {
+        if (floor <= EngineLimits.MAX_FLOOR) {
             if (changes != null && floor > lastIndex) {
                 changes.jumped(lastIndex, floor);
             }
@@ -123,42 +123,42 @@ final class MachineState {
     }
 
     /**
-     * Returns whether an address may use this much more memory. It never gets more than is then still free, so the other
-     * addresses can always use as much.
+     * Returns whether an address may use this much more memory. An address never gets more than remains free
+     * afterwards, so the other addresses can always use as much.
      */
-    boolean hasRoomFor(AddressShare share, long more) {
+    boolean hasRoomFor(AddressMemoryShare share, long more) {
         return hasRoomFor(share.bytes + 2 * more);
     }
 
     /** Returns the share of an address, which is new if the address has no session. */
-    AddressShare shareOf(String address) {
-        AddressShare known = shares.get(address);
-        return known == null ? new AddressShare(address) : known;
+    AddressMemoryShare shareOf(String address) {
+        AddressMemoryShare known = shares.get(address);
+        return known == null ? new AddressMemoryShare(address) : known;
     }
 
-    Collection<AddressShare> shares() {
+    Collection<AddressMemoryShare> shares() {
         return shares.values();
     }
 
     /** Returns the memory of a name in use. */
     static long lockBytes(String name) {
-        return LOCK_BYTES + Limits.textBytes(name.length());
+        return LOCK_BYTES + EngineLimits.textBytes(name.length());
     }
 
     /** Returns the memory of a claim, without its name. */
     long bytesOf(Claim claim) {
-        int label = claim instanceof LastingClaim lasting ? lasting.label.length() : 0;
-        return CLAIM_BYTES + Limits.textBytes(actors.of(claim).length() + label);
+        int label = claim instanceof MinimumHoldClaim minimumHold ? minimumHold.label.length() : 0;
+        return CLAIM_BYTES + EngineLimits.textBytes(actors.of(claim).length() + label);
     }
 
-    /** Returns the memory of a claim as {@link AddressShare} counts it. */
+    /** Returns the memory of a claim as {@link AddressMemoryShare} counts it. */
     long bytesWithName(Claim claim) {
         return bytesOf(claim) + lockBytes(claim.lock.name);
     }
 
     /** Returns the memory that the claim of a request will use, with its name. */
     static long bytesOf(Command.Acquire request, String label) {
-        return CLAIM_BYTES + Limits.textBytes(request.actor().length() + label.length()) + lockBytes(request.name());
+        return CLAIM_BYTES + EngineLimits.textBytes(request.actor().length() + label.length()) + lockBytes(request.name());
     }
 
     void add(SessionState session) {
@@ -168,7 +168,7 @@ final class MachineState {
         if (session.share.sessions++ == 0) {
             shares.put(session.share.address, session.share);
         }
-        session.share.writes += session.isOfWrite() ? 1 : 0;
+        session.share.writes += session.isWriteSession() ? 1 : 0;
         count(session, session.bytes());
         countReplies(session, MemoryAdmission.replyBytes(session));
     }
@@ -177,7 +177,7 @@ final class MachineState {
         deadlines.disarm(session);
         require(sessions.remove(session));
         sortedSessions.removed(session);
-        session.share.writes -= session.isOfWrite() ? 1 : 0;
+        session.share.writes -= session.isWriteSession() ? 1 : 0;
         count(session, -session.bytes());
         countReplies(session, 0);
         if (--session.share.sessions == 0) {
@@ -245,8 +245,8 @@ final class MachineState {
         observer.granted(claim.waits() ? Math.max(1, nowNanos - claim.renewedNanos) : 0);
         claim.number = ++lastToken;
         claim.begin(nowNanos);
-        if (claim instanceof LastingClaim lasting && lasting.takenUntilNanos == 0) {
-            lasting.takenUntilNanos = nowNanos + lasting.minimumNanos;
+        if (claim instanceof MinimumHoldClaim minimumHold && minimumHold.takenUntilNanos == 0) {
+            minimumHold.takenUntilNanos = nowNanos + minimumHold.minimumNanos;
         }
         claim.lock.addHolder(claim);
         if (changes != null) {
@@ -276,11 +276,11 @@ final class MachineState {
 
     /** Creates a claim that will take over a grant, with the rest of its minimum time. */
     Claim successor(Claim claim, SessionState session, OwnerKey key, long leaseNanos) {
-        if (claim instanceof LastingClaim lasting) {
-            String label = session == parking ? lasting.label : session.label;
-            LastingClaim next =
-                    new LastingClaim(claim.lock, session, key, claim.permits, leaseNanos, lasting.minimumNanos, label);
-            next.takenUntilNanos = lasting.takenUntilNanos;
+        if (claim instanceof MinimumHoldClaim minimumHold) {
+            String label = session == parking ? minimumHold.label : session.label;
+            MinimumHoldClaim next =
+                    new MinimumHoldClaim(claim.lock, session, key, claim.permits, leaseNanos, minimumHold.minimumNanos, label);
+            next.takenUntilNanos = minimumHold.takenUntilNanos;
             return next;
         }
         return new Claim(claim.lock, session, key, claim.permits, leaseNanos);
@@ -307,7 +307,7 @@ final class MachineState {
         deadlines.arm(claim);
     }
 
-    /** Tells watches that a claim is about to leave its lock. */
+    /** Notifies watches that a claim is about to leave its lock. */
     void leaves(Claim claim, EndedGrant.Cause cause) {
         if (changes != null) {
             changes.leaves(claim, cause);
@@ -342,7 +342,7 @@ final class MachineState {
 
     /** Removes the keys of freed claims, and those of their names that have no holders and no waiters (L8). */
     void discard(List<Claim> freed) {
-        if (freed.size() > FEW_CLAIMS + claims.size() / PART_FOR_SWEEP) {
+        if (freed.size() > FEW_CLAIMS + claims.size() / SWEEP_DIVISOR) {
             claims.removeIf(claim -> claim.number == 0);
             locks.forEach(lock -> {
                 if (lock.isIdle()) {

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether a server has the memory for a command, before the command gets into its log.
  *
- * <p>{@link Step} limits names, claims, sessions and records. Its results are a part of the format level, because a log
+ * <p>{@link CommandApplier} limits names, claims, sessions and records. Its results are a part of the format level, because a log
  * must keep its meaning. This class adds what those limits leave out: kept replies, the tables of actors, and the growth
  * by an adoption. It changes nothing, and no result of a command depends on it, so its figures need no format level.
  */
@@ -13,23 +13,23 @@ record MemoryAdmission(MachineState state) {
     /** The memory of a session's reply window with one reply, which a session may always have. */
     static final int WINDOW_BYTES = 300;
 
-    /** The memory of a claim in the tables of {@link Actors}. */
+    /** The memory of a claim in the tables of {@link ActorClaimIndex}. */
     static final int ACTOR_BYTES = 340;
 
-    /** The memory of a kept reply beyond what {@link ReplyWindow#bytes()} counts: the mark of a withdrawn key. */
+    /** The memory of a kept reply beyond what {@link RetryReplyWindow#bytes()} counts: the mark of a withdrawn key. */
     static final int MARK_BYTES = 50;
 
     /** A client with at most this many unacknowledged commands may use the reserve for replies. */
     static final int FEW_REPLIES = 256;
 
     /** Kept replies may use an eighth of the limit even if the rest is full, so that clients can still release. */
-    static final int PART_OF_REPLIES = 8;
+    static final int REPLIES_DIVISOR = 8;
 
-    static final int PART_OF_RESERVE = 16;
-    private static final int PART_OF_FREE = 3;
+    static final int RESERVE_DIVISOR = 16;
+    private static final int FREE_DIVISOR = 3;
 
     /** A limit counts as reached a little early, because a refused request leaves as much free as it needed. */
-    private static final int PART_OF_MARGIN = 128;
+    private static final int MARGIN_DIVISOR = 128;
 
     private static final long MIN_MARGIN_BYTES = 1024;
     private static final long MAX_MARGIN_BYTES = 256 * 1024;
@@ -54,15 +54,15 @@ record MemoryAdmission(MachineState state) {
         if (command instanceof Command.PutRecord put && senderOfNew(command) != null) {
             RecordState present = state.records.find(put.key());
             long needed = new RecordState(put.key(), put.value(), 0, 0).size() - (present == null ? 0 : present.size());
-            // The engine gives its own reason if the records are over their own limit.
+            // The engine gives its own reason if the records exceed their own limit.
             return needed <= 0 || needed <= freeBytes() || state.records.bytes() + needed > state.maxRecordBytes;
         }
         return true;
     }
 
     /**
-     * Returns whether the reply to a command may be kept. An address gets no more than is then still free, and so does
-     * a session within its address. A command that acknowledges all earlier ones is always allowed.
+     * Returns whether the reply to a command may be kept. An address gets no more than remains free afterwards. The
+     * same holds for a session within its address. A command that acknowledges all earlier ones is always allowed.
      */
     boolean hasRoomForReply(Command command) {
         Origin origin = command.origin();
@@ -72,16 +72,16 @@ record MemoryAdmission(MachineState state) {
         }
         long floor = session.replies == null ? 0 : session.replies.floor();
         long unacknowledged = origin.sequence() - Math.max(floor, origin.acknowledged());
-        long room = state.maxBytes / PART_OF_REPLIES + Math.max(0, freeBytes()) / PART_OF_FREE;
+        long room = state.maxBytes / REPLIES_DIVISOR + Math.max(0, freeBytes()) / FREE_DIVISOR;
         long taken = state.replyBytes + session.share.replyBytes;
         return unacknowledged <= 1
                 || taken + session.replyBytes <= room
-                || (unacknowledged <= FEW_REPLIES && taken <= room + state.maxBytes / PART_OF_RESERVE);
+                || (unacknowledged <= FEW_REPLIES && taken <= room + state.maxBytes / RESERVE_DIVISOR);
     }
 
     /** Returns whether so little room is left that the requests of every address are refused or soon will be. */
     boolean isFull() {
-        return !fits(new AddressShare(""), margin(state.maxBytes));
+        return !fits(new AddressMemoryShare(""), margin(state.maxBytes));
     }
 
     /** Returns whether some address has so little room left that its requests are refused or soon will be. */
@@ -92,17 +92,17 @@ record MemoryAdmission(MachineState state) {
 
     /** Returns whether so little room is left for records that writes are refused or soon will be. */
     boolean areRecordsFull() {
-        return state.records.size() >= Limits.MAX_RECORDS
+        return state.records.size() >= EngineLimits.MAX_RECORDS
                 || state.records.bytes() + 4 * margin(state.maxRecordBytes) >= state.maxRecordBytes;
     }
 
     private static long margin(long limit) {
-        return Math.max(MIN_MARGIN_BYTES, Math.min(limit / PART_OF_MARGIN, MAX_MARGIN_BYTES));
+        return Math.max(MIN_MARGIN_BYTES, Math.min(limit / MARGIN_DIVISOR, MAX_MARGIN_BYTES));
     }
 
     /** Returns the memory of the kept replies of a session. */
     static long replyBytes(SessionState session) {
-        ReplyWindow window = session.replies;
+        RetryReplyWindow window = session.replies;
         return window == null ? 0 : window.bytes() + (long) MARK_BYTES * window.count();
     }
 
@@ -113,7 +113,7 @@ record MemoryAdmission(MachineState state) {
         if (session == null || session.attachment != origin.attachment()) {
             return null;
         }
-        ReplyWindow window = session.replies;
+        RetryReplyWindow window = session.replies;
         boolean retry = origin.sequence() != 0
                 && window != null
                 && (origin.sequence() <= window.floor() || window.get(origin.sequence()) != null);
@@ -131,15 +131,15 @@ record MemoryAdmission(MachineState state) {
         if (parked == null) {
             return 0;
         }
-        int label = parked instanceof LastingClaim lasting ? session.label.length() - lasting.label.length() : 0;
-        return Limits.textBytes(adopt.actor().length() + label) + (adopt.actor().isEmpty() ? 0 : ACTOR_BYTES);
+        int label = parked instanceof MinimumHoldClaim minimumHold ? session.label.length() - minimumHold.label.length() : 0;
+        return EngineLimits.textBytes(adopt.actor().length() + label) + (adopt.actor().isEmpty() ? 0 : ACTOR_BYTES);
     }
 
-    private boolean fits(AddressShare share, long more) {
+    private boolean fits(AddressMemoryShare share, long more) {
         return bytesOf(share) + 2 * more <= freeBytes();
     }
 
-    static long bytesOf(AddressShare share) {
+    static long bytesOf(AddressMemoryShare share) {
         return share.bytes + tableBytes(share.sessions, share.actors);
     }
 

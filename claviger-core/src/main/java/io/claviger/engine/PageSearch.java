@@ -17,10 +17,10 @@ public final class PageSearch<V> {
     /** A page, and whether more elements follow. Only the last page can be empty. */
     public record Page<V>(List<V> elements, boolean more) {}
 
-    private final Steps<?, ?, V> steps;
+    private final PageCollector<?, ?, V> collector;
 
-    <K, E> PageSearch(Walk<K, E> walk, int limit, Function<E, V> view) {
-        this.steps = new Steps<>(walk, limit, view);
+    <K, E> PageSearch(IncrementalScan<K, E> scan, int limit, Function<E, V> view) {
+        this.collector = new PageCollector<>(scan, limit, view);
     }
 
     /**
@@ -29,7 +29,7 @@ public final class PageSearch<V> {
      * @param maxBytes the page ends before the element with which it would be longer, but has at least one
      */
     public Optional<Page<V>> advance(ToLongFunction<V> bytesOf, long maxBytes) {
-        return steps.advance() ? Optional.of(steps.page(bytesOf, maxBytes)) : Optional.empty();
+        return collector.advance() ? Optional.of(collector.page(bytesOf, maxBytes)) : Optional.empty();
     }
 
     /** Makes all steps at once. */
@@ -46,16 +46,16 @@ public final class PageSearch<V> {
         return finish(element -> 0, 0).elements();
     }
 
-    private static final class Steps<K, E, V> {
-        private final Walk<K, E> walk;
+    private static final class PageCollector<K, E, V> {
+        private final IncrementalScan<K, E> scan;
         private final int limit;
         private final Function<E, V> view;
 
         /** Has one element more than the page, if more follow. */
         private List<E> found = new ArrayList<>();
 
-        Steps(Walk<K, E> walk, int limit, Function<E, V> view) {
-            this.walk = walk;
+        PageCollector(IncrementalScan<K, E> scan, int limit, Function<E, V> view) {
+            this.scan = scan;
             this.limit = limit;
             this.view = view;
         }
@@ -63,13 +63,13 @@ public final class PageSearch<V> {
         boolean advance() {
             if (!found.isEmpty()) {
                 // Commands may have removed or replaced what earlier steps have found.
-                Ordered<K, E> order = walk.order();
+                SortedIndex<K, E> order = scan.order();
                 found = new ArrayList<>(found.stream()
                         .map(element -> order.find(order.keyOf(element)))
                         .filter(Objects::nonNull)
                         .toList());
             }
-            return walk.advance(element -> found.add(element) && found.size() <= limit);
+            return scan.advance(element -> found.add(element) && found.size() <= limit);
         }
 
         /** Makes no views beyond the page, because that of a lock is as long as its holders and waiters. */
@@ -77,12 +77,12 @@ public final class PageSearch<V> {
             List<V> page = new ArrayList<>();
             long bytes = 0;
             for (E element : found.subList(0, Math.min(limit, found.size()))) {
-                V shown = view.apply(element);
-                bytes += bytesOf.applyAsLong(shown);
+                V elementView = view.apply(element);
+                bytes += bytesOf.applyAsLong(elementView);
                 if (bytes > maxBytes && !page.isEmpty()) {
                     break;
                 }
-                page.add(shown);
+                page.add(elementView);
             }
             return new Page<>(page, page.size() < found.size());
         }

@@ -1,7 +1,7 @@
 package io.claviger.engine;
 
 /** A record of the key-value store. */
-final class RecordState extends Timed {
+final class RecordState extends Expirable {
     final String key;
     final Bytes value;
     final long version;
@@ -28,6 +28,6 @@ final class RecordState extends Timed {
     }
 
     static long size(String key, Bytes value) {
-        return 2L * key.length() + value.length() + Limits.RECORD_OVERHEAD_BYTES;
+        return 2L * key.length() + value.length() + EngineLimits.RECORD_OVERHEAD_BYTES;
     }
 }

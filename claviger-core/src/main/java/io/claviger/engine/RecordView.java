@@ -10,7 +10,7 @@ package io.claviger.engine;
  * @param leftNanos the time until the record expires; {@link Long#MAX_VALUE} if it never expires
  */
 public record RecordView(String key, Bytes value, long version, long leftNanos) {
-    /** Returns the memory of this record, as in {@link Limits#MAX_RECORD_BYTES}. */
+    /** Returns the memory of this record, as in {@link EngineLimits#MAX_RECORD_BYTES}. */
     public long bytes() {
         return RecordState.size(key, value);
     }

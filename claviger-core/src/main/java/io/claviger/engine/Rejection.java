@@ -5,20 +5,20 @@ package io.claviger.engine;
  * stay acknowledged.
  */
 public enum Rejection {
-    /** The name is empty, longer than {@link Limits#MAX_NAME_LENGTH}, or not well-formed Unicode. */
+    /** The name is empty, longer than {@link EngineLimits#MAX_NAME_LENGTH}, or not well-formed Unicode. */
     INVALID_NAME,
     /** The capacity is not between 1 and {@link Integer#MAX_VALUE}. */
     INVALID_CAPACITY,
     /** The permits are not between 1 and the capacity. */
     INVALID_PERMITS,
-    /** The lease or the minimum time is negative or longer than {@link Limits#MAX_LEASE_NANOS}. */
+    /** The lease or the minimum time is negative or longer than {@link EngineLimits#MAX_LEASE_NANOS}. */
     INVALID_LEASE,
     /**
      * The time to live of a session does not fit its kind or is out of range, or that of a record is negative or too
      * long.
      */
     INVALID_TIME_TO_LIVE,
-    /** The session's label is longer than {@link Limits#MAX_LABEL_LENGTH}, or not well-formed Unicode. */
+    /** The session's label is longer than {@link EngineLimits#MAX_LABEL_LENGTH}, or not well-formed Unicode. */
     INVALID_LABEL,
     /** The name is in use with another capacity (S10). */
     CAPACITY_MISMATCH,
@@ -38,26 +38,26 @@ public enum Rejection {
     SEQUENCE_FORGOTTEN,
     /**
      * The client must acknowledge replies first. Either the sequence number is more than
-     * {@link Limits#MAX_UNACKNOWLEDGED} above the acknowledged ones, or the names in the kept replies have
-     * {@link Limits#MAX_UNACKNOWLEDGED_CHARACTERS} characters.
+     * {@link EngineLimits#MAX_UNACKNOWLEDGED} above the acknowledged ones, or the names in the kept replies have
+     * {@link EngineLimits#MAX_UNACKNOWLEDGED_CHARACTERS} characters.
      */
     SEQUENCE_TOO_FAR_AHEAD,
-    /** The queue of the name has {@link Limits#MAX_WAITERS_PER_NAME} waiters. */
+    /** The queue of the name has {@link EngineLimits#MAX_WAITERS_PER_NAME} waiters. */
     TOO_MANY_WAITERS,
-    /** There are {@link Limits#MAX_SESSIONS} sessions. */
+    /** There are {@link EngineLimits#MAX_SESSIONS} sessions. */
     TOO_MANY_SESSIONS,
-    /** The session has {@link Limits#MAX_CLAIMS_PER_SESSION} grants and waiters. */
+    /** The session has {@link EngineLimits#MAX_CLAIMS_PER_SESSION} grants and waiters. */
     TOO_MANY_CLAIMS,
-    /** The sequence number is negative or not below {@link Limits#MAX_NUMBER}. */
+    /** The sequence number is negative or not below {@link EngineLimits#MAX_NUMBER}. */
     INVALID_SEQUENCE,
-    /** The actor is longer than {@link Limits#MAX_ACTOR_LENGTH}, or not well-formed Unicode. */
+    /** The actor is longer than {@link EngineLimits#MAX_ACTOR_LENGTH}, or not well-formed Unicode. */
     INVALID_ACTOR,
-    /** The key of the record is empty, longer than {@link Limits#MAX_RECORD_KEY_LENGTH}, or not well-formed Unicode. */
+    /** The key of the record is empty, longer than {@link EngineLimits#MAX_RECORD_KEY_LENGTH}, or not well-formed Unicode. */
     INVALID_RECORD_KEY,
-    /** The value is longer than {@link Limits#MAX_VALUE_BYTES}. */
+    /** The value is longer than {@link EngineLimits#MAX_VALUE_BYTES}. */
     VALUE_TOO_LONG,
     /**
-     * There are {@link Limits#MAX_RECORDS} records, or their size would exceed {@link Limits#MAX_RECORD_BYTES} or a
+     * There are {@link EngineLimits#MAX_RECORDS} records, or their size would exceed {@link EngineLimits#MAX_RECORD_BYTES} or a
      * lower limit of this engine.
      */
     TOO_MANY_RECORDS,

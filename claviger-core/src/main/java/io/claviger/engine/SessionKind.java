@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-/** Says how long a session lives. */
+/** Specifies how long a session lives. */
 public enum SessionKind {
     /** The session lives as long as a connection, and has no time to live. The host of the connection ends it. */
     CONNECTION,

@@ -3,7 +3,7 @@ package io.claviger.engine;
 import org.jspecify.annotations.Nullable;
 
 /** A live session. Its grants and its waiters end with it. */
-final class SessionState extends Timed {
+final class SessionState extends Expirable {
     private static final int SESSION_BYTES = 300;
 
     final long id;
@@ -11,18 +11,18 @@ final class SessionState extends Timed {
     final long ttlNanos;
     final OwnerKey secret;
     final String label;
-    final AddressShare share;
+    final AddressMemoryShare share;
     final long openedNanos;
     int attachment = 1;
 
-    /** Whether the client is gone forever. The session then ends with its last grant. */
+    /** Whether the client has disconnected for good. The session then ends with its last grant. */
     boolean detached;
 
     long renewedNanos;
 
     /** The replies that are kept for retries. They exist only after the first command with a sequence number. */
     @Nullable
-    ReplyWindow replies;
+    RetryReplyWindow replies;
 
     /** The memory of these replies, as it was last added to {@link MachineState#replyBytes}. */
     long replyBytes;
@@ -39,7 +39,7 @@ final class SessionState extends Timed {
             long ttlNanos,
             OwnerKey secret,
             String label,
-            AddressShare share,
+            AddressMemoryShare share,
             long openedNanos) {
         this.id = id;
         this.kind = kind;
@@ -58,7 +58,7 @@ final class SessionState extends Timed {
 
     /** Returns the approximate memory of a new session. */
     static long bytesOf(String label) {
-        return SESSION_BYTES + Limits.textBytes(label.length());
+        return SESSION_BYTES + EngineLimits.textBytes(label.length());
     }
 
     @Override
@@ -66,18 +66,18 @@ final class SessionState extends Timed {
         return ttlNanos == 0 ? Long.MAX_VALUE : renewedNanos + ttlNanos;
     }
 
-    /** Returns whether the session was opened with a secret of {@link AuxiliarySessions}. */
+    /** Returns whether the session was opened with a secret of {@link AuxiliarySessionMarker}. */
     boolean isAuxiliary() {
-        return AuxiliarySessions.isMarked(id, secret);
+        return AuxiliarySessionMarker.isMarked(id, secret);
     }
 
-    boolean isOfWrite() {
-        return AuxiliarySessions.isOfWrite(id, secret, ttlNanos);
+    boolean isWriteSession() {
+        return AuxiliarySessionMarker.isWriteSession(id, secret, ttlNanos);
     }
 
-    ReplyWindow window() {
+    RetryReplyWindow window() {
         if (replies == null) {
-            replies = new ReplyWindow();
+            replies = new RetryReplyWindow();
         }
         return replies;
     }

@@ -17,7 +17,7 @@ final class SnapshotReader {
     private final ByteReader in;
     private final MachineState state;
     private final Runnable progress;
-    private final NameIndex names = new NameIndex();
+    private final SnapshotNameDictionary names = new SnapshotNameDictionary();
     private final List<Claim> claims = new ArrayList<>();
 
     private SnapshotReader(ByteReader in, MachineState state, Runnable progress) {
@@ -46,16 +46,16 @@ final class SnapshotReader {
         check(isNumber(lastToken), "last token", lastToken);
         long nowNanos = readTime(in);
         long maxRecordBytes = in.readNumber();
-        check(maxRecordBytes >= 0 && maxRecordBytes <= Limits.MAX_RECORD_BYTES, "room for records", maxRecordBytes);
+        check(maxRecordBytes >= 0 && maxRecordBytes <= EngineLimits.MAX_RECORD_BYTES, "room for records", maxRecordBytes);
         long maxBytes = in.readNumber();
         check(maxBytes >= 0, "memory for everything", maxBytes);
         MachineState state = new MachineState(lastIndex, hashSeed, maxRecordBytes, maxBytes);
         state.lastToken = lastToken;
         state.nowNanos = nowNanos;
-        state.shownNanos = nowNanos;
+        state.queryNanos = nowNanos;
         new SnapshotReader(in, state, progress).read();
         try {
-            new Invariants(state).checkContent();
+            new InvariantChecker(state).checkContent();
         } catch (IllegalStateException broken) {
             throw new CorruptDataException("snapshot of a state that cannot be: " + broken.getMessage());
         }
@@ -108,12 +108,12 @@ final class SnapshotReader {
         check(id != 0 && state.sessions.find(id) == null, "session id", id);
         SessionKind kind = in.readEnum(SessionKind.values());
         long ttl = in.readNumber();
-        check(Limits.isTimeToLive(kind, ttl), "time to live", ttl);
+        check(EngineLimits.isTimeToLive(kind, ttl), "time to live", ttl);
         OwnerKey secret = in.readKey();
         String label = in.readText();
-        check(Limits.isWellFormed(label, Limits.MAX_LABEL_LENGTH), "length of a label", label.length());
+        check(EngineLimits.isWellFormed(label, EngineLimits.MAX_LABEL_LENGTH), "length of a label", label.length());
         String address = in.readText();
-        check(Limits.isWellFormed(address, Limits.MAX_LABEL_LENGTH), "length of an address", address.length());
+        check(EngineLimits.isWellFormed(address, EngineLimits.MAX_LABEL_LENGTH), "length of an address", address.length());
         SessionState session = new SessionState(id, kind, ttl, secret, label, state.shareOf(address), readTime(in));
         session.attachment = in.readInt();
         check(session.attachment >= 1, "attachment", session.attachment);
@@ -143,7 +143,7 @@ final class SnapshotReader {
     }
 
     private void readReplies(SessionState session) {
-        ReplyWindow window = session.window();
+        RetryReplyWindow window = session.window();
         long floor = in.readNumber();
         check(isNumber(floor), "acknowledged sequence number", floor);
         window.acknowledge(floor);
@@ -151,7 +151,7 @@ final class SnapshotReader {
         for (int i = 0; i < count; i++) {
             long sequence = in.readNumber();
             long above = sequence - floor;
-            check(above >= 1 && above <= Limits.MAX_UNACKNOWLEDGED, "number of a kept reply", sequence);
+            check(above >= 1 && above <= EngineLimits.MAX_UNACKNOWLEDGED, "number of a kept reply", sequence);
             check(isNumber(sequence) && window.get(sequence) == null, "number of a kept reply", sequence);
             window.put(sequence, readReply(session.id));
         }
@@ -159,7 +159,7 @@ final class SnapshotReader {
 
     private void readClaim(SessionState session) {
         String name = names.read(in);
-        check(!name.isEmpty() && Limits.isWellFormed(name, Limits.MAX_NAME_LENGTH), "length of a name", name.length());
+        check(!name.isEmpty() && EngineLimits.isWellFormed(name, EngineLimits.MAX_NAME_LENGTH), "length of a name", name.length());
         int capacity = in.readInt();
         check(capacity >= 1, "capacity", capacity);
         LockState lock = state.locks.find(name);
@@ -174,19 +174,19 @@ final class SnapshotReader {
         long number = in.readNumber();
         check(number != 0 && isNumber(Math.abs(number)), "number of a claim", number);
         long lease = in.readNumber();
-        check(Limits.isLease(lease), "lease", lease);
+        check(EngineLimits.isLease(lease), "lease", lease);
         long renewed = in.readNumber();
         int since = in.readInt();
         check(since >= 0 && since <= Claim.MAX_SECONDS, "seconds since a claim began", since);
         boolean revoked = in.readFlag();
         check(!revoked || (number > 0 && lease <= 1), "revocation of claim", number);
-        long latest = revoked ? 2 * Limits.MAX_LEASE_NANOS : Limits.MAX_LEASE_NANOS;
+        long latest = revoked ? 2 * EngineLimits.MAX_LEASE_NANOS : EngineLimits.MAX_LEASE_NANOS;
         check(renewed >= -1 && renewed <= latest, "time of a renewal", renewed);
         boolean byKey = in.readFlag();
         String actor = in.readText();
-        check(Limits.isWellFormed(actor, Limits.MAX_ACTOR_LENGTH), "length of an actor", actor.length());
+        check(EngineLimits.isWellFormed(actor, EngineLimits.MAX_ACTOR_LENGTH), "length of an actor", actor.length());
         Claim claim = in.readFlag()
-                ? readLastingClaim(lock, session, key, permits, lease)
+                ? readMinimumHoldClaim(lock, session, key, permits, lease)
                 : new Claim(lock, session, key, permits, lease);
         if (byKey) {
             claim.renewByKeyOnly();
@@ -196,14 +196,14 @@ final class SnapshotReader {
         claims.add(claim);
     }
 
-    private Claim readLastingClaim(LockState lock, SessionState session, OwnerKey key, int permits, long lease) {
+    private Claim readMinimumHoldClaim(LockState lock, SessionState session, OwnerKey key, int permits, long lease) {
         long minimum = in.readNumber();
-        check(minimum > 0 && Limits.isLease(minimum), "minimum time", minimum);
+        check(minimum > 0 && EngineLimits.isLease(minimum), "minimum time", minimum);
         long until = in.readNumber();
-        check(until >= 0 && until <= 2 * Limits.MAX_LEASE_NANOS, "end of a minimum time", until);
+        check(until >= 0 && until <= 2 * EngineLimits.MAX_LEASE_NANOS, "end of a minimum time", until);
         String label = in.readText();
-        check(Limits.isWellFormed(label, Limits.MAX_LABEL_LENGTH), "length of a label", label.length());
-        LastingClaim claim = new LastingClaim(lock, session, key, permits, lease, minimum, label);
+        check(EngineLimits.isWellFormed(label, EngineLimits.MAX_LABEL_LENGTH), "length of a label", label.length());
+        MinimumHoldClaim claim = new MinimumHoldClaim(lock, session, key, permits, lease, minimum, label);
         claim.takenUntilNanos = until;
         return claim;
     }
@@ -230,36 +230,36 @@ final class SnapshotReader {
 
     private void readRecords() {
         int count = in.readCount();
-        check(count <= Limits.MAX_RECORDS, "records", count);
+        check(count <= EngineLimits.MAX_RECORDS, "records", count);
         for (int i = 0; i < count; i++) {
             progress.run();
             String key = in.readText();
-            check(Limits.isRecordKey(key) && state.records.find(key) == null, "length of a record's key", key.length());
+            check(EngineLimits.isRecordKey(key) && state.records.find(key) == null, "length of a record's key", key.length());
             Bytes value = in.readBytes();
-            check(value.length() <= Limits.MAX_VALUE_BYTES, "bytes of a value", value.length());
+            check(value.length() <= EngineLimits.MAX_VALUE_BYTES, "bytes of a value", value.length());
             long version = in.readNumber();
             check(version > 0 && version <= state.lastIndex, "version of a record", version);
             long end = in.readNumber();
             boolean ends = end != Long.MAX_VALUE;
-            check(!ends || (end >= 0 && end <= 2 * Limits.MAX_LEASE_NANOS), "end of a record", end);
+            check(!ends || (end >= 0 && end <= 2 * EngineLimits.MAX_LEASE_NANOS), "end of a record", end);
             state.put(new RecordState(key, value, version, end));
         }
-        check(state.records.bytes() <= Limits.MAX_RECORD_BYTES, "bytes of all records", state.records.bytes());
+        check(state.records.bytes() <= EngineLimits.MAX_RECORD_BYTES, "bytes of all records", state.records.bytes());
     }
 
     private static long readTime(ByteReader in) {
         long nanos = in.readNumber();
-        check(nanos >= 0 && nanos <= Limits.MAX_LEASE_NANOS, "machine time", nanos);
+        check(nanos >= 0 && nanos <= EngineLimits.MAX_LEASE_NANOS, "machine time", nanos);
         return nanos;
     }
 
     private static boolean isNumber(long number) {
-        return number >= 0 && number < Limits.MAX_NUMBER;
+        return number >= 0 && number < EngineLimits.MAX_NUMBER;
     }
 
-    private static void check(boolean holds, String what, long value) {
+    private static void check(boolean holds, String description, long value) {
         if (!holds) {
-            throw new CorruptDataException("snapshot out of range: " + what + " " + value);
+            throw new CorruptDataException("snapshot out of range: " + description + " " + value);
         }
     }
 }

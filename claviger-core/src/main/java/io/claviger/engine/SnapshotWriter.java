@@ -19,14 +19,14 @@ final class SnapshotWriter {
 
     static final int CHECKSUM_BYTES = 4;
 
-    /** How many bytes are collected before they leave. A snapshot can be larger than the free memory. */
+    /** How many bytes are collected before they are flushed. A snapshot can be larger than the free memory. */
     private static final int PART_BYTES = 64 * 1024;
 
     private final MachineState state;
     private final Consumer<ByteBuffer> target;
     private final CRC32C checksum = new CRC32C();
     private final ByteWriter out = new ByteWriter();
-    private final NameIndex names = new NameIndex();
+    private final SnapshotNameDictionary names = new SnapshotNameDictionary();
 
     private SnapshotWriter(MachineState state, Consumer<ByteBuffer> target) {
         this.state = state;
@@ -54,18 +54,18 @@ final class SnapshotWriter {
         writeClaims(state.kept);
         out.writeNumber(state.records.size());
         state.records.all().forEach(this::write);
-        passOn();
+        flush();
         out.writeInt((int) checksum.getValue());
-        passOn();
+        flush();
     }
 
-    private void passOnIfLong() {
+    private void flushIfFull() {
         if (out.size() >= PART_BYTES) {
-            passOn();
+            flush();
         }
     }
 
-    private void passOn() {
+    private void flush() {
         checksum.update(out.asBuffer());
         target.accept(out.asBuffer());
         out.clear(Integer.MAX_VALUE);
@@ -82,7 +82,7 @@ final class SnapshotWriter {
         out.writeNumber(session.attachment);
         out.writeNumber(session.renewedNanos);
         out.writeFlag(session.detached);
-        ReplyWindow replies = session.replies;
+        RetryReplyWindow replies = session.replies;
         out.writeByte(replies == null ? 0 : 1);
         if (replies != null) {
             out.writeNumber(replies.floor());
@@ -97,7 +97,7 @@ final class SnapshotWriter {
 
     private void writeClaims(SessionState session) {
         out.writeNumber(session.claimCount);
-        Rings.forEach(session.claims, claim -> claim.sessionNext, this::write);
+        ClaimRingIterator.forEach(session.claims, claim -> claim.sessionNext, this::write);
     }
 
     private void write(RecordState record) {
@@ -105,7 +105,7 @@ final class SnapshotWriter {
         record.value.writeTo(out);
         out.writeNumber(record.version);
         out.writeNumber(record.endNanos);
-        passOnIfLong();
+        flushIfFull();
     }
 
     private void write(Claim claim) {
@@ -120,12 +120,12 @@ final class SnapshotWriter {
         out.writeByte(claim.isRevoked() ? 1 : 0);
         out.writeByte(claim.isRenewedByKey() ? 1 : 0);
         out.writeText(state.actors.of(claim));
-        out.writeByte(claim instanceof LastingClaim ? 1 : 0);
-        if (claim instanceof LastingClaim lasting) {
-            out.writeNumber(lasting.minimumNanos);
-            out.writeNumber(lasting.takenUntilNanos);
-            out.writeText(lasting.label);
+        out.writeByte(claim instanceof MinimumHoldClaim ? 1 : 0);
+        if (claim instanceof MinimumHoldClaim minimumHold) {
+            out.writeNumber(minimumHold.minimumNanos);
+            out.writeNumber(minimumHold.takenUntilNanos);
+            out.writeText(minimumHold.label);
         }
-        passOnIfLong();
+        flushIfFull();
     }
 }

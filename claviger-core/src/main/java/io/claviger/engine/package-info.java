@@ -4,11 +4,11 @@
  * cause the same events everywhere. Start with {@link io.claviger.engine.LockMachine}.
  *
  * <ul>
- *   <li>Input and output: {@code Command}, {@code Event}, {@code Rejection}, {@code Limits}. {@code Step} applies one
+ *   <li>Input and output: {@code Command}, {@code Event}, {@code Rejection}, {@code EngineLimits}. {@code CommandApplier} applies one
  *       command.
- *   <li>The state: {@code MachineState}, {@code LockState}, {@code Claim}, {@code SessionState}, {@code Records}.
- *       {@code Queries} reads it, and {@code Invariants} checks it.
- *   <li>Expiry: {@code DeadlineHeap}. Retries: {@code ReplyWindow}. Deadlocks: {@code DeadlockSearch}.
+ *   <li>The state: {@code MachineState}, {@code LockState}, {@code Claim}, {@code SessionState}, {@code RecordStore}.
+ *       {@code Queries} reads it, and {@code InvariantChecker} checks it.
+ *   <li>Expiry: {@code DeadlineHeap}. Retries: {@code RetryReplyWindow}. Deadlocks: {@code DeadlockSearch}.
  *   <li>Bytes: {@code CommandCodec}, {@code EventCodec}, {@code SnapshotWriter}, {@code SnapshotReader}.
  * </ul>
  *

@@ -1,6 +1,6 @@
 package io.claviger.internal;
 
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,7 +8,7 @@ import java.nio.file.Path;
 /** Builds the label of a client. People see it beside the locks that the client holds. */
 public enum ClientLabel {
     /** For a server, such as {@code ada@db1 pid 4711 backup}. */
-    SERVER(true, Limits.MAX_LABEL_LENGTH),
+    SERVER(true, EngineLimits.MAX_LABEL_LENGTH),
 
     /** For a DynamoDB table: short, and without the user. Every item contains the label, and a longer item costs more. */
     TABLE(false, 256);

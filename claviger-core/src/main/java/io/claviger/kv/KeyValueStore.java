@@ -7,7 +7,7 @@ import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.Watch;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -49,10 +49,10 @@ public interface KeyValueStore {
     long ABSENT = 0;
 
     /** The maximum length of a key: 1,024 characters (UTF-16 code units). */
-    int MAX_KEY_LENGTH = Limits.MAX_RECORD_KEY_LENGTH;
+    int MAX_KEY_LENGTH = EngineLimits.MAX_RECORD_KEY_LENGTH;
 
     /** The maximum size of a value: 384 KiB. */
-    int MAX_VALUE_BYTES = Limits.MAX_VALUE_BYTES;
+    int MAX_VALUE_BYTES = EngineLimits.MAX_VALUE_BYTES;
 
     /** Writes a record that does not expire; see {@link #put(String, Value, PutOptions)}. */
     default Entry put(String key, Value value) {

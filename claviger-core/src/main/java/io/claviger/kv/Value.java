@@ -1,6 +1,6 @@
 package io.claviger.kv;
 
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -120,7 +120,7 @@ public final class Value {
     }
 
     private static byte[] utf8(String text) {
-        if (!Limits.isWellFormed(text, Integer.MAX_VALUE)) {
+        if (!EngineLimits.isWellFormed(text, Integer.MAX_VALUE)) {
             throw new IllegalArgumentException(
                     "a text is well-formed Unicode, but this one has half of a surrogate pair");
         }

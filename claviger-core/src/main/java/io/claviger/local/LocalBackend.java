@@ -11,14 +11,14 @@ import io.claviger.RejectedException;
 import io.claviger.backend.EncodedHandOff;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
 import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordView;
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.engine.SessionKind;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
@@ -118,7 +118,7 @@ public final class LocalBackend implements LockBackend {
     public CompletableFuture<List<Holder>> holders(String name) {
         return completed(() -> {
             requireOpen();
-            return space.query(machine -> machine.holders(name, Limits.MAX_HOLDERS_TOLD)).stream()
+            return space.query(machine -> machine.holders(name, EngineLimits.MAX_HOLDERS_REPORTED)).stream()
                     .map(LocalBackend::holder)
                     .toList();
         });
@@ -136,12 +136,12 @@ public final class LocalBackend implements LockBackend {
 
     @Override
     public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
-        return watches.feed(new Selection(true, request.name(), request.isPrefix()), ApiChanges::ofLocks);
+        return watches.feed(new WatchSelection(true, request.name(), request.isPrefix()), ApiChanges::ofLocks);
     }
 
     @Override
     public ChangeFeed<RecordChange> watchRecords(WatchRequest request) {
-        return watches.feed(new Selection(false, request.name(), request.isPrefix()), ApiChanges::ofRecords);
+        return watches.feed(new WatchSelection(false, request.name(), request.isPrefix()), ApiChanges::ofRecords);
     }
 
     /**
@@ -180,7 +180,7 @@ public final class LocalBackend implements LockBackend {
      * @return whether this client held the name
      */
     public boolean lose(String name, LossReason reason) {
-        List<OwnerKey> held = space.query(machine -> machine.holders(name, Limits.MAX_HOLDERS_TOLD)).stream()
+        List<OwnerKey> held = space.query(machine -> machine.holders(name, EngineLimits.MAX_HOLDERS_REPORTED)).stream()
                 .map(ClaimView::key)
                 .filter(leases::containsKey)
                 .toList();

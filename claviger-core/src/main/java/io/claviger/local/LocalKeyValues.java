@@ -5,7 +5,7 @@ import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Guard;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.Rejection;
 import io.claviger.kv.Entry;
@@ -95,9 +95,9 @@ final class LocalKeyValues implements KeyValueBackend {
         return version.orElse(Command.ANY_VERSION);
     }
 
-    private static Optional<Guard> guard(Optional<WriteGuard> guard) {
+    private static Optional<RecordWriteGuard> guard(Optional<WriteGuard> guard) {
         return guard.map(
-                condition -> new Guard(condition.name(), condition.token().value()));
+                condition -> new RecordWriteGuard(condition.name(), condition.token().value()));
     }
 
     /** Throws an exception if the write was refused. A version mismatch is an expected answer and does not throw. */

@@ -4,8 +4,8 @@ import io.claviger.RejectedException;
 import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.ChangeCursor;
 import io.claviger.engine.ChangeLog;
-import io.claviger.engine.Selection;
-import io.claviger.engine.SnapshotSize;
+import io.claviger.engine.WatchSelection;
+import io.claviger.engine.WatchSnapshotLimiter;
 import io.claviger.spi.ChangeFeed;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -25,7 +25,7 @@ final class LocalWatches {
         this.space = space;
     }
 
-    <C> ChangeFeed<C> feed(Selection selection, Function<ChangeBatch, List<C>> events) {
+    <C> ChangeFeed<C> feed(WatchSelection selection, Function<ChangeBatch, List<C>> events) {
         return space.query(machine ->
                 new Feed<>(machine.keepChanges(ChangeLog.MAX_CHANGES, ChangeLog.MAX_BYTES), selection, events));
     }
@@ -44,7 +44,7 @@ final class LocalWatches {
         private @Nullable CompletableFuture<List<C>> asked;
         private boolean closed;
 
-        Feed(ChangeLog log, Selection selection, Function<ChangeBatch, List<C>> events) {
+        Feed(ChangeLog log, WatchSelection selection, Function<ChangeBatch, List<C>> events) {
             this.events = events;
             this.cursor = log.open(selection, 0, () -> space.afterwards(() -> space.locked(this::answer)));
         }
@@ -70,7 +70,7 @@ final class LocalWatches {
             Optional<ChangeBatch> batch = clientClosed ? Optional.empty() : cursor.read(name -> true);
             if (batch.isEmpty()) {
                 asked = null;
-                String why = clientClosed ? "the client is closed" : SnapshotSize.TOO_LARGE;
+                String why = clientClosed ? "the client is closed" : WatchSnapshotLimiter.TOO_LARGE;
                 space.afterwards(() -> next.completeExceptionally(new RejectedException(why)));
             } else if (!batch.get().isEmpty()) {
                 asked = null;

@@ -8,7 +8,7 @@ import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.internal.DerivedNames;
 import io.claviger.internal.holds.LockedTaskRunner;
 import io.claviger.kv.KeyValueStore;
@@ -161,7 +161,7 @@ public final class Once {
                     + " characters together, but these have " + (MAX_NAME_AND_KEY_LENGTH + excess)
                     + ". Shorten them, for example with a hash");
         }
-        if (!Limits.isWellFormed(record, KeyValueStore.MAX_KEY_LENGTH)) {
+        if (!EngineLimits.isWellFormed(record, KeyValueStore.MAX_KEY_LENGTH)) {
             throw new IllegalArgumentException("the key is not well-formed Unicode: it has half of a surrogate pair");
         }
     }

@@ -3,7 +3,7 @@ package io.claviger.watch;
 import io.claviger.FencingToken;
 import io.claviger.Holder;
 import io.claviger.LockChange;
-import io.claviger.engine.Change;
+import io.claviger.engine.WatchedChange;
 import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.RecordView;
 import io.claviger.kv.Entry;
@@ -25,22 +25,22 @@ public final class ApiChanges {
         }
         return List.of(new LockChange.Snapshot(batch.changes().stream()
                 .collect(Collectors.groupingBy(
-                        Change::name,
-                        Collectors.mapping(grant -> holder((Change.Granted) grant), Collectors.toList())))));
+                        WatchedChange::name,
+                        Collectors.mapping(grant -> holder((WatchedChange.Granted) grant), Collectors.toList())))));
     }
 
-    private static LockChange ofLock(Change change) {
-        return change instanceof Change.Ended end
+    private static LockChange ofLock(WatchedChange change) {
+        return change instanceof WatchedChange.Ended end
                 ? new LockChange.Ended(
                         end.name(),
                         holder(end.grant()),
                         LockChange.Cause.valueOf(end.cause().name()),
                         Duration.ofNanos(end.heldNanos()),
                         end.free())
-                : new LockChange.Granted(change.name(), holder((Change.Granted) change));
+                : new LockChange.Granted(change.name(), holder((WatchedChange.Granted) change));
     }
 
-    private static Holder holder(Change.Granted grant) {
+    private static Holder holder(WatchedChange.Granted grant) {
         return new Holder(
                 new FencingToken(grant.token()),
                 grant.permits(),
@@ -54,14 +54,14 @@ public final class ApiChanges {
             return batch.changes().stream().map(ApiChanges::ofRecord).toList();
         }
         return List.of(new RecordChange.Snapshot(batch.changes().stream()
-                .map(put -> entry(((Change.Put) put).record()))
+                .map(put -> entry(((WatchedChange.Put) put).record()))
                 .toList()));
     }
 
-    private static RecordChange ofRecord(Change change) {
-        return change instanceof Change.Removed removed
+    private static RecordChange ofRecord(WatchedChange change) {
+        return change instanceof WatchedChange.Removed removed
                 ? new RecordChange.Removed(removed.name(), removed.expired())
-                : new RecordChange.Put(entry(((Change.Put) change).record()));
+                : new RecordChange.Put(entry(((WatchedChange.Put) change).record()));
     }
 
     /** Returns a record in the form of the API. */

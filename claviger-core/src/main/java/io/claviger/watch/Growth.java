@@ -2,7 +2,7 @@ package io.claviger.watch;
 
 import io.claviger.Holder;
 import io.claviger.LockChange;
-import io.claviger.engine.SnapshotSize;
+import io.claviger.engine.WatchSnapshotLimiter;
 import io.claviger.kv.Entry;
 import io.claviger.kv.RecordChange;
 import java.util.HashMap;
@@ -74,7 +74,7 @@ final class Growth {
         remove(key);
         lengths.put(key, length);
         total += length;
-        if (lengths.size() > SnapshotSize.MAX_ENTRIES || total > SnapshotSize.MAX_BYTES) {
+        if (lengths.size() > WatchSnapshotLimiter.MAX_ENTRIES || total > WatchSnapshotLimiter.MAX_BYTES) {
             reset();
             hasWarned = true;
             WatchLog.warn(watch + " has grown beyond 10,000 entries or 4 MiB. It will fail at its next snapshot,"

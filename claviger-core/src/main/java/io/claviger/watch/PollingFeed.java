@@ -4,7 +4,7 @@ import io.claviger.Holder;
 import io.claviger.LockChange;
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.engine.SnapshotSize;
+import io.claviger.engine.WatchSnapshotLimiter;
 import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.ReadConsistency;
@@ -80,7 +80,7 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
                 backend.time(),
                 request,
                 () -> request.isPrefix()
-                        ? backend.holdersByPrefix(name, SnapshotSize.MAX_ENTRIES + 1)
+                        ? backend.holdersByPrefix(name, WatchSnapshotLimiter.MAX_ENTRIES + 1)
                                 .thenApply(PollingFeed::snapshot)
                         : backend.holders(name).thenApply(holders -> snapshot(Map.of(name, holders))),
                 snapshot -> snapshot,
@@ -88,7 +88,7 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
     }
 
     private static LockChange snapshot(Map<String, List<Holder>> locks) {
-        SnapshotSize size = new SnapshotSize();
+        WatchSnapshotLimiter size = new WatchSnapshotLimiter();
         locks.forEach((name, holders) -> holders.forEach(holder -> count(size, Growth.lengthOf(name, holder))));
         return new LockChange.Snapshot(locks);
     }
@@ -102,7 +102,7 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
     public static ChangeFeed<RecordChange> ofRecords(LockBackend backend, WatchRequest request, Failures failures) {
         KeyValueBackend store = backend.keyValues();
         Supplier<CompletableFuture<List<Entry>>> entries = request.isPrefix()
-                ? () -> list(store, request.name(), "", new ArrayList<>(), new SnapshotSize())
+                ? () -> list(store, request.name(), "", new ArrayList<>(), new WatchSnapshotLimiter())
                 : () -> store.get(request.name(), ReadConsistency.CONSISTENT)
                         .thenApply(found -> found.stream().toList());
         return new PollingFeed<RecordChange>(
@@ -117,7 +117,7 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
     }
 
     private static CompletableFuture<List<Entry>> list(
-            KeyValueBackend store, String prefix, String after, List<Entry> entries, SnapshotSize size) {
+            KeyValueBackend store, String prefix, String after, List<Entry> entries, WatchSnapshotLimiter size) {
         return store.list(prefix, new ListOptions(after, ListOptions.MAX_LIMIT, ReadConsistency.CONSISTENT))
                 .thenCompose(page -> {
                     page.entries().forEach(entry -> count(size, Growth.lengthOf(entry)));
@@ -128,10 +128,10 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
                 });
     }
 
-    private static void count(SnapshotSize size, int length) {
+    private static void count(WatchSnapshotLimiter size, int length) {
         size.add(length);
         if (!size.fits()) {
-            throw new RejectedException(SnapshotSize.TOO_LARGE);
+            throw new RejectedException(WatchSnapshotLimiter.TOO_LARGE);
         }
     }
 

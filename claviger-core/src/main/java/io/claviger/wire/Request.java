@@ -2,7 +2,7 @@ package io.claviger.wire;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.OwnerKey;
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import java.util.List;
 import java.util.Optional;
 
@@ -113,7 +113,7 @@ public sealed interface Request {
      * @param position that of the previous answer; 0 for a snapshot
      * @param view that of the previous answer
      */
-    record Watch(long watch, Selection selection, long position, long view) implements OfWatch {}
+    record Watch(long watch, WatchSelection selection, long position, long view) implements OfWatch {}
 
     /** Ends a watch. Nothing answers it. */
     record Unwatch(long watch) implements OfWatch {}

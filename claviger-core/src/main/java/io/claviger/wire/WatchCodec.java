@@ -2,10 +2,10 @@ package io.claviger.wire;
 
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.ByteWriter;
-import io.claviger.engine.Change;
+import io.claviger.engine.WatchedChange;
 import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 
 /** Writes and reads the fields of the messages of watches. Each change is a part, to which later versions may append fields. */
 final class WatchCodec {
@@ -18,7 +18,7 @@ final class WatchCodec {
 
     static void write(Request.Watch watch, ByteWriter out) {
         out.writeNumber(watch.watch());
-        out.writeFlag(watch.selection().ofLocks());
+        out.writeFlag(watch.selection().watchesLocks());
         out.writeText(watch.selection().name());
         out.writeFlag(watch.selection().isPrefix());
         out.writeNumber(watch.position());
@@ -28,7 +28,7 @@ final class WatchCodec {
     static Request.Watch readWatch(ByteReader in) {
         return new Request.Watch(
                 in.readNumber(),
-                new Selection(in.readFlag(), in.readText(), in.readFlag()),
+                new WatchSelection(in.readFlag(), in.readText(), in.readFlag()),
                 in.readNumber(),
                 in.readNumber());
     }
@@ -63,19 +63,19 @@ final class WatchCodec {
                 in.readNumber(), in.readEnum(Response.WatchRefused.Reason.values()), in.readText());
     }
 
-    private static void writeChange(Change change, ByteWriter out) {
+    private static void writeChange(WatchedChange change, ByteWriter out) {
         int part = out.beginPart();
-        if (change instanceof Change.Put put) {
+        if (change instanceof WatchedChange.Put put) {
             out.writeByte(PUT);
             ServerFrame.write(put.record(), out);
-        } else if (change instanceof Change.Removed removed) {
+        } else if (change instanceof WatchedChange.Removed removed) {
             out.writeByte(REMOVED);
             out.writeText(removed.name());
             out.writeFlag(removed.expired());
-        } else if (change instanceof Change.Granted grant) {
+        } else if (change instanceof WatchedChange.Granted grant) {
             out.writeByte(GRANTED);
             writeGrant(grant, out);
-        } else if (change instanceof Change.Ended end) {
+        } else if (change instanceof WatchedChange.Ended end) {
             out.writeByte(ENDED);
             writeGrant(end.grant(), out);
             out.writeEnum(end.cause());
@@ -85,19 +85,19 @@ final class WatchCodec {
         out.endPart(part);
     }
 
-    private static Change readChange(ByteReader in) {
+    private static WatchedChange readChange(ByteReader in) {
         int type = in.readByte();
         return switch (type) {
-            case PUT -> new Change.Put(ServerFrame.readRecord(in));
-            case REMOVED -> new Change.Removed(in.readText(), in.readFlag());
+            case PUT -> new WatchedChange.Put(ServerFrame.readRecord(in));
+            case REMOVED -> new WatchedChange.Removed(in.readText(), in.readFlag());
             case GRANTED -> readGrant(in);
             case ENDED ->
-                new Change.Ended(readGrant(in), in.readEnum(Change.Cause.values()), in.readNumber(), in.readFlag());
+                new WatchedChange.Ended(readGrant(in), in.readEnum(WatchedChange.Cause.values()), in.readNumber(), in.readFlag());
             default -> throw new CorruptDataException("unknown change type " + type);
         };
     }
 
-    private static void writeGrant(Change.Granted grant, ByteWriter out) {
+    private static void writeGrant(WatchedChange.Granted grant, ByteWriter out) {
         out.writeText(grant.name());
         out.writeNumber(grant.token());
         out.writeNumber(grant.permits());
@@ -105,7 +105,7 @@ final class WatchCodec {
         out.writeText(grant.label());
     }
 
-    private static Change.Granted readGrant(ByteReader in) {
-        return new Change.Granted(in.readText(), in.readNumber(), in.readInt(), in.readText(), in.readText());
+    private static WatchedChange.Granted readGrant(ByteReader in) {
+        return new WatchedChange.Granted(in.readText(), in.readNumber(), in.readInt(), in.readText(), in.readText());
     }
 }

@@ -73,11 +73,11 @@ final class Bench {
     }
 
     Reply read(long session, String name, long key) {
-        return acquire(session, name, key, 1, Limits.READ_WRITE_CAPACITY, Duration.ZERO, Waiting.QUEUE);
+        return acquire(session, name, key, 1, EngineLimits.READ_WRITE_CAPACITY, Duration.ZERO, Waiting.QUEUE);
     }
 
     Reply write(long session, String name, long key) {
-        int all = Limits.READ_WRITE_CAPACITY;
+        int all = EngineLimits.READ_WRITE_CAPACITY;
         return acquire(session, name, key, all, all, Duration.ZERO, Waiting.QUEUE);
     }
 

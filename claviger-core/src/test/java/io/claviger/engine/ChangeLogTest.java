@@ -12,8 +12,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ChangeLogTest {
-    private static final Selection RECORDS = new Selection(false, "", true);
-    private static final Selection LOCKS = new Selection(true, "", true);
+    private static final WatchSelection RECORDS = new WatchSelection(false, "", true);
+    private static final WatchSelection LOCKS = new WatchSelection(true, "", true);
     private static final Origin FIRST = Origin.unnumbered(1);
 
     private final Bench bench = new Bench();
@@ -34,7 +34,7 @@ class ChangeLogTest {
         return bench.machine().lastIndex();
     }
 
-    private ChangeBatch after(Selection selection, long position) {
+    private ChangeBatch after(WatchSelection selection, long position) {
         return read(log.open(selection, position, () -> {}));
     }
 
@@ -51,10 +51,10 @@ class ChangeLogTest {
         for (long position = start - 4; position <= now() + 2; position++) {
             int behind = (int) (now() - position);
             boolean kept = behind >= 0 && behind <= 4;
-            List<Change> expected = kept
+            List<WatchedChange> expected = kept
                     ? keys.stream()
                             .skip(6 - behind)
-                            .<Change>map(key -> new Change.Removed(key, false))
+                            .<WatchedChange>map(key -> new WatchedChange.Removed(key, false))
                             .toList()
                     : List.of();
             assertThat(after(RECORDS, position))
@@ -86,10 +86,10 @@ class ChangeLogTest {
     void aChangeWakesExactlyItsCursors_andOtherNamesCauseNoGap() {
         List<String> woken = new ArrayList<>();
         for (String name : List.of("", "a", "aa", "ab", "aba", "abc", "abcd", "b")) {
-            read(log.open(new Selection(false, name, true), 0, () -> woken.add(name + "*")));
-            read(log.open(new Selection(false, name, false), 0, () -> woken.add(name)));
+            read(log.open(new WatchSelection(false, name, true), 0, () -> woken.add(name + "*")));
+            read(log.open(new WatchSelection(false, name, false), 0, () -> woken.add(name)));
         }
-        ChangeCursor quiet = log.open(new Selection(false, "z", false), 0, () -> {});
+        ChangeCursor quiet = log.open(new WatchSelection(false, "z", false), 0, () -> {});
         read(quiet);
         IntStream.range(0, 10).forEach(i -> put("abc", 1));
         put("z", 1);
@@ -101,16 +101,16 @@ class ChangeLogTest {
     @Test
     void W4_batchesSnapshotsAndRingsHaveALimitInBytes() {
         ChangeCursor cursor = log.open(RECORDS, now(), () -> {});
-        IntStream.range(0, 3).forEach(i -> put("k" + i, Limits.MAX_VALUE_BYTES));
-        assertThat(read(cursor).changes()).map(Change::name).containsExactly("k0", "k1");
-        assertThat(read(cursor).changes()).map(Change::name).containsExactly("k2");
+        IntStream.range(0, 3).forEach(i -> put("k" + i, EngineLimits.MAX_VALUE_BYTES));
+        assertThat(read(cursor).changes()).map(WatchedChange::name).containsExactly("k0", "k1");
+        assertThat(read(cursor).changes()).map(WatchedChange::name).containsExactly("k2");
 
         bench.restart();
         ChangeLog small = bench.machine().keepChanges(100, 2 * 1024 * 1024);
-        IntStream.range(3, 10).forEach(i -> put("k" + i, Limits.MAX_VALUE_BYTES));
+        IntStream.range(3, 10).forEach(i -> put("k" + i, EngineLimits.MAX_VALUE_BYTES));
         assertThat(read(small.open(RECORDS, now() - 2, () -> {})).changes()).hasSize(2);
         assertThat(read(small.open(RECORDS, now() - 3, () -> {})).changes()).hasSize(10);
-        put("one more", Limits.MAX_VALUE_BYTES);
+        put("one more", EngineLimits.MAX_VALUE_BYTES);
         assertThat(small.open(RECORDS, 0, () -> {}).read(name -> true)).isEmpty();
     }
 
@@ -145,7 +145,7 @@ class ChangeLogTest {
         bench.apply(new Command.Adopt(FIRST, Bench.key(2), Bench.key(3), 0, Command.Renewing.BY_KEY, ""));
         bench.revoke("lock", Command.Urgency.WHEN_SAFE);
         assertThat(ends(start)).containsExactly("HANDED_OFF false");
-        assertThat(((Change.Ended) after(LOCKS, start).changes().get(0)).grant().label())
+        assertThat(((WatchedChange.Ended) after(LOCKS, start).changes().get(0)).grant().label())
                 .isEqualTo("client 1");
         bench.release(1, 3);
         assertThat(ends(now() - 1)).containsExactly("REVOKED true");
@@ -161,7 +161,7 @@ class ChangeLogTest {
 
     private Stream<String> ends(long position) {
         return after(LOCKS, position).changes().stream()
-                .flatMap(change -> change instanceof Change.Ended end
+                .flatMap(change -> change instanceof WatchedChange.Ended end
                         ? Stream.of(end.cause() + " " + end.free())
                         : Stream.empty());
     }
@@ -188,16 +188,16 @@ class ChangeLogTest {
             bench.acquire(1, name, names.indexOf(name));
         }
         for (boolean ofLocks : List.of(false, true)) {
-            assertThat(visible(new Selection(ofLocks, "a/", true), 0)).containsExactly("a/1", "a/2");
-            assertThat(visible(new Selection(ofLocks, "a/", true), start)).containsExactly("a/2", "a/1");
-            assertThat(visible(new Selection(ofLocks, "a/2", false), 0)).containsExactly("a/2");
+            assertThat(visible(new WatchSelection(ofLocks, "a/", true), 0)).containsExactly("a/1", "a/2");
+            assertThat(visible(new WatchSelection(ofLocks, "a/", true), start)).containsExactly("a/2", "a/1");
+            assertThat(visible(new WatchSelection(ofLocks, "a/2", false), 0)).containsExactly("a/2");
         }
     }
 
-    private Stream<String> visible(Selection selection, long position) {
+    private Stream<String> visible(WatchSelection selection, long position) {
         ChangeCursor cursor = log.open(selection, position, () -> {});
         return cursor.read(name -> !name.endsWith("hidden")).orElseThrow().changes().stream()
-                .map(Change::name);
+                .map(WatchedChange::name);
     }
 
     @Test
@@ -221,7 +221,7 @@ class ChangeLogTest {
         cursor.reset();
         assertThat(woken).containsExactly(now() - 2);
         assertThat(bench.machine().keepChanges(1, 1)).isSameAs(log);
-        assertThat(after(RECORDS, now() - 1).changes()).map(Change::name).containsExactly("c");
+        assertThat(after(RECORDS, now() - 1).changes()).map(WatchedChange::name).containsExactly("c");
     }
 
     @Test
@@ -240,9 +240,9 @@ class ChangeLogTest {
             bench.tick();
         }
         assertThat(ends(start)).containsExactly("LEASE_EXPIRED false", "SESSION_EXPIRED true");
-        List<Change> changes = after(RECORDS, start).changes();
-        assertThat(((Change.Put) changes.get(0)).record().leftNanos()).isZero();
-        assertThat(changes).hasSize(2).endsWith(new Change.Removed("k", true));
+        List<WatchedChange> changes = after(RECORDS, start).changes();
+        assertThat(((WatchedChange.Put) changes.get(0)).record().leftNanos()).isZero();
+        assertThat(changes).hasSize(2).endsWith(new WatchedChange.Removed("k", true));
     }
 
     @Test
@@ -253,8 +253,8 @@ class ChangeLogTest {
         assertThat(large.open(LOCKS, 0, () -> {}).read(name -> true)).isEmpty();
         bench.end(1);
         assertThat(read(large.open(LOCKS, now() - 1, () -> {}))).isEqualTo(new ChangeBatch(now(), true, List.of()));
-        SnapshotSize size = new SnapshotSize();
-        IntStream.range(0, SnapshotSize.MAX_ENTRIES).forEach(i -> size.add(1));
+        WatchSnapshotLimiter size = new WatchSnapshotLimiter();
+        IntStream.range(0, WatchSnapshotLimiter.MAX_ENTRIES).forEach(i -> size.add(1));
         assertThat(size.fits()).isTrue();
         size.add(1);
         assertThat(size.fits()).isFalse();
@@ -271,9 +271,9 @@ class ChangeLogTest {
 
     @Test
     void onlyAPrefixMayBeEmpty_andAKeyIsShorterThanAName() {
-        String text = "x".repeat(Limits.MAX_RECORD_KEY_LENGTH + 1);
-        assertThat(List.of(RECORDS, new Selection(true, text, false))).allMatch(Selection::isValid);
-        assertThat(List.of(new Selection(true, "", false), new Selection(false, text, false)))
-                .noneMatch(Selection::isValid);
+        String text = "x".repeat(EngineLimits.MAX_RECORD_KEY_LENGTH + 1);
+        assertThat(List.of(RECORDS, new WatchSelection(true, text, false))).allMatch(WatchSelection::isValid);
+        assertThat(List.of(new WatchSelection(true, "", false), new WatchSelection(false, text, false)))
+                .noneMatch(WatchSelection::isValid);
     }
 }

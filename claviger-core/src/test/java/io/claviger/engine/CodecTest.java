@@ -35,9 +35,9 @@ class CodecTest {
             new Command.Adopt(ORIGIN, key(9), key(10), 0, Renewing.BY_SESSION, ""),
             new Command.Adopt(ORIGIN, key(9), key(10), Long.MAX_VALUE, Renewing.BY_KEY, "job"),
             new Command.PutRecord(
-                    ORIGIN, "a/b", bytes(0, 255), 17, Command.ABSENT, Optional.of(new Guard("lock", 1L << 52))),
+                    ORIGIN, "a/b", bytes(0, 255), 17, Command.ABSENT, Optional.of(new RecordWriteGuard("lock", 1L << 52))),
             new Command.PutRecord(ORIGIN, "", Bytes.EMPTY, -1, Command.ANY_VERSION, Optional.empty()),
-            new Command.DeleteRecord(ORIGIN, "Zo\u00eb", 9, Optional.of(new Guard("", -1))),
+            new Command.DeleteRecord(ORIGIN, "Zo\u00eb", 9, Optional.of(new RecordWriteGuard("", -1))),
             new Command.DeleteRecord(ORIGIN, "a", Command.ANY_VERSION, Optional.empty()),
             new Command.DetachSession(-7, 8),
             new Command.LimitMemory(1L << 40, -3),
@@ -178,10 +178,10 @@ class CodecTest {
                 new Event.VersionMismatch(9, 1L << 52),
                 new Event.NotHeld(9, key(3)));
         ByteWriter out = new ByteWriter();
-        NameIndex written = new NameIndex();
+        SnapshotNameDictionary written = new SnapshotNameDictionary();
         replies.forEach(reply -> EventCodec.write(reply, written, out));
         ByteReader in = new ByteReader(out.toByteArray());
-        NameIndex read = new NameIndex();
+        SnapshotNameDictionary read = new SnapshotNameDictionary();
         for (Event.Reply reply : replies) {
             assertThat(EventCodec.read(in.readByte(), 9, read, in)).isEqualTo(reply);
         }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Tests actors that wait for each other. All of them belong to session 1, unless a test is about sessions. */
 class DeadlockTest {
     private static final String NOBODY = "";
-    private static final int ALL = Limits.READ_WRITE_CAPACITY;
+    private static final int ALL = EngineLimits.READ_WRITE_CAPACITY;
 
     private final Bench bench = new Bench();
     private long keys = 100;
@@ -275,21 +275,21 @@ class DeadlockTest {
 
     @Test
     void anActorIsBoundedAndWellFormed() {
-        assertThat(mutex("a".repeat(Limits.MAX_ACTOR_LENGTH + 1), "x"))
+        assertThat(mutex("a".repeat(EngineLimits.MAX_ACTOR_LENGTH + 1), "x"))
                 .isEqualTo(new Event.Rejected(1, Rejection.INVALID_ACTOR));
         assertThat(mutex("half \ud800", "x")).isEqualTo(new Event.Rejected(1, Rejection.INVALID_ACTOR));
-        assertGranted(mutex("a".repeat(Limits.MAX_ACTOR_LENGTH), "x"));
+        assertGranted(mutex("a".repeat(EngineLimits.MAX_ACTOR_LENGTH), "x"));
     }
 
     @Test
     void aLongCircleIsFound_andATooLongOneIsLeftToWait() {
-        assertDeadlock(closeCircle(Limits.MAX_DEADLOCK_SEARCH / 4));
-        assertQueued(closeCircle(Limits.MAX_DEADLOCK_SEARCH));
+        assertDeadlock(closeCircle(EngineLimits.MAX_DEADLOCK_SEARCH / 4));
+        assertQueued(closeCircle(EngineLimits.MAX_DEADLOCK_SEARCH));
     }
 
     @Test
     void anActorWithTooManyClaimsIsLeftToWait() {
-        for (int i = 0; i < Limits.MAX_DEADLOCK_SEARCH; i++) {
+        for (int i = 0; i < EngineLimits.MAX_DEADLOCK_SEARCH; i++) {
             mutex("A", "x" + i);
         }
         assertQueued(mutex("A", "x0"));
@@ -298,7 +298,7 @@ class DeadlockTest {
     @Test
     void behindTooManyWaitersARequestWaits() {
         mutex("A", "x");
-        for (int i = 0; i <= Limits.MAX_DEADLOCK_SEARCH; i++) {
+        for (int i = 0; i <= EngineLimits.MAX_DEADLOCK_SEARCH; i++) {
             bench.machine().apply(bench.machine().lastIndex() + 1, 0, asked(1, NOBODY, "x", 1, 1));
         }
         assertQueued(mutex("A", "x"));
@@ -306,14 +306,14 @@ class DeadlockTest {
 
     @Test
     void S8_theTextOfKeptRefusalsIsBounded() {
-        String name = "n".repeat(Limits.MAX_NAME_LENGTH);
+        String name = "n".repeat(EngineLimits.MAX_NAME_LENGTH);
         mutex("A", name);
-        int fit = Limits.MAX_UNACKNOWLEDGED_CHARACTERS / Limits.MAX_NAME_LENGTH;
+        int fit = EngineLimits.MAX_UNACKNOWLEDGED_CHARACTERS / EngineLimits.MAX_NAME_LENGTH;
         for (int i = 1; i <= fit; i++) {
             assertDeadlock(numbered(i, 0, name));
         }
         assertThat(numbered(fit + 1, 0, name)).isEqualTo(new Event.Rejected(1, Rejection.SEQUENCE_TOO_FAR_AHEAD));
-        assertThat(bench.machine().snapshot().length).isLessThan(2 * Limits.MAX_NAME_LENGTH);
+        assertThat(bench.machine().snapshot().length).isLessThan(2 * EngineLimits.MAX_NAME_LENGTH);
         assertDeadlock(numbered(fit + 1, 1, name));
     }
 
@@ -362,12 +362,12 @@ class DeadlockTest {
     @Test
     void aLongQueueIsSearchedInOnePass() {
         mutex(NOBODY, "x");
-        for (int i = 0; i < Limits.MAX_DEADLOCK_SEARCH - 1; i++) {
+        for (int i = 0; i < EngineLimits.MAX_DEADLOCK_SEARCH - 1; i++) {
             assertQueued((Reply) bench.machine()
                     .apply(bench.machine().lastIndex() + 1, 0, asked(1, "actor " + i, "x", 1, 1))
                     .get(0));
         }
-        assertThat(bench.machine().waiterCount()).isEqualTo(Limits.MAX_DEADLOCK_SEARCH - 1);
+        assertThat(bench.machine().waiterCount()).isEqualTo(EngineLimits.MAX_DEADLOCK_SEARCH - 1);
     }
 
     /**

@@ -109,11 +109,11 @@ class ExactlyOnceTest {
 
     @Test
     void S8_numbersBeyondTheLimitAreRefused_andHarmNoSnapshot() {
-        for (long sequence : new long[] {Long.MIN_VALUE, -1, Limits.MAX_NUMBER, Long.MAX_VALUE - 2}) {
+        for (long sequence : new long[] {Long.MIN_VALUE, -1, EngineLimits.MAX_NUMBER, Long.MAX_VALUE - 2}) {
             assertThat(send(new Release(origin(1, sequence, Long.MAX_VALUE - 3), key(10))))
                     .isEqualTo(new Rejected(1, Rejection.INVALID_SEQUENCE));
         }
-        long last = Limits.MAX_NUMBER - 1;
+        long last = EngineLimits.MAX_NUMBER - 1;
         assertThat(send(new Release(origin(1, last, last - 1), key(10)))).isInstanceOf(NotHeld.class);
         bench.restart();
         assertThat(send(new Release(origin(1, last, 0), key(10)))).isInstanceOf(NotHeld.class);
@@ -148,20 +148,20 @@ class ExactlyOnceTest {
 
     @Test
     void S8_theNamesInKeptRepliesAreBounded() {
-        String name = "n".repeat(Limits.MAX_NAME_LENGTH);
-        int fit = Limits.MAX_UNACKNOWLEDGED_CHARACTERS / Limits.MAX_NAME_LENGTH;
+        String name = "n".repeat(EngineLimits.MAX_NAME_LENGTH);
+        int fit = EngineLimits.MAX_UNACKNOWLEDGED_CHARACTERS / EngineLimits.MAX_NAME_LENGTH;
         for (int i = 1; i <= fit; i++) {
             send(new Acquire(origin(1, i, 0), name, key(i), 1, 1, 0, Waiting.NEVER));
         }
         assertThat(acquire(1, fit + 1, 999)).isEqualTo(new Rejected(1, Rejection.SEQUENCE_TOO_FAR_AHEAD));
-        assertThat(bench.machine().snapshot().length).isLessThan(2 * Limits.MAX_NAME_LENGTH);
+        assertThat(bench.machine().snapshot().length).isLessThan(2 * EngineLimits.MAX_NAME_LENGTH);
         assertThat(send(new Acquire(origin(1, fit + 1, 1), "a", key(999), 1, 1, 0, Waiting.NEVER)))
                 .isInstanceOf(Granted.class);
     }
 
     @Test
     void S8_numbersTooFarAheadAreRefused() {
-        long limit = Limits.MAX_UNACKNOWLEDGED;
+        long limit = EngineLimits.MAX_UNACKNOWLEDGED;
         assertThat(acquire(1, limit, 10)).isInstanceOf(Granted.class);
         assertThat(acquire(1, limit + 1, 11)).isEqualTo(new Rejected(1, Rejection.SEQUENCE_TOO_FAR_AHEAD));
         assertThat(send(new Release(origin(1, limit + 1, 1), key(10)))).isInstanceOf(Released.class);
@@ -210,8 +210,8 @@ class ExactlyOnceTest {
                                             0,
                                             new Command.RenewSession(origin(1, i, i - 10)))
                                     .get(0)
-                            instanceof Reply answer
-                    ? answer
+                            instanceof Reply response
+                    ? response
                     : null;
             assertThat(reply).isEqualTo(new Event.SessionRenewed(1));
         }

@@ -169,7 +169,7 @@ class HandOffTest {
     @Test
     void noLeaseIsParkedForNoTimeOrForEver() {
         bench.acquire(1, "a", 10);
-        for (long nanos : new long[] {0, -1, Limits.MAX_LEASE_NANOS + 1}) {
+        for (long nanos : new long[] {0, -1, EngineLimits.MAX_LEASE_NANOS + 1}) {
             assertThat(bench.apply(new Command.HandOff(Origin.unnumbered(1), key(10), key(90), nanos)))
                     .isEqualTo(new Rejected(1, Rejection.INVALID_LEASE));
         }
@@ -181,7 +181,7 @@ class HandOffTest {
         bench.acquire(1, "a", 10);
         handOff(10, 90);
         Origin origin = Origin.unnumbered(2);
-        String tooLong = "x".repeat(Limits.MAX_ACTOR_LENGTH + 1);
+        String tooLong = "x".repeat(EngineLimits.MAX_ACTOR_LENGTH + 1);
         assertThat(bench.apply(new Command.Adopt(origin, key(90), key(20), -1, Renewing.BY_SESSION, "")))
                 .isEqualTo(new Rejected(2, Rejection.INVALID_LEASE));
         assertThat(bench.apply(new Command.Adopt(origin, key(90), key(20), 0, Renewing.BY_SESSION, tooLong)))
@@ -348,22 +348,22 @@ class HandOffTest {
         }
         run(state, new Command.Acquire(Origin.unnumbered(1), "a", key(10), 1, 1, 0, Waiting.QUEUE));
         Command handOff = new Command.HandOff(Origin.unnumbered(1), key(10), key(90), 1);
-        state.parking.claimCount = Limits.MAX_CLAIMS_PER_SESSION;
+        state.parking.claimCount = EngineLimits.MAX_CLAIMS_PER_SESSION;
         assertThat(run(state, handOff)).isEqualTo(new Rejected(1, Rejection.TOO_MANY_CLAIMS));
         state.parking.claimCount = 0;
         assertThat(run(state, handOff)).isInstanceOf(HandedOff.class);
         Command adopt = new Command.Adopt(Origin.unnumbered(2), key(90), key(20), 0, Renewing.BY_SESSION, "");
         SessionState taker = Objects.requireNonNull(state.sessions.find(2));
-        taker.claimCount = Limits.MAX_CLAIMS_PER_SESSION;
+        taker.claimCount = EngineLimits.MAX_CLAIMS_PER_SESSION;
         assertThat(run(state, adopt)).isEqualTo(new Rejected(2, Rejection.TOO_MANY_CLAIMS));
         taker.claimCount = 0;
         assertThat(run(state, adopt)).isInstanceOf(Granted.class);
-        new Invariants(state).check();
+        new InvariantChecker(state).check();
     }
 
     private static Event run(MachineState state, Command command) {
         state.advance(state.lastIndex + 1, 0);
-        return new Step(state, state.lastIndex).run(command).get(0);
+        return new CommandApplier(state, state.lastIndex).run(command).get(0);
     }
 
     private void assertHolders(long... keys) {

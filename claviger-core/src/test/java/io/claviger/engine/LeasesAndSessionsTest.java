@@ -247,7 +247,7 @@ class LeasesAndSessionsTest {
         assertThat(bench.open(9, Duration.ofMinutes(11))).isEqualTo(new Rejected(9, Rejection.INVALID_TIME_TO_LIVE));
         assertThat(bench.apply(new Command.OpenSession(9, SessionKind.CONNECTION, 1, Bench.SECRET, "")))
                 .isEqualTo(new Rejected(9, Rejection.INVALID_TIME_TO_LIVE));
-        String longLabel = "x".repeat(Limits.MAX_LABEL_LENGTH + 1);
+        String longLabel = "x".repeat(EngineLimits.MAX_LABEL_LENGTH + 1);
         assertThat(bench.apply(new Command.OpenSession(9, SessionKind.CONNECTION, 0, Bench.SECRET, longLabel)))
                 .isEqualTo(new Rejected(9, Rejection.INVALID_LABEL));
         assertThat(bench.machine().sessionCount()).isEqualTo(3);

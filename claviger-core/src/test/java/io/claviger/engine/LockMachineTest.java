@@ -270,12 +270,12 @@ class LockMachineTest {
     @Test
     void anInvalidRequestIsRejected() {
         assertRejected(acquire(1, "", 10, 1, 1), Rejection.INVALID_NAME);
-        assertRejected(acquire(1, "x".repeat(Limits.MAX_NAME_LENGTH + 1), 10, 1, 1), Rejection.INVALID_NAME);
+        assertRejected(acquire(1, "x".repeat(EngineLimits.MAX_NAME_LENGTH + 1), 10, 1, 1), Rejection.INVALID_NAME);
         assertRejected(acquire(1, "half \uD83D", 10, 1, 1), Rejection.INVALID_NAME);
         assertRejected(acquire(1, "half \uD83Dx", 10, 1, 1), Rejection.INVALID_NAME);
         assertRejected(acquire(1, "half \uDE00", 10, 1, 1), Rejection.INVALID_NAME);
         assertThat(acquire(1, "whole \uD83D\uDE00", 10, 1, 1)).isInstanceOf(Granted.class);
-        Duration tooLong = Duration.ofNanos(Limits.MAX_LEASE_NANOS).plusNanos(1);
+        Duration tooLong = Duration.ofNanos(EngineLimits.MAX_LEASE_NANOS).plusNanos(1);
         assertRejected(bench.acquire(1, "a", 11, 1, 1, tooLong, Waiting.QUEUE), Rejection.INVALID_LEASE);
         assertRejected(bench.acquire(1, "a", 11, 1, 1, Duration.ofNanos(-1), Waiting.QUEUE), Rejection.INVALID_LEASE);
         assertThat(bench.machine().lockCount()).isEqualTo(1);
@@ -284,7 +284,7 @@ class LockMachineTest {
     @Test
     void theQueueOfANameIsLimited() {
         LockMachine machine = bench.machine();
-        for (int i = 0; i <= Limits.MAX_WAITERS_PER_NAME; i++) {
+        for (int i = 0; i <= EngineLimits.MAX_WAITERS_PER_NAME; i++) {
             apply(machine, new Acquire(Origin.unnumbered(1), "q", key(i), 1, 1, 0, Waiting.QUEUE));
         }
         assertRejected(acquire(2, "q", 999_999, 1, 1), Rejection.TOO_MANY_WAITERS);
@@ -297,10 +297,10 @@ class LockMachineTest {
         assertThatThrownBy(() -> machine.apply(index, 0, new Command.Tick()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("above " + index);
-        assertThatThrownBy(() -> machine.apply(Limits.MAX_NUMBER, 0, new Command.Tick()))
+        assertThatThrownBy(() -> machine.apply(EngineLimits.MAX_NUMBER, 0, new Command.Tick()))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> new LockMachine(-1, 0)).isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> new LockMachine(Limits.MAX_NUMBER, 0)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> new LockMachine(EngineLimits.MAX_NUMBER, 0)).isInstanceOf(IllegalArgumentException.class);
     }
 
     private Event acquire(long session, String name, long key, int permits, int capacity) {

@@ -40,7 +40,7 @@ class MemoryAdmissionTest {
     /** Sends commands without acknowledging them for as long as that is allowed. Returns their number. */
     private int hoard(long session) {
         int sent = 0;
-        while (sent < Limits.MAX_UNACKNOWLEDGED && machine.hasRoomForReply(withdraw(session, sent + 1, 0))) {
+        while (sent < EngineLimits.MAX_UNACKNOWLEDGED && machine.hasRoomForReply(withdraw(session, sent + 1, 0))) {
             apply(withdraw(session, ++sent, 0));
         }
         return sent;
@@ -100,7 +100,7 @@ class MemoryAdmissionTest {
             assertThat(apply(new Command.HandOff(origin, acquire.key(), tickets.get(i), 1_000)))
                     .isInstanceOf(Event.HandedOff.class);
         }
-        String actor = "x".repeat(Limits.MAX_ACTOR_LENGTH);
+        String actor = "x".repeat(EngineLimits.MAX_ACTOR_LENGTH);
         int adopted = 0;
         for (OwnerKey ticket : tickets) {
             Command adopt = new Command.Adopt(origin, ticket, key(), 0, Renewing.BY_KEY, actor);
@@ -140,7 +140,7 @@ class MemoryAdmissionTest {
 
         fill(1);
 
-        String label = "x".repeat(Limits.MAX_LABEL_LENGTH);
+        String label = "x".repeat(EngineLimits.MAX_LABEL_LENGTH);
         assertThat(machine.isShareFull()).isTrue();
         assertThat(machine.isMemoryFull()).isFalse();
         assertThat(machine.hasRoomFor(new Command.OpenSession(2, SessionKind.CONNECTION, 0, key(), label, "a")))
@@ -187,7 +187,7 @@ class MemoryAdmissionTest {
         apply(withdraw(1, 1, 0));
         apply(withdraw(1, 2, 1));
         fill(1);
-        String actor = "x".repeat(Limits.MAX_ACTOR_LENGTH);
+        String actor = "x".repeat(EngineLimits.MAX_ACTOR_LENGTH);
         assertThat(machine.hasRoomFor(acquire(new Origin(1, 1, 3, 1), actor))).isFalse();
 
         for (Origin idle : List.of(Origin.unnumbered(2), new Origin(1, 2, 3, 1), new Origin(1, 1, 1, 0))) {
@@ -211,18 +211,18 @@ class MemoryAdmissionTest {
     @Test
     void aReplyFarAboveTheFloorTakesNoRoomForTheNumbersBelowIt() {
         // With a slot for each number, these windows would take 13 GB.
-        List<ReplyWindow> windows = new ArrayList<>();
+        List<RetryReplyWindow> windows = new ArrayList<>();
         Event.Reply reply = new Event.Ticked(0);
         for (int i = 0; i < 200_000; i++) {
-            windows.add(new ReplyWindow());
-            windows.get(i).put(Limits.MAX_UNACKNOWLEDGED, reply);
+            windows.add(new RetryReplyWindow());
+            windows.get(i).put(EngineLimits.MAX_UNACKNOWLEDGED, reply);
         }
-        assertThat(windows).allMatch(window -> reply.equals(window.get(Limits.MAX_UNACKNOWLEDGED)));
+        assertThat(windows).allMatch(window -> reply.equals(window.get(EngineLimits.MAX_UNACKNOWLEDGED)));
     }
 
     @Test
     void S8_aKeptDeadlockComesBackUnchanged() {
-        ReplyWindow window = new ReplyWindow();
+        RetryReplyWindow window = new RetryReplyWindow();
         Event.Reply deadlock =
                 new Event.Deadlock(5, key(), List.of(new Event.Wait("ä", "b"), new Event.Wait("c", "鍵")));
         window.put(1, deadlock);

@@ -205,7 +205,7 @@ class MinimumTimeTest {
                 Waiting.QUEUE,
                 Renewing.BY_SESSION,
                 "",
-                Limits.MAX_LEASE_NANOS + 1);
+                EngineLimits.MAX_LEASE_NANOS + 1);
         assertThat(bench.apply(tooLong)).isEqualTo(new Rejected(1, Rejection.INVALID_LEASE));
     }
 

@@ -91,17 +91,17 @@ class PageSearchTest {
         }
         List<String> exact = List.of("c/1500", "c/15", "e");
         List<String> prefixes = List.of("b/", "b/10", "d/9");
-        assertThat(locks("", NameRanges.ofLocks(exact, prefixes)))
+        assertThat(locks("", NameRangeFilter.ofLocks(exact, prefixes)))
                 .hasSize(101)
                 .isSorted()
                 .endsWith("b/1099", "c/1500")
-                .isEqualTo(records("", NameRanges.ofRecords(exact, prefixes)));
-        assertThat(locks("c", NameRanges.ofLocks(exact, prefixes))).containsExactly("c/1500");
+                .isEqualTo(records("", NameRangeFilter.ofRecords(exact, prefixes)));
+        assertThat(locks("c", NameRangeFilter.ofLocks(exact, prefixes))).containsExactly("c/1500");
         assertThat(tested).isLessThan(250);
 
         tested = 0;
-        assertThat(locks("", NameRanges.ofLocks(List.of(), List.of()))).isEmpty();
-        assertThat(records("a", NameRanges.ofRecords(exact, prefixes))).isEmpty();
+        assertThat(locks("", NameRangeFilter.ofLocks(List.of(), List.of()))).isEmpty();
+        assertThat(records("a", NameRangeFilter.ofRecords(exact, prefixes))).isEmpty();
         assertThat(tested).isZero();
     }
 
@@ -110,8 +110,8 @@ class PageSearchTest {
         List<String> names = List.of("a", "🔑", "\uFF21");
         names.forEach(name -> List.of("1", "2").forEach(end -> lockAndPut(name + end)));
         List<String> exact = names.stream().map(name -> name + 1).toList();
-        assertThat(locks("", NameRanges.ofLocks(exact, List.of()))).containsExactly("a1", "🔑1", "\uFF211");
-        assertThat(records("", NameRanges.ofRecords(exact, List.of()))).containsExactly("a1", "\uFF211", "🔑1");
+        assertThat(locks("", NameRangeFilter.ofLocks(exact, List.of()))).containsExactly("a1", "🔑1", "\uFF211");
+        assertThat(records("", NameRangeFilter.ofRecords(exact, List.of()))).containsExactly("a1", "\uFF211", "🔑1");
     }
 
     @Test
@@ -179,7 +179,7 @@ class PageSearchTest {
     void W7_theSnapshotOfAPrefixIsPreparedInSteps_andReadsOnlyItsNames() {
         IntStream.range(0, 3_000).forEach(number -> acquire(1, "a" + number + LONG, 1));
         acquire(1, "b2", 1);
-        ChangeCursor cursor = machine.keepChanges(10, 1_000).open(new Selection(true, "b", true), 0, () -> {});
+        ChangeCursor cursor = machine.keepChanges(10, 1_000).open(new WatchSelection(true, "b", true), 0, () -> {});
         assertThat(cursor.prepareSnapshot(KeyFilter.all())).isFalse();
         acquire(1, "b1", 1);
         assertThat(IntStream.range(0, 5).anyMatch(step -> cursor.prepareSnapshot(KeyFilter.all())))
@@ -188,19 +188,19 @@ class PageSearchTest {
                         .orElseThrow()
                         .batch()
                         .changes())
-                .extracting(Change::name)
+                .extracting(WatchedChange::name)
                 .containsExactly("b1", "b2");
         assertThat(tested).isEqualTo(2);
     }
 
     @Test
     void sessionsAreCopiedInSteps_withTheAgesOfOneMoment() {
-        IntStream.rangeClosed(2, LockCopy.STEP + 2).forEach(this::open);
-        SessionCopy copy = machine.startSessionCopy();
+        IntStream.rangeClosed(2, IncrementalLockCopy.STEP + 2).forEach(this::open);
+        IncrementalSessionCopy copy = machine.startSessionCopy();
         assertThat(copy.advance()).isFalse();
-        apply(new Command.EndSession(Origin.unnumbered(LockCopy.STEP + 2)));
-        machine.showAt(Duration.ofSeconds(1).toNanos());
+        apply(new Command.EndSession(Origin.unnumbered(IncrementalLockCopy.STEP + 2)));
+        machine.setQueryTime(Duration.ofSeconds(1).toNanos());
         assertThat(copy.advance()).isTrue();
-        assertThat(copy.sessions()).hasSize(LockCopy.STEP + 1).allMatch(session -> session.ageNanos() == 0);
+        assertThat(copy.sessions()).hasSize(IncrementalLockCopy.STEP + 1).allMatch(session -> session.ageNanos() == 0);
     }
 }

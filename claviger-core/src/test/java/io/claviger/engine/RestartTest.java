@@ -130,10 +130,10 @@ class RestartTest {
     @Test
     void aFloorCannotUseUpTheTokens() {
         bench.open(1, TTL);
-        bench.apply(new Command.RaiseCounters(Limits.MAX_FLOOR + 1));
+        bench.apply(new Command.RaiseCounters(EngineLimits.MAX_FLOOR + 1));
         assertThat(Bench.token(bench.acquire(1, "a", 10))).isEqualTo(Bench.START + 1);
-        bench.apply(new Command.RaiseCounters(Limits.MAX_FLOOR));
-        assertThat(Bench.token(bench.acquire(1, "b", 11))).isEqualTo(Limits.MAX_FLOOR + 1);
+        bench.apply(new Command.RaiseCounters(EngineLimits.MAX_FLOOR));
+        assertThat(Bench.token(bench.acquire(1, "b", 11))).isEqualTo(EngineLimits.MAX_FLOOR + 1);
     }
 
     @Test
@@ -147,7 +147,7 @@ class RestartTest {
         assertThat(bench.machine().recordCount()).isEqualTo(1);
         assertThat(bench.machine().limits().recordBytes()).isZero();
         assertThat(bench.apply(new Command.LimitMemory(Long.MAX_VALUE, Long.MAX_VALUE)))
-                .isEqualTo(new Event.MemoryLimited(Limits.MAX_RECORD_BYTES, Long.MAX_VALUE));
+                .isEqualTo(new Event.MemoryLimited(EngineLimits.MAX_RECORD_BYTES, Long.MAX_VALUE));
         assertThat(put("b", Duration.ZERO)).isInstanceOf(Event.RecordPut.class);
     }
 
@@ -209,9 +209,9 @@ class RestartTest {
     void viewsCountFromTheTimeThatIsShown() {
         bench.open(1, TTL);
         bench.acquire(1, "a", 10);
-        bench.machine().showAt(4 * SECOND);
+        bench.machine().setQueryTime(4 * SECOND);
         assertThat(bench.machine().sessions().get(0).leftNanos()).isEqualTo(6 * SECOND);
-        bench.machine().showAt(0);
+        bench.machine().setQueryTime(0);
         assertThat(bench.machine().sessions().get(0).leftNanos()).isEqualTo(10 * SECOND);
     }
 
@@ -222,7 +222,7 @@ class RestartTest {
         long version = ((Event.RecordPut) put("k", TTL)).version();
         put("l", Duration.ZERO);
         LockMachine old = bench.machine();
-        assertThat(old.longestLeaseNanos()).isEqualTo(70 * SECOND);
+        assertThat(old.maxLeaseNanos()).isEqualTo(70 * SECOND);
         LockMachine restored = LockMachine.withRecordsOf(old, 5_000, 1);
         restored.checkInvariants();
         assertThat(restored.lastIndex()).isEqualTo(5_000);

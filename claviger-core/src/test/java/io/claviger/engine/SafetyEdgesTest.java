@@ -100,14 +100,14 @@ class SafetyEdgesTest {
 
     @Test
     void S12_aStateAtTheLimitsOfTheCommandsCanBeRestored() {
-        Duration longest = Duration.ofNanos(Limits.MAX_LEASE_NANOS);
-        assertThat(bench.open(1, Duration.ofNanos(Limits.MAX_SESSION_TTL_NANOS)))
+        Duration longest = Duration.ofNanos(EngineLimits.MAX_LEASE_NANOS);
+        assertThat(bench.open(1, Duration.ofNanos(EngineLimits.MAX_SESSION_TTL_NANOS)))
                 .isInstanceOf(Event.SessionOpened.class);
         bench.connect(2);
-        put(2, "largest", Limits.MAX_VALUE_BYTES, longest);
+        put(2, "largest", EngineLimits.MAX_VALUE_BYTES, longest);
         assertThat(lease(2, "longest", 1, longest)).isInstanceOf(Event.Granted.class);
         assertThat(bench.apply(new Command.Acquire(
-                        new Origin(1, 1, Limits.MAX_UNACKNOWLEDGED, 0), "longest", key(2), 1, 1, 0, Waiting.NEVER)))
+                        new Origin(1, 1, EngineLimits.MAX_UNACKNOWLEDGED, 0), "longest", key(2), 1, 1, 0, Waiting.NEVER)))
                 .isInstanceOf(Event.NotGranted.class);
         bench.apply(new Command.LimitMemory(0, 0));
         byte[] before = bench.machine().snapshot();
@@ -130,9 +130,9 @@ class SafetyEdgesTest {
     @Test
     void S7_aRestoreKnowsHowLongAFormerHolderMayStillWork() {
         bench.open(1, ofSeconds(40));
-        assertThat(bench.machine().longestLeaseNanos()).isEqualTo(ofSeconds(40).toNanos());
+        assertThat(bench.machine().maxLeaseNanos()).isEqualTo(ofSeconds(40).toNanos());
         lease(1, "a", 1, ofSeconds(50));
-        assertThat(bench.machine().longestLeaseNanos()).isEqualTo(ofSeconds(50).toNanos());
+        assertThat(bench.machine().maxLeaseNanos()).isEqualTo(ofSeconds(50).toNanos());
     }
 
     @Test

@@ -84,30 +84,30 @@ class SnapshotTest {
     void contentThatCannotBeIsRefusedEvenIfItsChecksumIsRight() {
         assertThat(LockMachine.restore(new Content().sign(), 0).claimCount()).isEqualTo(2);
         assertNamed("last index -1", content -> content.lastIndex = -1);
-        assertNamed("last index", content -> content.lastIndex = Limits.MAX_NUMBER);
+        assertNamed("last index", content -> content.lastIndex = EngineLimits.MAX_NUMBER);
         assertNamed("last token -50", content -> content.lastToken = -50);
         assertNamed("machine time -1", content -> content.now = -1);
         assertNamed("machine time", content -> content.now = Long.MAX_VALUE);
         assertNamed("memory for everything", content -> content.memory = -1);
-        assertNamed("room for records", content -> content.room = Limits.MAX_RECORD_BYTES + 1);
+        assertNamed("room for records", content -> content.room = EngineLimits.MAX_RECORD_BYTES + 1);
         assertNamed("kind of a session without a client", content -> content.detached = true);
-        assertNamed("number of a claim", content -> content.token = Limits.MAX_NUMBER);
-        assertNamed("time of a renewal", content -> content.renewed = Limits.MAX_LEASE_NANOS + 1);
+        assertNamed("number of a claim", content -> content.token = EngineLimits.MAX_NUMBER);
+        assertNamed("time of a renewal", content -> content.renewed = EngineLimits.MAX_LEASE_NANOS + 1);
         assertNamed("number of a kept reply", content -> {
-            content.floor = Limits.MAX_NUMBER - 1;
-            content.sequence = Limits.MAX_NUMBER;
+            content.floor = EngineLimits.MAX_NUMBER - 1;
+            content.sequence = EngineLimits.MAX_NUMBER;
         });
         assertNamed("session id 0", content -> content.session = 0);
         assertNamed("session id 9", content -> content.sessions = 2);
         assertNamed("time to live -4", content -> content.ttl = -4);
-        assertNamed("length of a label", content -> content.label = "x".repeat(Limits.MAX_LABEL_LENGTH + 1));
-        assertNamed("length of an address", content -> content.address = "x".repeat(Limits.MAX_LABEL_LENGTH + 1));
+        assertNamed("length of a label", content -> content.label = "x".repeat(EngineLimits.MAX_LABEL_LENGTH + 1));
+        assertNamed("length of an address", content -> content.address = "x".repeat(EngineLimits.MAX_LABEL_LENGTH + 1));
         assertNamed("attachment 0", content -> content.attachment = 0);
         assertNamed("acknowledged sequence number -5", content -> content.floor = -5);
         assertNamed("number of a kept reply 5", content -> content.sequence = 5);
-        assertNamed("number of a kept reply", content -> content.sequence = 6 + Limits.MAX_UNACKNOWLEDGED);
+        assertNamed("number of a kept reply", content -> content.sequence = 6 + EngineLimits.MAX_UNACKNOWLEDGED);
         assertNamed("length of a name 0", content -> content.name = "");
-        assertNamed("length of a name", content -> content.name = "x".repeat(Limits.MAX_NAME_LENGTH + 1));
+        assertNamed("length of a name", content -> content.name = "x".repeat(EngineLimits.MAX_NAME_LENGTH + 1));
         assertNamed("capacity 0", content -> content.capacity = 0);
         assertNamed("permits -3", content -> content.permits = -3);
         assertNamed("permits 2", content -> content.permits = 2);
@@ -116,7 +116,7 @@ class SnapshotTest {
         assertNamed("time of a renewal -2", content -> content.renewed = -2);
         assertNamed("seconds since a claim began -1", content -> content.since = -1);
         assertNamed("seconds since a claim began", content -> content.since = Claim.MAX_SECONDS + 1);
-        assertNamed("length of an actor", content -> content.actor = "x".repeat(Limits.MAX_ACTOR_LENGTH + 1));
+        assertNamed("length of an actor", content -> content.actor = "x".repeat(EngineLimits.MAX_ACTOR_LENGTH + 1));
         assertNamed("a flag of 2", content -> content.byKey = 2);
         assertNamed("unknown event type 99", content -> content.reply = 99);
         assertNamed("revocation", content -> content.revokedWaiter = 1);
@@ -149,7 +149,7 @@ class SnapshotTest {
         assertNamed(broken, content -> content.park().parkedNumber = -4);
         assertNamed("minimum time 0", content -> content.park().minimum = 0);
         assertNamed("end of a minimum time -1", content -> content.park().takenUntil = -1);
-        assertNamed("length of a label", content -> content.park().lastLabel = "x".repeat(Limits.MAX_LABEL_LENGTH + 1));
+        assertNamed("length of a label", content -> content.park().lastLabel = "x".repeat(EngineLimits.MAX_LABEL_LENGTH + 1));
     }
 
     @Test
@@ -164,12 +164,12 @@ class SnapshotTest {
                 .containsExactly(Long.MAX_VALUE);
         assertNamed("length of a record's key 0", content -> content.record().recordKey = "");
         assertNamed("length of a record's key 1", content -> content.record().records = 2);
-        assertNamed("bytes of a value", content -> content.record().valueLength = Limits.MAX_VALUE_BYTES + 1);
+        assertNamed("bytes of a value", content -> content.record().valueLength = EngineLimits.MAX_VALUE_BYTES + 1);
         assertNamed("version of a record 0", content -> content.record().version = 0);
         assertNamed("version of a record 5", content -> content.record().version = 5);
         assertNamed("end of a record -1", content -> content.record().end = -1);
         assertNamed("end of a record", content -> content.record().end = Long.MAX_VALUE - 1);
-        assertNamed("a count of", content -> content.records = Limits.MAX_RECORDS + 1);
+        assertNamed("a count of", content -> content.records = EngineLimits.MAX_RECORDS + 1);
     }
 
     @Test
@@ -294,7 +294,7 @@ class SnapshotTest {
             out.writeNumber(1);
             out.writeNumber(sequence);
             if (reply == 0) {
-                EventCodec.write(new Event.NotHeld(9, key(2)), new NameIndex(), out);
+                EventCodec.write(new Event.NotHeld(9, key(2)), new SnapshotNameDictionary(), out);
             } else {
                 out.writeByte(reply);
             }

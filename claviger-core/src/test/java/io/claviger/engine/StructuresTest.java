@@ -16,14 +16,14 @@ import org.junit.jupiter.api.Test;
 class StructuresTest {
 
     /** A session table in which hashes collide on purpose. */
-    private static final class Colliding extends DenseTable<Long> {
+    private static final class Colliding extends DenseHashTable<Long> {
         @Override
         int hashOf(Long element) {
             return (int) (element % 5 | element % 3 << 30);
         }
     }
 
-    private static final class Alarm extends Timed {
+    private static final class Alarm extends Expirable {
         long deadline;
 
         @Override
@@ -61,7 +61,7 @@ class StructuresTest {
     @Test
     void aLargeTableFindsEachElement_whileItGrowsAndShrinks() {
         Random random = new Random(4);
-        Tables.ByName table = new Tables.ByName(new KeyedHash(4));
+        EngineHashTables.LocksByNameTable table = new EngineHashTables.LocksByNameTable(new KeyedHash(4));
         List<LockState> locks = new ArrayList<>();
         for (int size : new int[] {70_000, 20_000, 40_000, 100, 5_000, 0}) {
             while (locks.size() < size) {
@@ -132,7 +132,7 @@ class StructuresTest {
     @Test
     void aReplyWindowHoldsWhatAMapHolds() {
         Random random = new Random(3);
-        ReplyWindow window = new ReplyWindow();
+        RetryReplyWindow window = new RetryReplyWindow();
         TreeMap<Long, Event.Reply> model = new TreeMap<>();
         for (int i = 0; i < 20_000; i++) {
             long sequence = window.floor() + 1 + random.nextInt(40);
@@ -156,7 +156,7 @@ class StructuresTest {
 
     @Test
     void aReplyWindowCountsTheNamesThatItKeeps() {
-        ReplyWindow window = new ReplyWindow();
+        RetryReplyWindow window = new RetryReplyWindow();
         OwnerKey key = Bench.key(1);
         window.put(1, new Event.Granted(1, key, "four", 1, 1, 0));
         window.put(2, new Event.Queued(1, key, "four"));
@@ -203,14 +203,14 @@ class StructuresTest {
         assertThat(key.toString()).doesNotContain("123abcd");
     }
 
-    private static Set<Long> contents(DenseTable<Long> table) {
+    private static Set<Long> contents(DenseHashTable<Long> table) {
         Set<Long> contents = new HashSet<>();
         table.forEach(contents::add);
         return contents;
     }
 
     private static void drain(DeadlineHeap heap, List<Alarm> alarms, long now) {
-        List<Timed> due = new ArrayList<>();
+        List<Expirable> due = new ArrayList<>();
         heap.drainDue(now, due);
         assertThat(due).allSatisfy(timed -> assertThat(timed.deadlineNanos()).isLessThanOrEqualTo(now));
         alarms.removeIf(due::contains);

@@ -49,7 +49,7 @@ class DenialFramesTest {
         Event.Dismissed dismissed = new Event.Dismissed(0, new OwnerKey(1, 2), DENIAL);
         assertThat(read(told(dismissed))).containsExactly(told(dismissed));
         assertThat(body(told(dismissed))[0]).isEqualTo((byte) 18);
-        assertThat(dismissed.asRefusal()).isEqualTo(Event.Rejected.notAllowed(0, DENIAL));
+        assertThat(dismissed.asRejection()).isEqualTo(Event.Rejected.notAllowed(0, DENIAL));
     }
 
     @Test

@@ -5,7 +5,7 @@ import static io.claviger.ldlm.LdlmCalls.LOG;
 import io.claviger.ServerAddress;
 import io.claviger.backend.GrantFuture;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -289,7 +289,7 @@ public final class LdlmClient implements AutoCloseable {
     }
 
     private static String checked(String name) {
-        if (!Limits.isWellFormed(name, Integer.MAX_VALUE)) {
+        if (!EngineLimits.isWellFormed(name, Integer.MAX_VALUE)) {
             throw new IllegalArgumentException("a lock name is well-formed Unicode, but this one has half a character");
         }
         return name;

@@ -2,7 +2,7 @@ package io.claviger.postgresql;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Guard;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
 import io.claviger.wire.Request;
@@ -152,7 +152,7 @@ final class Commands {
         return new Commands().with(Field.OP, op).with(Field.KEY, key.text());
     }
 
-    private static Commands write(String op, String key, long expected, Optional<Guard> guard) {
+    private static Commands write(String op, String key, long expected, Optional<RecordWriteGuard> guard) {
         Commands row = new Commands().with(Field.OP, op).text(Field.RECORD, key);
         guard.ifPresent(grant -> row.text(Field.NAME, grant.name()).with(Field.TOKEN, grant.token()));
         return expected == Command.ANY_VERSION ? row : row.with(Field.EXPECTED, expected);

@@ -2,7 +2,7 @@ package io.claviger.server;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.EngineObserver;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.server.durable.DiskFaults;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.limits.MemoryPlan;
@@ -49,13 +49,13 @@ public final class FullServer implements AutoCloseable {
     public void fill(Shortage resource) {
         DiskFaults.setFull(sequencer.join(), resource == Shortage.DISK);
         limit(
-                resource == Shortage.RECORDS ? 0 : Limits.MAX_RECORD_BYTES,
+                resource == Shortage.RECORDS ? 0 : EngineLimits.MAX_RECORD_BYTES,
                 resource == Shortage.MEMORY ? 0 : Long.MAX_VALUE);
     }
 
     public void free() {
         DiskFaults.setFull(sequencer.join(), false);
-        limit(Limits.MAX_RECORD_BYTES, Long.MAX_VALUE);
+        limit(EngineLimits.MAX_RECORD_BYTES, Long.MAX_VALUE);
     }
 
     /** Sets the memory limits, and waits until they and all earlier changes are applied. */

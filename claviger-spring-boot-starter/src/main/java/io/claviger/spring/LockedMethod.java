@@ -3,7 +3,7 @@ package io.claviger.spring;
 import io.claviger.DistributedLock;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.internal.Durations;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.holds.LockTarget;
@@ -210,7 +210,7 @@ final class LockedMethod {
     }
 
     private LockTarget part(LockClient client, DistributedLock lock) {
-        int capacity = settings.mode() == Locked.Mode.EXCLUSIVE ? settings.capacity() : Limits.READ_WRITE_CAPACITY;
+        int capacity = settings.mode() == Locked.Mode.EXCLUSIVE ? settings.capacity() : EngineLimits.READ_WRITE_CAPACITY;
         int permits = settings.mode() == Locked.Mode.WRITE ? capacity : settings.permits();
         return LockTargets.of(lock)
                 .orElseGet(() -> new LockTarget(new ClientNamespace(client), lock.name(), permits, capacity, options));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
 import java.util.stream.StreamSupport;
@@ -50,14 +50,14 @@ class LocalKeyValuesTest {
     void whatExceedsTheRoomForRecordsIsRefusedAndSaysWhatIsRight() {
         try (LockClient client = LockClient.connect(SPACE)) {
             KeyValueStore store = client.keyValues();
-            long most = Limits.MAX_RECORD_BYTES / (KeyValueStore.MAX_VALUE_BYTES + Limits.RECORD_OVERHEAD_BYTES + 12L);
+            long most = EngineLimits.MAX_RECORD_BYTES / (KeyValueStore.MAX_VALUE_BYTES + EngineLimits.RECORD_OVERHEAD_BYTES + 12L);
             for (int i = 0; i < most; i++) {
                 store.put(String.format("%06d", i), LARGEST);
             }
             assertThatThrownBy(() -> store.put("beyond", LARGEST))
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("'beyond'")
-                    .hasMessageContaining("" + Limits.MAX_RECORD_BYTES)
+                    .hasMessageContaining("" + EngineLimits.MAX_RECORD_BYTES)
                     .hasMessageContaining("delete some");
             store.delete("000000");
             assertThat(store.put("beyond", LARGEST).version()).isPositive();

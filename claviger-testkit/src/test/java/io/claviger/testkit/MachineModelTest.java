@@ -10,7 +10,7 @@ import io.claviger.engine.Command.Urgency;
 import io.claviger.engine.Command.Waiting;
 import io.claviger.engine.CommandCodec;
 import io.claviger.engine.Event;
-import io.claviger.engine.Guard;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
@@ -298,9 +298,9 @@ class MachineModelTest {
         // Versions are indices, which start above START.
         long version = random.nextInt(3) == 0 ? START + Gen.ints(1, 40).next(random) : 0;
         long expected = random.nextInt(3) == 0 ? version : Command.ANY_VERSION;
-        Optional<Guard> guard = random.nextInt(3) == 0
+        Optional<RecordWriteGuard> guard = random.nextInt(3) == 0
                 ? Optional.of(
-                        new Guard(NAMES.next(random), START + Gen.ints(1, 6).next(random)))
+                        new RecordWriteGuard(NAMES.next(random), START + Gen.ints(1, 6).next(random)))
                 : Optional.empty();
         Origin origin = origin(random, sequences);
         if (random.nextInt(4) == 0) {

@@ -9,8 +9,8 @@ import io.claviger.engine.Event;
 import io.claviger.engine.Event.NotHeld;
 import io.claviger.engine.Event.Rejected;
 import io.claviger.engine.Event.Reply;
-import io.claviger.engine.Guard;
-import io.claviger.engine.Limits;
+import io.claviger.engine.RecordWriteGuard;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.LossReason;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
@@ -117,7 +117,7 @@ final class NaiveMachine {
     private Reply open(OpenSession open) {
         boolean connection = open.kind() != SessionKind.TIMED;
         long ttl = open.ttlNanos();
-        if (connection ? ttl != 0 : ttl < Limits.MIN_SESSION_TTL_NANOS || ttl > Limits.MAX_SESSION_TTL_NANOS) {
+        if (connection ? ttl != 0 : ttl < EngineLimits.MIN_SESSION_TTL_NANOS || ttl > EngineLimits.MAX_SESSION_TTL_NANOS) {
             return new Rejected(open.session(), Rejection.INVALID_TIME_TO_LIVE);
         }
         if (open.session() == 0 || sessions.containsKey(open.session())) {
@@ -153,7 +153,7 @@ final class NaiveMachine {
         if (sequence == 0) {
             return effect.apply(session);
         }
-        if (sequence < 0 || sequence >= Limits.MAX_NUMBER) {
+        if (sequence < 0 || sequence >= EngineLimits.MAX_NUMBER) {
             return new Rejected(origin.session(), Rejection.INVALID_SEQUENCE);
         }
         session.floor = Math.max(session.floor, Math.min(origin.acknowledged(), sequence - 1));
@@ -161,7 +161,7 @@ final class NaiveMachine {
         if (sequence <= session.floor) {
             return new Rejected(origin.session(), Rejection.SEQUENCE_FORGOTTEN);
         }
-        if (sequence - session.floor > Limits.MAX_UNACKNOWLEDGED) {
+        if (sequence - session.floor > EngineLimits.MAX_UNACKNOWLEDGED) {
             return new Rejected(origin.session(), Rejection.SEQUENCE_TOO_FAR_AHEAD);
         }
         Reply known = session.replies.get(sequence);
@@ -203,9 +203,9 @@ final class NaiveMachine {
             return new Rejected(id, Rejection.INVALID_CAPACITY);
         } else if (asked.permits() < 1 || asked.permits() > asked.capacity()) {
             return new Rejected(id, Rejection.INVALID_PERMITS);
-        } else if (asked.leaseNanos() < 0 || asked.leaseNanos() > Limits.MAX_LEASE_NANOS) {
+        } else if (asked.leaseNanos() < 0 || asked.leaseNanos() > EngineLimits.MAX_LEASE_NANOS) {
             return new Rejected(id, Rejection.INVALID_LEASE);
-        } else if (asked.minimumNanos() < 0 || asked.minimumNanos() > Limits.MAX_LEASE_NANOS) {
+        } else if (asked.minimumNanos() < 0 || asked.minimumNanos() > EngineLimits.MAX_LEASE_NANOS) {
             return new Rejected(id, Rejection.INVALID_LEASE);
         } else if (known.isPresent() && known.get().session == kept) {
             return new NotHeld(id, asked.key());
@@ -236,7 +236,7 @@ final class NaiveMachine {
         long id = session.opened.session();
         Optional<NaiveClaim> given =
                 find(handOff.key()).filter(claim -> claim.session == session && claim.holds() && !claim.revoked);
-        if (handOff.parkNanos() < 1 || handOff.parkNanos() > Limits.MAX_LEASE_NANOS) {
+        if (handOff.parkNanos() < 1 || handOff.parkNanos() > EngineLimits.MAX_LEASE_NANOS) {
             return new Rejected(id, Rejection.INVALID_LEASE);
         } else if (given.isEmpty()) {
             return new NotHeld(id, handOff.key());
@@ -252,7 +252,7 @@ final class NaiveMachine {
         long id = session.opened.session();
         Optional<NaiveClaim> known = find(adopt.key());
         Optional<NaiveClaim> parked = find(adopt.ticket()).filter(claim -> claim.session == parking);
-        if (adopt.leaseNanos() < 0 || adopt.leaseNanos() > Limits.MAX_LEASE_NANOS) {
+        if (adopt.leaseNanos() < 0 || adopt.leaseNanos() > EngineLimits.MAX_LEASE_NANOS) {
             return new Rejected(id, Rejection.INVALID_LEASE);
         } else if (known.isPresent()) {
             boolean again = known.get().session == session && known.get().holds() && parked.isEmpty();
@@ -336,7 +336,7 @@ final class NaiveMachine {
 
     private Reply renew(NaiveSession session, Command.Renew renew) {
         long id = renew.origin().session();
-        if (renew.leaseNanos() < 0 || renew.leaseNanos() > Limits.MAX_LEASE_NANOS) {
+        if (renew.leaseNanos() < 0 || renew.leaseNanos() > EngineLimits.MAX_LEASE_NANOS) {
             return new Rejected(id, Rejection.INVALID_LEASE);
         }
         Optional<NaiveClaim> held =
@@ -414,7 +414,7 @@ final class NaiveMachine {
         return records;
     }
 
-    private boolean isHeld(Optional<Guard> guard) {
+    private boolean isHeld(Optional<RecordWriteGuard> guard) {
         return guard.isEmpty()
                 || of(guard.get().name())
                         .anyMatch(claim -> claim.holds()

@@ -3,7 +3,7 @@ package io.claviger.testkit;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Event.Reply;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.Rejection;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ final class NaiveRecords {
         long id = put.origin().session();
         if (put.key().isEmpty()) {
             return new Event.Rejected(id, Rejection.INVALID_RECORD_KEY);
-        } else if (put.ttlNanos() < 0 || put.ttlNanos() > Limits.MAX_LEASE_NANOS) {
+        } else if (put.ttlNanos() < 0 || put.ttlNanos() > EngineLimits.MAX_LEASE_NANOS) {
             return new Event.Rejected(id, Rejection.INVALID_TIME_TO_LIVE);
         }
         Reply refusal = refusal(id, put.key(), put.expected(), held);

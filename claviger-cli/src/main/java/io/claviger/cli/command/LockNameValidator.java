@@ -2,7 +2,7 @@ package io.claviger.cli.command;
 
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -26,9 +26,9 @@ public final class LockNameValidator {
             if (name.indexOf('\uFFFD') >= 0) {
                 throw new BadOptionException("the locale cannot represent the name " + shown + ". Set LC_ALL=C.UTF-8");
             }
-            if (!Limits.isWellFormed(name, Limits.MAX_NAME_LENGTH)) {
+            if (!EngineLimits.isWellFormed(name, EngineLimits.MAX_NAME_LENGTH)) {
                 throw new BadOptionException(
-                        "a name has " + name.length() + " characters. The limit is " + Limits.MAX_NAME_LENGTH);
+                        "a name has " + name.length() + " characters. The limit is " + EngineLimits.MAX_NAME_LENGTH);
             }
             if (!seen.add(name)) {
                 throw new BadOptionException("the name " + shown + " is given twice");

@@ -5,7 +5,7 @@ import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LockFormatter;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.internal.JsonPosition;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
@@ -36,7 +36,7 @@ public final class KvArgumentValidator {
             throw new BadOptionException(
                     "the locale cannot represent the " + what + " " + LockFormatter.quoted(text) + ". Set LC_ALL=C.UTF-8");
         }
-        if (!Limits.isWellFormed(text, maxLength)) {
+        if (!EngineLimits.isWellFormed(text, maxLength)) {
             throw new BadOptionException(
                     "the " + what + " has " + text.length() + " characters. The limit is " + maxLength);
         }

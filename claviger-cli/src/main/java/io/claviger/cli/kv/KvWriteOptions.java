@@ -5,7 +5,7 @@ import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
@@ -48,7 +48,7 @@ final class KvWriteOptions {
 
         private static Matcher parts(String text) {
             Matcher parts = GRANT.matcher(text);
-            if (!parts.matches() || Long.parseLong(parts.group(2)) >= Limits.MAX_NUMBER) {
+            if (!parts.matches() || Long.parseLong(parts.group(2)) >= EngineLimits.MAX_NUMBER) {
                 throw new BadOptionException(
                         "--if-holding", "'" + text + "' is not a lock and its token, such as NAME:57");
             }

@@ -1,6 +1,6 @@
 package io.claviger.cli.options;
 
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.internal.Booleans;
 import io.claviger.internal.Durations;
 import io.claviger.internal.FileNames;
@@ -65,7 +65,7 @@ public final class OptionConverters {
 
     private static long number(String given) {
         String text = StrayCharacters.remove(given);
-        boolean valid = text.matches("0|[1-9][0-9]{0,15}") && Long.parseLong(text) < Limits.MAX_NUMBER;
+        boolean valid = text.matches("0|[1-9][0-9]{0,15}") && Long.parseLong(text) < EngineLimits.MAX_NUMBER;
         check(text, valid, "a whole number below 2^53");
         return Long.parseLong(text);
     }

@@ -6,7 +6,7 @@ import io.claviger.RejectedException;
 import io.claviger.Watch;
 import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.cli.output.LockFormatter;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
 import java.util.HashSet;
@@ -48,7 +48,7 @@ final class UntilFreeCondition {
         if (change instanceof LockChange.Snapshot && prefix.isPresent()) {
             String name = prefix.get() + ANY_NAME;
             try {
-                client.holders(name.length() > Limits.MAX_NAME_LENGTH ? prefix.get() : name);
+                client.holders(name.length() > EngineLimits.MAX_NAME_LENGTH ? prefix.get() : name);
             } catch (RejectedException refused) {
                 throw Reasons.has(refused, Denial.ROLE) ? hidden() : refused;
             }

@@ -3,7 +3,7 @@ package io.claviger.internal.holds;
 import io.claviger.Capability;
 import io.claviger.Lease;
 import io.claviger.LockOptions;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -81,7 +81,7 @@ public record LockTarget(
     }
 
     private boolean isReadWrite() {
-        return capacity == Limits.READ_WRITE_CAPACITY;
+        return capacity == EngineLimits.READ_WRITE_CAPACITY;
     }
 
     /** Returns whether a grant ends by itself while its thread waits. */

@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.items;
 
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import java.math.BigDecimal;
 import java.util.Optional;
 
@@ -46,7 +46,7 @@ public record DynalockRecord(long version, String write, boolean isFree, long en
     private static final long MILLIS_PER_SECOND = 1_000;
 
     /** The limit of version numbers. Below it, the next version is a number that every client can represent. */
-    static final long MAX_VERSION = Limits.MAX_NUMBER - 1;
+    static final long MAX_VERSION = EngineLimits.MAX_NUMBER - 1;
 
     /** Reads an item; empty = the item is not a record, since its version is missing or out of range. */
     public static Optional<DynalockRecord> of(DynamoItem item) {

@@ -6,7 +6,7 @@ import com.google.gson.stream.JsonToken;
 import com.google.gson.stream.JsonWriter;
 import com.google.gson.stream.MalformedJsonException;
 import io.claviger.engine.Bytes;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.internal.JsonPosition;
 import java.io.IOException;
 import java.io.StringReader;
@@ -106,7 +106,7 @@ public final class ItemJsonCodec {
     }
 
     private String text(String text) {
-        exact &= Limits.isWellFormed(text, Integer.MAX_VALUE);
+        exact &= EngineLimits.isWellFormed(text, Integer.MAX_VALUE);
         return text;
     }
 

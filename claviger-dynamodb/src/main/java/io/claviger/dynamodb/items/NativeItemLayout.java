@@ -6,7 +6,7 @@ import static io.claviger.dynamodb.items.AttributeChange.set;
 import io.claviger.Capability;
 import io.claviger.LockOptions;
 import io.claviger.backend.EncodedHandOff;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.OwnerKey;
 import io.claviger.spi.TimeSource;
 import java.math.BigDecimal;
@@ -154,13 +154,13 @@ public final class NativeItemLayout implements LockItemLayout {
 
     /** Whether a number can be a token. */
     public static boolean isToken(long number) {
-        return number > 0 && number < Limits.MAX_NUMBER;
+        return number > 0 && number < EngineLimits.MAX_NUMBER;
     }
 
     /** Requires a token that can be incremented. */
     private static WriteCondition canIncrement() {
         return WriteCondition.all(
-                new WriteCondition.GreaterThan(AttributePath.of(TOKEN), 0), new WriteCondition.LessThan(AttributePath.of(TOKEN), Limits.MAX_NUMBER - 1));
+                new WriteCondition.GreaterThan(AttributePath.of(TOKEN), 0), new WriteCondition.LessThan(AttributePath.of(TOKEN), EngineLimits.MAX_NUMBER - 1));
     }
 
     /** Requires a token counter from which this grant has not allocated last. So a repeated allocation has no effect. */

@@ -9,7 +9,7 @@ import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.dynamodb.items.GrantVersionCodec;
 import io.claviger.dynamodb.items.LockItemView;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -103,7 +103,7 @@ final class HoldersQuery {
                 .filter(grant -> grant.leaseNanos() > 0
                         || grant.takenUntilMillis() > backend.time().wallMillis())
                 .sorted(Comparator.comparingLong(StoredGrant::token))
-                .limit(Limits.MAX_HOLDERS_TOLD)
+                .limit(EngineLimits.MAX_HOLDERS_REPORTED)
                 .map(grant -> new Holder(
                         new FencingToken(grant.token() == 0 ? newestToken : grant.token()),
                         grant.permits(),

@@ -13,7 +13,7 @@ import io.claviger.dynamodb.items.LockItemView;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.PendingReleaseTracker.RemovalCause;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Rejection;
 import io.claviger.internal.Durations;
 import io.claviger.spi.SendTime;
@@ -114,8 +114,8 @@ final class LockQueue {
     // ------------------------------------------------------------------------------------------ requests and leases
 
     void acquire(DynamoLockRequest request) {
-        if (waiting.size() >= Limits.MAX_WAITERS_PER_NAME) {
-            request.fail(new RejectedException("'" + name + "' has " + Limits.MAX_WAITERS_PER_NAME
+        if (waiting.size() >= EngineLimits.MAX_WAITERS_PER_NAME) {
+            request.fail(new RejectedException("'" + name + "' has " + EngineLimits.MAX_WAITERS_PER_NAME
                     + " waiters in this client, which is the limit; try again later"));
             return;
         }

@@ -1,6 +1,6 @@
 package io.claviger.server.access;
 
-import io.claviger.engine.ActorNames;
+import io.claviger.engine.ActorNameQualifier;
 import io.claviger.engine.Event;
 import io.claviger.engine.KeyFilter;
 import io.claviger.internal.ClientLabel;
@@ -182,7 +182,7 @@ public final class Caller {
         for (Event.Wait wait : cycle) {
             boolean hidden = !maySeeLock(wait.name());
             if (!hidden || !hiding) {
-                shown.add(hidden ? HIDDEN : new Event.Wait(ActorNames.shown(wait.actor()), wait.name()));
+                shown.add(hidden ? HIDDEN : new Event.Wait(ActorNameQualifier.unqualify(wait.actor()), wait.name()));
             }
             hiding = hidden;
         }

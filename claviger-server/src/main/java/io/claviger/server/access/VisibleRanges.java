@@ -1,6 +1,6 @@
 package io.claviger.server.access;
 
-import io.claviger.engine.NameRanges;
+import io.claviger.engine.NameRangeFilter;
 import io.claviger.internal.DerivedNames;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +9,7 @@ import java.util.List;
  * Where the names can lie that some permissions make visible, so that a listing leaps over all others. The ranges also contain names that
  * only look like derived ones. {@link Caller} decides about each name.
  */
-record VisibleRanges(NameRanges locks, NameRanges records) {
+record VisibleRanges(NameRangeFilter locks, NameRangeFilter records) {
     static VisibleRanges of(List<Permission> permissions) {
         List<String> locks = new ArrayList<>();
         List<String> lockPrefixes = new ArrayList<>();
@@ -33,6 +33,6 @@ record VisibleRanges(NameRanges locks, NameRanges records) {
                 (permission.isPrefix() ? keyPrefixes : keys).add(stem);
             }
         }
-        return new VisibleRanges(NameRanges.ofLocks(locks, lockPrefixes), NameRanges.ofRecords(keys, keyPrefixes));
+        return new VisibleRanges(NameRangeFilter.ofLocks(locks, lockPrefixes), NameRangeFilter.ofRecords(keys, keyPrefixes));
     }
 }

@@ -2,11 +2,11 @@ package io.claviger.server.admin;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.LockCopy;
+import io.claviger.engine.IncrementalLockCopy;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
-import io.claviger.engine.SessionCopy;
+import io.claviger.engine.IncrementalSessionCopy;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.SessionIds;
 import io.claviger.server.FrontAddress;
@@ -82,7 +82,7 @@ public final class Console {
     private final MachineLoop loop;
     private final ServerStatus server;
     private final SharedCopy<Described> contention;
-    private final SharedCopy<LockCopy> allLocks;
+    private final SharedCopy<IncrementalLockCopy> allLocks;
     private final SharedCopy<AllSessions> allSessions;
     private final SharedScans scans;
     private final LatestJobs latestJobs = new LatestJobs(Duration.ofSeconds(1));
@@ -105,14 +105,14 @@ public final class Console {
     }
 
     /** Copies the locks, or those with waiters. */
-    private CompletionStage<LockCopy> copy(boolean contended) {
+    private CompletionStage<IncrementalLockCopy> copy(boolean contended) {
         return sequencer
                 .query(machine -> machine.startCopy(contended))
-                .thenCompose(copy -> complete(copy, LockCopy::advance));
+                .thenCompose(copy -> complete(copy, IncrementalLockCopy::advance));
     }
 
-    private CompletionStage<SessionCopy> copySessions() {
-        return sequencer.query(LockMachine::startSessionCopy).thenCompose(copy -> complete(copy, SessionCopy::advance));
+    private CompletionStage<IncrementalSessionCopy> copySessions() {
+        return sequencer.query(LockMachine::startSessionCopy).thenCompose(copy -> complete(copy, IncrementalSessionCopy::advance));
     }
 
     /** Makes the steps of a copy. The engine serves its clients between them. */
@@ -162,7 +162,7 @@ public final class Console {
     }
 
     /** The rates and the sessions belong to all identities together, so they are left out. */
-    private CompletionStage<Object> visibleOverview(Caller caller, LockCopy all, Executor threads) {
+    private CompletionStage<Object> visibleOverview(Caller caller, IncrementalLockCopy all, Executor threads) {
         Counts counts = new Counts();
         Stream<LockSummary> contended = visible(caller, all).peek(counts::add).filter(LockFilter.WAITED::matches);
         List<LockSummary> worst = first(contended, BY_WAITING_TIME, PAGE);
@@ -180,7 +180,7 @@ public final class Console {
                         threads);
     }
 
-    private CompletionStage<Contention> contention(LockCopy contended) {
+    private CompletionStage<Contention> contention(IncrementalLockCopy contended) {
         return contention(first(contended.stream(), BY_WAITING_TIME, PAGE), contended.size());
     }
 
@@ -520,7 +520,7 @@ public final class Console {
 
     // ------------------------------------------------------------------------------------------ searching
 
-    private static Stream<LockSummary> visible(Caller caller, LockCopy all) {
+    private static Stream<LockSummary> visible(Caller caller, IncrementalLockCopy all) {
         return caller.maySeeServer() ? all.stream() : all.stream().filter(lock -> caller.maySeeLock(lock.name()));
     }
 

@@ -1,7 +1,7 @@
 package io.claviger.server.admin;
 
-import io.claviger.engine.ActorNames;
-import io.claviger.engine.LockCopy;
+import io.claviger.engine.ActorNameQualifier;
+import io.claviger.engine.IncrementalLockCopy;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
@@ -32,7 +32,7 @@ final class StandBys {
 
     /** Returns the number of candidates that wait behind a leader. Blocks. */
     static int ofLeaders(RecordScan.Engine engine) {
-        LockCopy contended = engine.query(machine -> machine.startCopy(true));
+        IncrementalLockCopy contended = engine.query(machine -> machine.startCopy(true));
         boolean isComplete = false;
         while (!isComplete) {
             isComplete = engine.query(machine -> contended.advance());
@@ -63,6 +63,6 @@ final class StandBys {
     }
 
     private static boolean isCandidate(LockView.ClaimView claim) {
-        return Candidates.nameIn(ActorNames.shown(claim.actor())).isPresent();
+        return Candidates.nameIn(ActorNameQualifier.unqualify(claim.actor())).isPresent();
     }
 }

@@ -155,7 +155,7 @@ public final class Backup {
 
     /** Returns for how long a client of the old server may still rely on a lock. */
     public Duration longestLease() {
-        return Duration.ofNanos(machine.longestLeaseNanos());
+        return Duration.ofNanos(machine.maxLeaseNanos());
     }
 
     /**

@@ -2,7 +2,7 @@ package io.claviger.server.durable;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Retry;
+import io.claviger.engine.RetriedCommandId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +25,7 @@ final class Batch {
             @Nullable Command command, @Nullable Refusal refusal, CompletableFuture<Event.Reply> reply, int bytes) {}
 
     /** The rejection of a command. It holds only if no copy of the command has taken effect when its turn comes. */
-    record Refusal(Event.Rejected rejection, Retry retry) {}
+    record Refusal(Event.Rejected rejection, RetriedCommandId retry) {}
 
     private final List<Item> items = new ArrayList<>();
     private final List<byte[]> written = new ArrayList<>();

@@ -1,7 +1,7 @@
 package io.claviger.server.durable;
 
 import io.claviger.engine.Command;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.LockMachine;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,7 +26,7 @@ record CounterFloor(long wallMillis) {
      * @throws IOException if the clock is so far in the future that few tokens would be left
      */
     long start() throws IOException {
-        if (micros() > Limits.MAX_FLOOR) {
+        if (micros() > EngineLimits.MAX_FLOOR) {
             throw new IOException(wrongClock() + ". Set the clock first: tokens start at the wall clock");
         }
         return micros();
@@ -35,7 +35,7 @@ record CounterFloor(long wallMillis) {
     /** Returns the first command of a server that begins to lead. Warns if the command will not prevent a repetition. */
     Command raise(LockMachine machine) {
         long aheadMicros = Math.max(machine.lastIndex(), machine.lastToken()) - micros();
-        if (micros() > Limits.MAX_FLOOR) {
+        if (micros() > EngineLimits.MAX_FLOOR) {
             log.warn("Tokens are not raised to the wall clock, because {}. Correct the clock", wrongClock());
         } else if (aheadMicros > TimeUnit.MICROSECONDS.convert(TOLERANCE)) {
             log.warn(

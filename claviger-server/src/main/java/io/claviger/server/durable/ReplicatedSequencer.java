@@ -496,7 +496,7 @@ public final class ReplicatedSequencer implements Sequencer {
         }
         T found;
         try {
-            machine.showAt(clock.peekNanos());
+            machine.setQueryTime(clock.peekNanos());
             found = question.apply(machine);
         } catch (RuntimeException | Error broken) {
             log.error("A query failed", broken);

@@ -1,6 +1,6 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Permission;
@@ -14,14 +14,14 @@ enum Coverage {
     PART,
     WHOLE;
 
-    static Coverage of(Caller caller, Selection selection) {
+    static Coverage of(Caller caller, WatchSelection selection) {
         Need need = Need.toSee(selection);
         String start = selection.name();
         if (!selection.isPrefix()) {
             return need.isMet(caller, start) ? WHOLE : NONE;
         }
         if (caller.identity().mayAllUnder(Role.READ, start)
-                || (selection.ofLocks() && caller.identity().mayAllUnder(Role.LOCK, start))) {
+                || (selection.watchesLocks() && caller.identity().mayAllUnder(Role.LOCK, start))) {
             return WHOLE;
         }
         List<Permission> permissions = caller.identity().permissions();

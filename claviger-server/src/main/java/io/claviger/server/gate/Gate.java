@@ -1,10 +1,10 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.ActorNames;
+import io.claviger.engine.ActorNameQualifier;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Holdings;
-import io.claviger.engine.Limits;
+import io.claviger.engine.ClientHoldingsView;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.access.Caller;
@@ -129,7 +129,7 @@ public final class Gate {
         // Requests that the previous file allowed may still wait for the disk.
         confirmChange()
                 .thenCompose(applied -> sequencer.query(machine -> {
-                    machine.holdings().forgetPrefixes();
+                    machine.holdings().clearPrefixSums();
                     return List.copyOf(subscribers.keySet());
                 }))
                 .thenAccept(sessions -> dismissWaiters(sessions));
@@ -143,7 +143,7 @@ public final class Gate {
                 .thenAccept(waiters -> waiters.forEach(this::dismiss));
     }
 
-    private List<Holdings.Waiter> forbiddenWaiters(long session, Holdings holdings) {
+    private List<ClientHoldingsView.Waiter> forbiddenWaiters(long session, ClientHoldingsView holdings) {
         Subscriber subscriber = subscribers.get(session);
         return subscriber == null || subscriber.caller.mayAll(Role.LOCK)
                 ? List.of()
@@ -152,7 +152,7 @@ public final class Gate {
                         .toList();
     }
 
-    private void dismiss(Holdings.Waiter waiter) {
+    private void dismiss(ClientHoldingsView.Waiter waiter) {
         sequencer.submit(waiter.withdrawal()).thenAccept(reply -> {
             Subscriber subscriber = subscribers.get(reply.session());
             // If the lock was granted first, the grant stays (A4).
@@ -249,7 +249,7 @@ public final class Gate {
                         ask.leaseNanos(),
                         ask.waiting(),
                         ask.renewing(),
-                        ActorNames.of(caller.name(), ask.actor()),
+                        ActorNameQualifier.qualify(caller.name(), ask.actor()),
                         ask.minimumNanos());
             }
             if (command instanceof Command.Adopt adopt && isOwnActor(adopt.actor())) {
@@ -259,7 +259,7 @@ public final class Gate {
                         adopt.key(),
                         adopt.leaseNanos(),
                         adopt.renewing(),
-                        ActorNames.of(caller.name(), adopt.actor()));
+                        ActorNameQualifier.qualify(caller.name(), adopt.actor()));
             }
             return command instanceof Command.OpenSession open ? ownSession(open) : command;
         }
@@ -271,7 +271,7 @@ public final class Gate {
 
         private Command ownSession(Command.OpenSession open) {
             // An invalid label stays invalid, although the identity's prefix would cut it.
-            boolean valid = open.label().length() <= Limits.MAX_LABEL_LENGTH;
+            boolean valid = open.label().length() <= EngineLimits.MAX_LABEL_LENGTH;
             return new Command.OpenSession(
                     open.session(),
                     open.kind(),

@@ -1,6 +1,6 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Role;
@@ -37,8 +37,8 @@ public enum Need {
         this.role = role;
     }
 
-    static Need toSee(Selection selection) {
-        return selection.ofLocks() ? SEE_LOCK : READ_RECORD;
+    static Need toSee(WatchSelection selection) {
+        return selection.watchesLocks() ? SEE_LOCK : READ_RECORD;
     }
 
     /** Returns whether a caller may do this. Unlike {@link Gate#refusal}, it records nothing. */

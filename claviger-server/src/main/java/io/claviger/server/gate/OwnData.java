@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.Amount;
-import io.claviger.engine.Holdings;
+import io.claviger.engine.RecordUsage;
+import io.claviger.engine.ClientHoldingsView;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
@@ -50,8 +50,8 @@ final class OwnData {
     }
 
     /** Returns the records that count against the write of a key. */
-    Amount records(String key, Holdings holdings) {
-        Amount own = writable.amount(holdings);
+    RecordUsage records(String key, ClientHoldingsView holdings) {
+        RecordUsage own = writable.amount(holdings);
         for (String prefix : nestedRecords.sorted()) {
             if (!key.startsWith(prefix)) {
                 own = own.minus(holdings.recordsUnder(prefix));
@@ -61,7 +61,7 @@ final class OwnData {
     }
 
     /** Returns the approximate memory of the grants without a session that count against another one on a name. */
-    long bytesWithoutSession(String name, Holdings holdings) {
+    long bytesWithoutSession(String name, ClientHoldingsView holdings) {
         long all = holdings.bytesWithoutSession();
         if (--callsUntilScan < 0 || Math.abs(all - scannedBytes) > all / PART_FOR_SCAN) {
             grantBytes.clear();

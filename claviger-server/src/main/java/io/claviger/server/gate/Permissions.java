@@ -1,8 +1,8 @@
 package io.claviger.server.gate;
 
 import io.claviger.engine.Command;
-import io.claviger.engine.Guard;
-import io.claviger.engine.Holdings;
+import io.claviger.engine.RecordWriteGuard;
+import io.claviger.engine.ClientHoldingsView;
 import io.claviger.engine.OwnerKey;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.access.Caller;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class Permissions {
     private Permissions() {}
 
-    static @Nullable String denial(Caller caller, Command command, Holdings holdings) {
+    static @Nullable String denial(Caller caller, Command command, ClientHoldingsView holdings) {
         long session = command.origin().session();
         if (command instanceof Command.Acquire acquire) {
             return denial(caller, Need.LOCK, acquire.name());
@@ -55,19 +55,19 @@ final class Permissions {
     }
 
     /** A holder needs no role to renew or release its grant (A4). */
-    private static @Nullable String unlessOwn(Caller caller, long session, OwnerKey key, Holdings holdings) {
+    private static @Nullable String unlessOwn(Caller caller, long session, OwnerKey key, ClientHoldingsView holdings) {
         return isOwn(caller, session, holdings.sessionOf(key), holdings) ? null : ofKey(caller, key, holdings);
     }
 
     /** Returns whether the session of a grant is the caller's, or another one of its identity. */
-    static boolean isOwn(Caller caller, long session, long holder, Holdings holdings) {
+    static boolean isOwn(Caller caller, long session, long holder, ClientHoldingsView holdings) {
         return holder != 0
                 && (holder == session
                         || (!caller.address().isEmpty() && caller.address().equals(holdings.addressOf(holder))));
     }
 
     /** Checks a command that has only a key. The engine answers for a key that is not in use. */
-    private static @Nullable String ofKey(Caller caller, OwnerKey key, Holdings holdings) {
+    private static @Nullable String ofKey(Caller caller, OwnerKey key, ClientHoldingsView holdings) {
         String name = holdings.nameOf(key);
         if (name == null || caller.may(Role.LOCK, name)) {
             return null;
@@ -78,7 +78,7 @@ final class Permissions {
     }
 
     private static @Nullable String ofWrite(
-            Caller caller, long session, String key, Optional<Guard> guard, Holdings holdings) {
+            Caller caller, long session, String key, Optional<RecordWriteGuard> guard, ClientHoldingsView holdings) {
         if (isUnderItsOwner(key, guard)) {
             // A job records its result under its grant, even if it has lost the role meanwhile (A4).
             return isOwn(caller, session, holdings.sessionOf(guard.get()), holdings)
@@ -92,7 +92,7 @@ final class Permissions {
     }
 
     /** Returns whether a record belongs to the job or the pool whose lock guards the write. */
-    static boolean isUnderItsOwner(String key, Optional<Guard> guard) {
+    static boolean isUnderItsOwner(String key, Optional<RecordWriteGuard> guard) {
         return guard.isPresent()
                 && DerivedNames.ownerOfRecord(key)
                         .filter(guard.get().name()::equals)

@@ -1,9 +1,9 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.Amount;
-import io.claviger.engine.AuxiliarySessions;
+import io.claviger.engine.RecordUsage;
+import io.claviger.engine.AuxiliarySessionMarker;
 import io.claviger.engine.Command;
-import io.claviger.engine.Holdings;
+import io.claviger.engine.ClientHoldingsView;
 import io.claviger.engine.OwnerKey;
 import io.claviger.once.Once;
 import io.claviger.server.access.Caller;
@@ -44,14 +44,14 @@ final class Quota {
         private int session;
         private int claim;
         private long bytes;
-        private Amount growth = Amount.NONE;
+        private RecordUsage growth = RecordUsage.NONE;
         private @Nullable OwnerKey release;
 
         /** Reserves what a command needs. Returns the refusal as a sentence; null if the command is within the limits. */
         @Nullable
-        String take(Caller caller, Command command, Holdings holdings) {
+        String take(Caller caller, Command command, ClientHoldingsView holdings) {
             synchronized (Quota.this) {
-                Amount added = Share.growth(command, holdings);
+                RecordUsage added = Share.growth(command, holdings);
                 String beyondShare = share.denial(caller, command, added, holdings);
                 if (beyondShare != null
                         && !(command instanceof Command.PutRecord report && isReport(report, holdings))) {
@@ -61,7 +61,7 @@ final class Quota {
                 Identity identity = caller.identity();
                 Identity.Limits limits = identity.limits();
                 if (command instanceof Command.OpenSession open
-                        && !AuxiliarySessions.isOfWrite(open.session(), open.secret(), open.ttlNanos())) {
+                        && !AuxiliarySessionMarker.isWriteSession(open.session(), open.secret(), open.ttlNanos())) {
                     if (limits.sessions() != Identity.Limits.UNLIMITED
                             && sessionsOf(caller, holdings) >= limits.sessions()) {
                         return denial(caller, "sessions", limits.sessions(), "Close a client");
@@ -74,7 +74,7 @@ final class Quota {
                     }
                     claim = 1;
                 } else if (command instanceof Command.PutRecord put) {
-                    long more = Holdings.recordBytes(put) - holdings.recordBytes(put.key());
+                    long more = ClientHoldingsView.recordBytes(put) - holdings.recordBytes(put.key());
                     if (more > 0 && !isReport(put, holdings) && !hasRoom(identity, more, holdings)) {
                         return denial(caller, "record-bytes", limits.recordBytes(), "Delete a record");
                     }
@@ -110,7 +110,7 @@ final class Quota {
         }
     }
 
-    private long sessionsOf(Caller caller, Holdings holdings) {
+    private long sessionsOf(Caller caller, ClientHoldingsView holdings) {
         return sessions
                 + (caller.address().isEmpty()
                         ? holdings.sessions(Quota::isShared)
@@ -122,7 +122,7 @@ final class Quota {
     }
 
     /** A grant without a session counts for each identity that may lock its name. Otherwise hand-offs would escape. */
-    private boolean isAtClaimLimit(Caller caller, Command command, Holdings holdings, long limit) {
+    private boolean isAtClaimLimit(Caller caller, Command command, ClientHoldingsView holdings, long limit) {
         long inSessions =
                 caller.address().isEmpty() ? holdings.claims(Quota::isShared) : holdings.claims(caller.address());
         // An adoption only moves a grant that is counted already.
@@ -132,14 +132,14 @@ final class Quota {
     }
 
     /** A job that has begun may always record its end. Otherwise it would run again. */
-    private static boolean isReport(Command.PutRecord put, Holdings holdings) {
+    private static boolean isReport(Command.PutRecord put, ClientHoldingsView holdings) {
         return Permissions.isUnderItsOwner(put.key(), put.guard())
                 && holdings.recordBytes(put.key()) > 0
                 && put.value().length() <= MAX_REPORT_BYTES;
     }
 
     @SuppressWarnings("ReferenceEquality") // Each version of an entry is one object.
-    private boolean hasRoom(Identity identity, long more, Holdings holdings) {
+    private boolean hasRoom(Identity identity, long more, ClientHoldingsView holdings) {
         long limit = identity.limits().recordBytes();
         if (limit == Identity.Limits.UNLIMITED) {
             return true;

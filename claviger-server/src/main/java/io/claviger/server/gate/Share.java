@@ -1,10 +1,10 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.Amount;
-import io.claviger.engine.AuxiliarySessions;
+import io.claviger.engine.RecordUsage;
+import io.claviger.engine.AuxiliarySessionMarker;
 import io.claviger.engine.Command;
-import io.claviger.engine.Holdings;
-import io.claviger.engine.Limits;
+import io.claviger.engine.ClientHoldingsView;
+import io.claviger.engine.EngineLimits;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Reserve;
@@ -27,10 +27,10 @@ final class Share {
     private static final long WRITE_BYTES = 800;
 
     /** With more free memory than this, the number of grants without a session would run out before their memory. */
-    private static final long MAX_FREE_BYTES = 512L * Limits.MAX_CLAIMS_PER_SESSION;
+    private static final long MAX_FREE_BYTES = 512L * EngineLimits.MAX_CLAIMS_PER_SESSION;
 
     /** The growth by accepted commands that still wait for the disk. */
-    private Amount pending = Amount.NONE;
+    private RecordUsage pending = RecordUsage.NONE;
 
     private @Nullable OwnData data;
 
@@ -44,29 +44,29 @@ final class Share {
     }
 
     /** Returns what a command adds at most. */
-    static Amount growth(Command command, Holdings holdings) {
+    static RecordUsage growth(Command command, ClientHoldingsView holdings) {
         if (command instanceof Command.PutRecord put) {
             long before = holdings.recordBytes(put.key());
-            return new Amount(before == 0 ? 1 : 0, Math.max(0, Holdings.recordBytes(put) - before));
+            return new RecordUsage(before == 0 ? 1 : 0, Math.max(0, ClientHoldingsView.recordBytes(put) - before));
         }
-        return concerns(command) ? new Amount(0, CommandBytes.of(command)) : Amount.NONE;
+        return concerns(command) ? new RecordUsage(0, CommandBytes.of(command)) : RecordUsage.NONE;
     }
 
-    void begin(Amount growth) {
+    void begin(RecordUsage growth) {
         pending = pending.plus(growth);
     }
 
-    void end(Amount growth) {
+    void end(RecordUsage growth) {
         pending = pending.minus(growth);
     }
 
     /** Returns the refusal of a command as a sentence; null if the command leaves enough to the others. */
     @Nullable
-    String denial(Caller caller, Command command, Amount growth, Holdings holdings) {
+    String denial(Caller caller, Command command, RecordUsage growth, ClientHoldingsView holdings) {
         if (growth.bytes() == 0) {
             return null;
         }
-        Amount more = pending.plus(growth);
+        RecordUsage more = pending.plus(growth);
         if (command instanceof Command.OpenSession open) {
             return ofSession(caller, open, more.bytes(), holdings);
         }
@@ -86,17 +86,17 @@ final class Share {
                         "Wait until some end, or raise the heap with -Xmx");
     }
 
-    private @Nullable String ofWrite(Caller caller, String key, Amount growth, long inSessions, Holdings holdings) {
-        Amount room = holdings.freeRecords();
+    private @Nullable String ofWrite(Caller caller, String key, RecordUsage growth, long inSessions, ClientHoldingsView holdings) {
+        RecordUsage room = holdings.freeRecords();
         if (growth.count() > room.count() || growth.bytes() > Math.min(room.bytes(), holdings.freeBytes())) {
             // The server is full for all identities, and says so itself.
             return null;
         }
         int part = DerivedNames.ownerOfRecord(key).isPresent() ? PART_FOR_JOBS : 1;
-        Amount more = pending.plus(growth);
-        Amount free = room.minus(more);
+        RecordUsage more = pending.plus(growth);
+        RecordUsage free = room.minus(more);
         long freeBytes = holdings.freeBytes() - holdings.bytesWithoutSession() - more.bytes();
-        Predicate<Amount> fits = own -> Reserve.isLeft(own.count() / part, free.count())
+        Predicate<RecordUsage> fits = own -> Reserve.isLeft(own.count() / part, free.count())
                 && Reserve.isLeft(own.bytes() / part, free.bytes())
                 && Reserve.isLeft((own.bytes() + inSessions) / part, freeBytes);
         return fits.test(holdings.records().plus(more))
@@ -105,10 +105,10 @@ final class Share {
                 : sentence(caller, "memory for records", "Delete some, or raise the heap with -Xmx");
     }
 
-    private static @Nullable String ofSession(Caller caller, Command.OpenSession open, long more, Holdings holdings) {
+    private static @Nullable String ofSession(Caller caller, Command.OpenSession open, long more, ClientHoldingsView holdings) {
         long writes = holdings.writes(open.address());
         long sessions = holdings.sessions(open.address());
-        if (!AuxiliarySessions.isOfWrite(open.session(), open.secret(), open.ttlNanos())) {
+        if (!AuxiliarySessionMarker.isWriteSession(open.session(), open.secret(), open.ttlNanos())) {
             return Reserve.isLeft(sessions, holdings.freeSessions())
                     ? null
                     : sentence(caller, "sessions", "Close a client");
@@ -128,7 +128,7 @@ final class Share {
      * The engine counts all grants without a session as one address, which may use as much as is free. An identity gets half of
      * that, so that there is room even if it also fills its share with other locks.
      */
-    private boolean mayOutlastSession(Caller caller, @Nullable String name, long more, Holdings holdings) {
+    private boolean mayOutlastSession(Caller caller, @Nullable String name, long more, ClientHoldingsView holdings) {
         long all = holdings.bytesWithoutSession();
         long room = (Math.min(holdings.freeBytes(), MAX_FREE_BYTES) - all - 3 * more) / 2;
         return name == null || all <= room || data(caller).bytesWithoutSession(name, holdings) <= room;

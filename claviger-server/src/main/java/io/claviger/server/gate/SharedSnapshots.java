@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
 import io.claviger.engine.ChangeCursor;
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.engine.WatchSnapshot;
 import java.lang.ref.WeakReference;
 import java.util.LinkedHashMap;
@@ -22,7 +22,7 @@ final class SharedSnapshots {
      *
      * @param roles the digest of the roles that hide some of the names; 0 if none is hidden
      */
-    record Subject(Selection selection, long roles) {}
+    record Subject(WatchSelection selection, long roles) {}
 
     /** Returns a snapshot that is still right for a cursor. */
     Optional<WatchSnapshot> find(Subject subject, ChangeCursor reader) {

@@ -1,6 +1,6 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Reserve;
 import java.util.HashMap;
@@ -22,18 +22,18 @@ final class WatchLimits {
 
     private static final class Limit {
         final long most;
-        final ToLongFunction<Selection> cost;
+        final ToLongFunction<WatchSelection> cost;
         final String words;
         final Map<String, Long> byIdentity = new HashMap<>();
         long used;
 
-        Limit(long most, ToLongFunction<Selection> cost, String words) {
+        Limit(long most, ToLongFunction<WatchSelection> cost, String words) {
             this.most = most;
             this.cost = cost;
             this.words = words;
         }
 
-        Optional<String> refusal(Caller caller, Selection selection) {
+        Optional<String> refusal(Caller caller, WatchSelection selection) {
             long more = cost.applyAsLong(selection);
             long own = byIdentity.getOrDefault(caller.name(), 0L);
             if (used + more > most) {
@@ -63,7 +63,7 @@ final class WatchLimits {
     }
 
     /** Counts a new watch, or returns why there is no room for it. */
-    Optional<String> take(Caller caller, Selection selection) {
+    Optional<String> take(Caller caller, WatchSelection selection) {
         Optional<String> refusal = limits.stream()
                 .flatMap(limit -> limit.refusal(caller, selection).stream())
                 .findFirst();
@@ -73,7 +73,7 @@ final class WatchLimits {
         return refusal;
     }
 
-    void giveBack(Caller caller, Selection selection) {
+    void giveBack(Caller caller, WatchSelection selection) {
         limits.forEach(limit -> limit.count(caller, -limit.cost.applyAsLong(selection)));
     }
 }

@@ -4,8 +4,8 @@ import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.ChangeCursor;
 import io.claviger.engine.ChangeLog;
 import io.claviger.engine.KeyFilter;
-import io.claviger.engine.Selection;
-import io.claviger.engine.SnapshotSize;
+import io.claviger.engine.WatchSelection;
+import io.claviger.engine.WatchSnapshotLimiter;
 import io.claviger.engine.WatchSnapshot;
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.SharedSnapshots.Subject;
@@ -155,7 +155,7 @@ public final class Watches {
     public final class Watcher implements WatchTurns.Taker {
         private final Owner owner;
         private final long id;
-        private final Selection selection;
+        private final WatchSelection selection;
         private long position;
         private long view;
         private @Nullable ChangeCursor cursor;
@@ -274,7 +274,7 @@ public final class Watches {
             }
             KeyFilter<String> visible = coverage == Coverage.WHOLE
                     ? KeyFilter.all()
-                    : selection.ofLocks() ? caller.visibleLocks() : caller.visibleRecords();
+                    : selection.watchesLocks() ? caller.visibleLocks() : caller.visibleRecords();
             Optional<ChangeBatch> changes = from.changes(visible);
             return changes.isPresent()
                     ? answer(from, changes.get(), changes.get(), evenIfEmpty)
@@ -284,7 +284,7 @@ public final class Watches {
         private Optional<Response.OfWatch> answerWithSnapshot(ChangeCursor from, KeyFilter<String> visible) {
             Optional<WatchSnapshot> found = snapshots.find(subject(), from);
             if (found.isEmpty()) {
-                boolean scans = selection.ofLocks() && selection.isPrefix();
+                boolean scans = selection.watchesLocks() && selection.isPrefix();
                 if (scans && !turns.mayScan(this)) {
                     return Optional.empty();
                 }
@@ -298,7 +298,7 @@ public final class Watches {
             }
             return found.isPresent()
                     ? answer(from, found.get().batch(), found.get(), true)
-                    : refused(Reason.TOO_LARGE, SnapshotSize.TOO_LARGE);
+                    : refused(Reason.TOO_LARGE, WatchSnapshotLimiter.TOO_LARGE);
         }
 
         private Optional<Response.OfWatch> answer(

@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.Amount;
-import io.claviger.engine.Holdings;
+import io.claviger.engine.RecordUsage;
+import io.claviger.engine.ClientHoldingsView;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
@@ -44,10 +44,10 @@ record WritableRecords(List<String> prefixes, List<String> keys) {
         return prefixes.stream().anyMatch(key::startsWith);
     }
 
-    Amount amount(Holdings holdings) {
+    RecordUsage amount(ClientHoldingsView holdings) {
         return Stream.concat(
                         prefixes.stream().map(holdings::recordsUnder),
-                        keys.stream().map(holdings::recordBytes).map(bytes -> new Amount(Long.signum(bytes), bytes)))
-                .reduce(Amount.NONE, Amount::plus);
+                        keys.stream().map(holdings::recordBytes).map(bytes -> new RecordUsage(Long.signum(bytes), bytes)))
+                .reduce(RecordUsage.NONE, RecordUsage::plus);
     }
 }

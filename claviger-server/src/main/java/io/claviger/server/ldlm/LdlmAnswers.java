@@ -2,7 +2,7 @@ package io.claviger.server.ldlm;
 
 import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Rejection;
 import io.claviger.protocol.ldlm.Error;
 import io.claviger.protocol.ldlm.ErrorCode;
@@ -73,12 +73,12 @@ final class LdlmAnswers {
             case CAPACITY_MISMATCH -> SIZE_MISMATCH;
             case INVALID_CAPACITY, INVALID_PERMITS -> INVALID_SIZE;
             case UNKNOWN_SESSION -> NO_SESSION;
-            case INVALID_NAME -> unknown("a lock name has at most " + Limits.MAX_NAME_LENGTH + " characters");
+            case INVALID_NAME -> unknown("a lock name has at most " + EngineLimits.MAX_NAME_LENGTH + " characters");
             case TOO_MANY_WAITERS ->
-                unknown("the lock has " + Limits.MAX_WAITERS_PER_NAME + " waiters, the most allowed");
-            case TOO_MANY_SESSIONS -> unknown("there are " + Limits.MAX_SESSIONS + " sessions, the most allowed");
+                unknown("the lock has " + EngineLimits.MAX_WAITERS_PER_NAME + " waiters, the most allowed");
+            case TOO_MANY_SESSIONS -> unknown("there are " + EngineLimits.MAX_SESSIONS + " sessions, the most allowed");
             case TOO_MANY_CLAIMS ->
-                unknown("the session has " + Limits.MAX_CLAIMS_PER_SESSION + " locks and waiters, the most allowed");
+                unknown("the session has " + EngineLimits.MAX_CLAIMS_PER_SESSION + " locks and waiters, the most allowed");
             case NO_MEMORY, NO_STORAGE -> unknown(EngineErrorTranslator.describe(rejected.reason()));
             default -> unknown("the request was refused: " + words(rejected.reason()));
         };

@@ -2,7 +2,7 @@ package io.claviger.server.limits;
 
 import io.claviger.engine.ChangeLog;
 import io.claviger.engine.Command;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.wire.Protocol;
 
 /**
@@ -25,7 +25,7 @@ public record MemoryPlan(long heap) {
 
     /** Returns the part of {@link #state()} that records may take. */
     public long records() {
-        return Math.min(heap / 4, Limits.MAX_RECORD_BYTES);
+        return Math.min(heap / 4, EngineLimits.MAX_RECORD_BYTES);
     }
 
     /** Returns the command that gives an engine its limits. */
@@ -35,7 +35,7 @@ public record MemoryPlan(long heap) {
 
     /** Returns what unacknowledged replies may add to a full state. */
     public long replies() {
-        return Limits.replyBytes(state());
+        return EngineLimits.replyBytes(state());
     }
 
     /** Returns the limit of connections, with the HTTP calls that wait on them. */

@@ -288,7 +288,7 @@ public final class LockRequests {
     /** Returns the outcome of a call that a notice has woken. */
     private static Outcome after(Event.Notice notice, Outcome found) {
         if (notice instanceof Event.Dismissed dismissed) {
-            return new Outcome.Refused(dismissed.asRefusal());
+            return new Outcome.Refused(dismissed.asRejection());
         }
         if (found instanceof Outcome.Queued queued) {
             return new Outcome.Queued(queued.name(), notice instanceof Event.Granted);

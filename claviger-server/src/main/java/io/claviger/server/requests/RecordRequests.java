@@ -1,6 +1,6 @@
 package io.claviger.server.requests;
 
-import io.claviger.engine.AuxiliarySessions;
+import io.claviger.engine.AuxiliarySessionMarker;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
@@ -73,12 +73,12 @@ public final class RecordRequests {
                 new Digest("key").add(from.owner()).add(idempotencyKey).finish();
         long session = ofKey.getLong();
         ByteBuffer ofWrite = write.fingerprint(ofKey.getLong());
-        OwnerKey secret = AuxiliarySessions.secret(session, ofWrite.getLong());
+        OwnerKey secret = AuxiliarySessionMarker.secret(session, ofWrite.getLong());
         int epoch = 2 + (ofWrite.getInt() >>> 2);
         return call(
                 from,
                 engine -> ifAllowed(engine, session, write, () -> {
-                    Command open = engine.open(session, SessionKind.TIMED, AuxiliarySessions.WRITE_NANOS, secret, "");
+                    Command open = engine.open(session, SessionKind.TIMED, AuxiliarySessionMarker.WRITE_NANOS, secret, "");
                     CompletionStage<Event.Reply> attached = Engine.inSession(
                             write.isDueAtALimit() ? engine.submitBeyondLimits(open) : engine.submit(open),
                             engine.submit(new Command.AttachSession(session, secret, epoch)));

@@ -2,7 +2,7 @@ package io.claviger.server.requests;
 
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
-import io.claviger.engine.Guard;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
 import io.claviger.internal.DerivedNames;
 import java.nio.ByteBuffer;
@@ -16,7 +16,7 @@ import java.util.Optional;
  * @param expected the version that the record must have, {@link Command#ABSENT} or {@link Command#ANY_VERSION}
  * @param guard the grant that must be held; empty for none
  */
-public record RecordWrite(String key, Optional<Bytes> value, long ttlNanos, long expected, Optional<Guard> guard) {
+public record RecordWrite(String key, Optional<Bytes> value, long ttlNanos, long expected, Optional<RecordWriteGuard> guard) {
 
     Command command(Origin origin) {
         return value.<Command>map(bytes -> new Command.PutRecord(origin, key, bytes, ttlNanos, expected, guard))
@@ -26,7 +26,7 @@ public record RecordWrite(String key, Optional<Bytes> value, long ttlNanos, long
     /** Returns whether the write must work for an identity at its limit: a deletion (A5), or a job's own record. */
     boolean isDueAtALimit() {
         return value.isEmpty()
-                || guard.map(Guard::name)
+                || guard.map(RecordWriteGuard::name)
                         .filter(lock -> DerivedNames.ownerOfRecord(key).equals(Optional.of(lock)))
                         .isPresent();
     }
@@ -40,8 +40,8 @@ public record RecordWrite(String key, Optional<Bytes> value, long ttlNanos, long
                 .add(value.orElse(Bytes.EMPTY).toArray())
                 .add(ttlNanos)
                 .add(expected)
-                .add(guard.map(Guard::name).orElse(""))
-                .add(guard.map(Guard::token).orElse(0L))
+                .add(guard.map(RecordWriteGuard::name).orElse(""))
+                .add(guard.map(RecordWriteGuard::token).orElse(0L))
                 .finish();
     }
 }

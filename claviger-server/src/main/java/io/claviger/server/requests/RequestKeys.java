@@ -1,6 +1,6 @@
 package io.claviger.server.requests;
 
-import io.claviger.engine.AuxiliarySessions;
+import io.claviger.engine.AuxiliarySessionMarker;
 import io.claviger.engine.OwnerKey;
 import java.nio.ByteBuffer;
 
@@ -39,7 +39,7 @@ record RequestKeys(String owner, long holding, long waiting, OwnerKey grant, Own
                 .add(terms.label())
                 .add(terms.actor())
                 .finish();
-        return new Secrets(key(bits), AuxiliarySessions.secret(waiting, bits.getLong()));
+        return new Secrets(key(bits), AuxiliarySessionMarker.secret(waiting, bits.getLong()));
     }
 
     /** The secrets of the sessions of a request. */

@@ -1,6 +1,6 @@
 package io.claviger.server.requests;
 
-import io.claviger.engine.KeyedClaim;
+import io.claviger.engine.ClaimLookupResult;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView.ClaimView;
 import java.util.Objects;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param found the claim of the request; null if it has none
  * @param hasWaitingSession whether the session of the waiter is live
  */
-record RequestState(Stage stage, @Nullable KeyedClaim found, boolean hasWaitingSession) {
+record RequestState(Stage stage, @Nullable ClaimLookupResult found, boolean hasWaitingSession) {
 
     /** The stages of a request, in their order. */
     enum Stage {
@@ -34,7 +34,7 @@ record RequestState(Stage stage, @Nullable KeyedClaim found, boolean hasWaitingS
     }
 
     static RequestState read(LockMachine machine, RequestKeys keys) {
-        KeyedClaim claim = machine.claim(keys.grant())
+        ClaimLookupResult claim = machine.claim(keys.grant())
                 .or(() -> machine.claim(keys.waiter()))
                 .or(() -> machine.claim(keys.ticket()))
                 .orElse(null);
@@ -65,7 +65,7 @@ record RequestState(Stage stage, @Nullable KeyedClaim found, boolean hasWaitingS
     }
 
     /** Returns the claim. Every stage but {@link Stage#NONE} has one. */
-    KeyedClaim claim() {
+    ClaimLookupResult claim() {
         return Objects.requireNonNull(found);
     }
 

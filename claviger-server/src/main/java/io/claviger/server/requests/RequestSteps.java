@@ -6,7 +6,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Command.Renewing;
 import io.claviger.engine.Command.Waiting;
 import io.claviger.engine.Event;
-import io.claviger.engine.KeyedClaim;
+import io.claviger.engine.ClaimLookupResult;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
@@ -147,14 +147,14 @@ final class RequestSteps {
             case READY, PARKED -> new Outcome.Queued(state.claim().name(), true);
             case REVOKED -> Plain.REVOKED;
             case HELD -> {
-                KeyedClaim claim = state.claim();
+                ClaimLookupResult claim = state.claim();
                 long left = claim.view().leaseLeftNanos();
                 yield left == 0 ? Plain.LOST : held(claim.name(), claim.view().token(), claim.leaseNanos(), left);
             }
         };
     }
 
-    private CompletionStage<Outcome> renew(KeyedClaim claim) {
+    private CompletionStage<Outcome> renew(ClaimLookupResult claim) {
         return engine.submit(new Command.Renew(holding, keys.grant(), 0))
                 .thenApply(reply -> reply instanceof Event.Renewed renewed
                         ? held(claim.name(), renewed.token(), renewed.leaseNanos(), renewed.leaseNanos())

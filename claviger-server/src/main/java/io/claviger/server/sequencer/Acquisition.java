@@ -142,7 +142,7 @@ public final class Acquisition {
         if (state == State.WAITING) {
             stopWaiting();
             state = State.OVER;
-            outcome.refused(dismissed.asRefusal());
+            outcome.refused(dismissed.asRejection());
         }
     }
 

@@ -1,8 +1,8 @@
 package io.claviger.server.sequencer;
 
 import io.claviger.engine.Command;
-import io.claviger.engine.Guard;
-import io.claviger.engine.Limits;
+import io.claviger.engine.RecordWriteGuard;
+import io.claviger.engine.EngineLimits;
 import java.util.Optional;
 
 /**
@@ -47,10 +47,10 @@ public final class CommandBytes {
 
     /** Returns the most memory of the label, which a grant with a minimum time keeps. */
     private static int label() {
-        return 2 * Limits.MAX_LABEL_LENGTH;
+        return 2 * EngineLimits.MAX_LABEL_LENGTH;
     }
 
-    private static int guard(Optional<Guard> guard) {
+    private static int guard(Optional<RecordWriteGuard> guard) {
         return guard.isPresent() ? text(guard.get().name()) : 0;
     }
 }

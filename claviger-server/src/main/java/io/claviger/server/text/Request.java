@@ -1,6 +1,6 @@
 package io.claviger.server.text;
 
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.OwnerKey;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
@@ -154,7 +154,7 @@ final class Request {
             long fraction = digits(param, point + 1, end);
             millis += decimals == 1 ? fraction * 100 : decimals == 2 ? fraction * 10 : fraction;
         }
-        if (millis > Limits.MAX_LEASE_NANOS / NANOS_PER_MILLI) {
+        if (millis > EngineLimits.MAX_LEASE_NANOS / NANOS_PER_MILLI) {
             throw invalid(param);
         }
         return millis * NANOS_PER_MILLI;

@@ -258,7 +258,7 @@ final class SessionMode implements LineHandler {
         } else if (notice instanceof Event.Dismissed dismissed) {
             PendingLock pending = pendingByKey.get(dismissed.key());
             if (pending != null) {
-                pending.asked(dismissed.asRefusal());
+                pending.asked(dismissed.asRejection());
             }
         } else if (notice instanceof Event.Lost lost) {
             lost(lost);

@@ -2,7 +2,7 @@ package io.claviger.server.text;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
@@ -204,10 +204,10 @@ final class TextSession {
 
     /** Returns as much of a label as the engine accepts. */
     static String cut(String label) {
-        if (label.length() <= Limits.MAX_LABEL_LENGTH) {
+        if (label.length() <= EngineLimits.MAX_LABEL_LENGTH) {
             return label;
         }
-        int end = Limits.MAX_LABEL_LENGTH;
+        int end = EngineLimits.MAX_LABEL_LENGTH;
         // Do not cut a surrogate pair in half.
         return label.substring(0, Character.isHighSurrogate(label.charAt(end - 1)) ? end - 1 : end);
     }

@@ -4,7 +4,7 @@ import io.claviger.engine.ByteReader;
 import io.claviger.engine.Command;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
@@ -214,7 +214,7 @@ public final class NativeStream {
 
     private void checkNumber(long number) {
         boolean first = state == State.NEW;
-        if (first ? number < 1 || number >= Limits.MAX_NUMBER : number != received + 1) {
+        if (first ? number < 1 || number >= EngineLimits.MAX_NUMBER : number != received + 1) {
             throw new CorruptDataException(
                     "frame number " + number + " instead of " + (first ? "one from 1" : received + 1));
         }

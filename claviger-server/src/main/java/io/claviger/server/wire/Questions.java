@@ -1,7 +1,7 @@
 package io.claviger.server.wire;
 
 import io.claviger.engine.Bytes;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
 import io.claviger.engine.LockView.ClaimView;
@@ -86,7 +86,7 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
     }
 
     private static Response holders(LockMachine machine, Request.FindHolders find) {
-        List<ClaimView> grants = machine.holders(find.name(), Limits.MAX_HOLDERS_TOLD).stream()
+        List<ClaimView> grants = machine.holders(find.name(), EngineLimits.MAX_HOLDERS_REPORTED).stream()
                 .map(Questions::withoutKey)
                 .toList();
         return new Response.Holders(find.sequence(), fitting(grants, Questions::length));

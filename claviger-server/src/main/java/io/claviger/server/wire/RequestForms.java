@@ -2,7 +2,7 @@ package io.claviger.server.wire;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Request;
 import io.claviger.wire.Request.Apply;
@@ -46,7 +46,7 @@ final class RequestForms {
                         || request instanceof Request.OfWatch)
                 && !(request instanceof Apply apply && apply.command() instanceof Command.RenewSession);
         long sequence = request.sequence();
-        if (numbered ? sequence < 1 || sequence >= Limits.MAX_NUMBER : sequence != 0) {
+        if (numbered ? sequence < 1 || sequence >= EngineLimits.MAX_NUMBER : sequence != 0) {
             throw new CorruptDataException("the sequence number " + sequence + " is not allowed for this request");
         }
     }

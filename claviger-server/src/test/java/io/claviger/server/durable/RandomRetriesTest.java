@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
@@ -102,7 +102,7 @@ class RandomRetriesTest {
                     }
                 }
                 case FILL_DISK -> sequencer.diskFull(true);
-                case FILL_MEMORY -> submit(new Command.LimitMemory(Limits.MAX_RECORD_BYTES, 0));
+                case FILL_MEMORY -> submit(new Command.LimitMemory(EngineLimits.MAX_RECORD_BYTES, 0));
                 case STALL_DISK -> log.fast = false;
                 case HEAL -> heal();
             }
@@ -150,7 +150,7 @@ class RandomRetriesTest {
             log.fast = true;
             log.write();
             sequencer.diskFull(false);
-            submit(new Command.LimitMemory(Limits.MAX_RECORD_BYTES, Long.MAX_VALUE));
+            submit(new Command.LimitMemory(EngineLimits.MAX_RECORD_BYTES, Long.MAX_VALUE));
         }
 
         void judge() {

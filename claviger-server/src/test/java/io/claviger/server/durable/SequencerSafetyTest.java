@@ -8,7 +8,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.EndedGrant;
 import io.claviger.engine.EngineObserver;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
@@ -136,7 +136,7 @@ class SequencerSafetyTest implements EngineObserver {
     void S12_largeWritesOfOneTurnFitTheEntriesOfALog() {
         answer(open(1, SessionKind.TIMED));
         for (int i = 0; i < 4; i++) {
-            var unused = sequencer.submit(put("key-" + i, Limits.MAX_VALUE_BYTES));
+            var unused = sequencer.submit(put("key-" + i, EngineLimits.MAX_VALUE_BYTES));
         }
         turn();
 
@@ -168,7 +168,7 @@ class SequencerSafetyTest implements EngineObserver {
 
     @Test
     void S12_aClusterBeginsWithTheRecordsLocksAndTokensOfItsSingleServer(@TempDir Path data) throws IOException {
-        LockMachine single = new LockMachine(Limits.MAX_FLOOR, 1);
+        LockMachine single = new LockMachine(EngineLimits.MAX_FLOOR, 1);
         for (Command command : List.of(open(1, SessionKind.TIMED), acquire(1, "a", 1, 0), put("a", 1))) {
             single.apply(single.lastIndex() + 1, 0, command);
         }

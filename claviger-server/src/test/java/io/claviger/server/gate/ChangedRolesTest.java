@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.engine.Event;
-import io.claviger.engine.Guard;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.OwnerKey;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.AccessServer;
@@ -66,8 +66,8 @@ class ChangedRolesTest {
         try (AccessServer server = start(durable);
                 TestConnection team = server.open("team")) {
             OwnerKey key = key();
-            Optional<Guard> guard =
-                    Optional.of(new Guard("t/1", ((Event.Granted) team.apply(acquire("t/1", key))).token()));
+            Optional<RecordWriteGuard> guard =
+                    Optional.of(new RecordWriteGuard("t/1", ((Event.Granted) team.apply(acquire("t/1", key))).token()));
             server.change(REDUCED, OPS);
             assertThat(team.apply(renew(key))).isInstanceOf(Event.Renewed.class);
             assertThat(team.apply(put(DerivedNames.onceRecord("t/1", "v"), "done", guard)))

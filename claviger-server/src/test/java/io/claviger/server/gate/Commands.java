@@ -2,7 +2,7 @@ package io.claviger.server.gate;
 
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
-import io.claviger.engine.Guard;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import java.nio.charset.StandardCharsets;
@@ -57,7 +57,7 @@ public final class Commands {
         return put(key, value, Optional.empty());
     }
 
-    public static Command put(String key, String value, Optional<Guard> guard) {
+    public static Command put(String key, String value, Optional<RecordWriteGuard> guard) {
         return new Command.PutRecord(
                 Origin.NONE, key, Bytes.copyOf(value.getBytes(StandardCharsets.UTF_8)), 0, Command.ANY_VERSION, guard);
     }
@@ -66,7 +66,7 @@ public final class Commands {
         return delete(key, Optional.empty());
     }
 
-    public static Command delete(String key, Optional<Guard> guard) {
+    public static Command delete(String key, Optional<RecordWriteGuard> guard) {
         return new Command.DeleteRecord(Origin.NONE, key, Command.ANY_VERSION, guard);
     }
 }

@@ -1,6 +1,6 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.Guard;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
@@ -106,8 +106,8 @@ public final class PermissionTable {
             return name + "-free";
         }
 
-        public Guard guard() {
-            return new Guard(name, token);
+        public RecordWriteGuard guard() {
+            return new RecordWriteGuard(name, token);
         }
     }
 }

@@ -15,7 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Guard;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.LockView;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordView;
@@ -165,7 +165,7 @@ class SecrecyTest {
             for (Event reply : List.of(
                     guest.apply(acquire("hr")),
                     guest.apply(put("hr", "y")),
-                    guest.apply(put("a", "y", Optional.of(new Guard("hr", 1)))),
+                    guest.apply(put("a", "y", Optional.of(new RecordWriteGuard("hr", 1)))),
                     guest.apply(delete("hr")),
                     admin.apply(revoke("hr")))) {
                 denials.add(((Event.Rejected) reply).denial());

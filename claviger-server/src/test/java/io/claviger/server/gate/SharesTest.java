@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Guard;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.internal.DerivedNames;
@@ -96,7 +96,7 @@ class SharesTest {
             String job = identity + "/" + key.low() + "j".repeat(200);
             Event granted = client.apply(lasting(job, key));
             assertThat(granted).isInstanceOf(Event.Granted.class);
-            Optional<Guard> guard = Optional.of(new Guard(job, ((Event.Granted) granted).token()));
+            Optional<RecordWriteGuard> guard = Optional.of(new RecordWriteGuard(job, ((Event.Granted) granted).token()));
             assertThat(client.apply(put(DerivedNames.onceRecord(job, "day"), "running", guard)))
                     .isInstanceOf(Event.RecordPut.class);
             assertThat(client.apply(handOff(key, key()))).isInstanceOf(Event.HandedOff.class);

@@ -3,7 +3,7 @@ package io.claviger.server.gate;
 import static io.claviger.server.AccessServer.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
 import io.claviger.wire.Request;
@@ -42,7 +42,7 @@ class WatchRolesTest {
             """;
 
     private static Response watch(TestConnection client, boolean ofLocks, String prefix) {
-        client.send(new Request.Watch(1, new Selection(ofLocks, prefix, true), 0, 0));
+        client.send(new Request.Watch(1, new WatchSelection(ofLocks, prefix, true), 0, 0));
         return client.next();
     }
 
@@ -62,7 +62,7 @@ class WatchRolesTest {
             Response.Changes first = (Response.Changes) watch(team, false, "config/");
             server.change(identity("team", "jobs/*=lock"));
             team.send(new Request.Watch(
-                    1, new Selection(false, "config/", true), first.batch().position(), first.view()));
+                    1, new WatchSelection(false, "config/", true), first.batch().position(), first.view()));
             assertThat(team.next())
                     .isEqualTo(new Response.WatchRefused(
                             1,

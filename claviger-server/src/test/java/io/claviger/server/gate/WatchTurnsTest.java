@@ -2,7 +2,7 @@ package io.claviger.server.gate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.server.gate.SharedSnapshots.Subject;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ class WatchTurnsTest {
 
         @Override
         public Subject subject() {
-            return new Subject(new Selection(true, identity(), true), 0);
+            return new Subject(new WatchSelection(true, identity(), true), 0);
         }
 
         @Override

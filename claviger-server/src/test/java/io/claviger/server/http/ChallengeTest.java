@@ -2,7 +2,7 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
 import java.net.Authenticator;
@@ -48,7 +48,7 @@ class ChallengeTest {
         };
         String[][] calls = {
             {"PUT", "/api/v1/" + ApiClient.newRequest(), "{\"name\":\"a\"}"},
-            {"PUT", "/api/v1/record?key=a", "x".repeat(Limits.MAX_VALUE_BYTES)},
+            {"PUT", "/api/v1/record?key=a", "x".repeat(EngineLimits.MAX_VALUE_BYTES)},
             {"GET", "/api/v1/locks", ""},
             {"GET", "/metrics", ""}
         };

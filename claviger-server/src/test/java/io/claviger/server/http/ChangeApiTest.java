@@ -4,12 +4,12 @@ import static io.claviger.server.AccessServer.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import io.claviger.engine.Change;
+import io.claviger.engine.WatchedChange;
 import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.OwnerKey;
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
 import io.claviger.server.gate.Commands;
@@ -119,7 +119,7 @@ class ChangeApiTest {
                 "of=records&prefix=" + "a".repeat(1_025))) {
             get(400, query);
         }
-        IntStream.range(0, 11).forEach(i -> ops.apply(Commands.put("a/" + i, "x".repeat(Limits.MAX_VALUE_BYTES))));
+        IntStream.range(0, 11).forEach(i -> ops.apply(Commands.put("a/" + i, "x".repeat(EngineLimits.MAX_VALUE_BYTES))));
         assertThat(get(422, "of=records&prefix=").get("message").getAsString()).endsWith("use a longer prefix");
         assertThat(column(get(200, "of=records&prefix=a/1"), "snapshot", "key")).containsExactly("a/1", "a/10");
     }
@@ -128,32 +128,32 @@ class ChangeApiTest {
     void W6_newRolesGiveAPrefixASnapshot_andEndTheWatchOfAHiddenName() {
         put("a/1", "b/1");
         JsonObject before = get(200, "of=records&prefix=");
-        try (TestConnection prefix = waitingFor(new Selection(false, "", true));
-                TestConnection name = waitingFor(new Selection(false, "a/1", false))) {
+        try (TestConnection prefix = waitingFor(new WatchSelection(false, "", true));
+                TestConnection name = waitingFor(new WatchSelection(false, "a/1", false))) {
             server.change(OPS, identity("team", "b/*=read"));
 
-            ChangeBatch batch = ((Response.Changes) nextEvent(prefix, new Selection(false, "", true))).batch();
+            ChangeBatch batch = ((Response.Changes) nextEvent(prefix, new WatchSelection(false, "", true))).batch();
             assertThat(batch.isSnapshot()).isTrue();
-            assertThat(batch.changes()).map(Change::name).containsExactly("b/1");
-            assertThat(((Response.WatchRefused) nextEvent(name, new Selection(false, "a/1", false))).message())
+            assertThat(batch.changes()).map(WatchedChange::name).containsExactly("b/1");
+            assertThat(((Response.WatchRefused) nextEvent(name, new WatchSelection(false, "a/1", false))).message())
                     .startsWith("team may not read 'a/1'");
             assertThat(column(after(before, "of=records&prefix="), "snapshot", "key"))
                     .containsExactly("b/1");
         }
     }
 
-    private TestConnection waitingFor(Selection selection) {
+    private TestConnection waitingFor(WatchSelection selection) {
         TestConnection team = server.open("team");
         team.send(new Request.Watch(1, selection, 0, 0));
         askAgain(team, selection, (Response.Changes) team.next());
         return team;
     }
 
-    private static void askAgain(TestConnection client, Selection selection, Response.Changes last) {
+    private static void askAgain(TestConnection client, WatchSelection selection, Response.Changes last) {
         client.send(new Request.Watch(1, selection, last.batch().position(), last.view()));
     }
 
-    private static Response nextEvent(TestConnection client, Selection selection) {
+    private static Response nextEvent(TestConnection client, WatchSelection selection) {
         Response answer = client.next();
         if (answer instanceof Response.Changes progress && progress.batch().isEmpty()) {
             askAgain(client, selection, progress);
@@ -164,7 +164,7 @@ class ChangeApiTest {
 
     @Test
     void W3_aQuietWatchGetsNewPositions() {
-        try (TestConnection quiet = waitingFor(new Selection(false, "a/1", false))) {
+        try (TestConnection quiet = waitingFor(new WatchSelection(false, "a/1", false))) {
             long version = ((Event.RecordPut) ops.apply(Commands.put("a/2", ""))).version();
             assertThat(((Response.Changes) quiet.next()).batch())
                     .matches(batch -> batch.isEmpty() && batch.position() >= version);
@@ -206,7 +206,7 @@ class ChangeApiTest {
     private static long openWatches(TestConnection client) {
         return IntStream.range(0, 110)
                 .filter(id -> {
-                    client.send(new Request.Watch(id, new Selection(true, LONG_PREFIX, true), 0, 0));
+                    client.send(new Request.Watch(id, new WatchSelection(true, LONG_PREFIX, true), 0, 0));
                     return client.next() instanceof Response.Changes;
                 })
                 .count();

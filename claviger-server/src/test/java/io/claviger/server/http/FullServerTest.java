@@ -6,7 +6,7 @@ import com.google.gson.JsonObject;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.Rejection;
 import io.claviger.server.FullServer;
@@ -88,7 +88,7 @@ class FullServerTest {
 
     @Test
     void oneHostThatUsesUpItsShareIsReported_andTheServerStaysReady() throws IOException {
-        server.limit(Limits.MAX_RECORD_BYTES, 20_000);
+        server.limit(EngineLimits.MAX_RECORD_BYTES, 20_000);
         try (TestConnection admin = TestConnection.administer(server.text(), "");
                 Text client = new Text()) {
             assertThat(admin.status().full()).isEmpty();

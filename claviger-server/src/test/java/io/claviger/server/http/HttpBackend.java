@@ -9,7 +9,7 @@ import io.claviger.Holder;
 import io.claviger.Lease;
 import io.claviger.LossReason;
 import io.claviger.RejectedException;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.LockView;
 import io.claviger.server.ClockedServer;
 import io.claviger.server.http.ApiClient.Reply;
@@ -141,7 +141,7 @@ final class HttpBackend implements LockBackend {
     @Override
     public CompletableFuture<List<Holder>> holders(String name) {
         return whileOpen(() -> server
-                .query(machine -> machine.lock(name, Limits.MAX_HOLDERS_TOLD, 0))
+                .query(machine -> machine.lock(name, EngineLimits.MAX_HOLDERS_REPORTED, 0))
                 .map(LockView::holders)
                 .orElse(List.of())
                 .stream()
@@ -198,7 +198,7 @@ final class HttpBackend implements LockBackend {
         private String body(double waitSeconds) {
             JsonObject body = new JsonObject();
             body.addProperty("name", wanted.name());
-            if (wanted.capacity() == Limits.READ_WRITE_CAPACITY && (wanted.isExclusive() || wanted.permits() == 1)) {
+            if (wanted.capacity() == EngineLimits.READ_WRITE_CAPACITY && (wanted.isExclusive() || wanted.permits() == 1)) {
                 body.addProperty("mode", wanted.isExclusive() ? "write" : "read");
             } else {
                 body.addProperty("capacity", wanted.capacity());

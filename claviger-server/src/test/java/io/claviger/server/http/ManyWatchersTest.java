@@ -4,9 +4,9 @@ import static io.claviger.server.AccessServer.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import io.claviger.engine.Change;
-import io.claviger.engine.Limits;
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchedChange;
+import io.claviger.engine.EngineLimits;
+import io.claviger.engine.WatchSelection;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
 import io.claviger.server.gate.Commands;
@@ -67,14 +67,14 @@ class ManyWatchersTest {
         return RestClient.json(answer);
     }
 
-    private static List<Change> snapshot(TestConnection client, boolean ofLocks, String prefix) {
-        client.send(new Request.Watch(1, new Selection(ofLocks, prefix, true), 0, 0));
+    private static List<WatchedChange> snapshot(TestConnection client, boolean ofLocks, String prefix) {
+        client.send(new Request.Watch(1, new WatchSelection(ofLocks, prefix, true), 0, 0));
         return ((Response.Changes) client.next()).batch().changes();
     }
 
     @Test
     void W7_snapshotsThatExceedTheMemoryTogetherAllArrive() {
-        IntStream.range(0, VALUES).forEach(i -> ops.apply(Commands.put("a/" + i, "x".repeat(Limits.MAX_VALUE_BYTES))));
+        IntStream.range(0, VALUES).forEach(i -> ops.apply(Commands.put("a/" + i, "x".repeat(EngineLimits.MAX_VALUE_BYTES))));
         List<CompletableFuture<Integer>> sizes = IntStream.range(0, 2 * CLIENTS)
                 .mapToObj(i -> inThread(() -> {
                     if (i % 2 == 0) {
@@ -93,7 +93,7 @@ class ManyWatchersTest {
     @Test
     void W7_prefixesOfLocksHaveNoLimitOfTheirOwn_andASharedSnapshotIsNeverOutdated() {
         IntStream.range(0, 200)
-                .forEach(id -> ops.send(new Request.Watch(id, new Selection(true, "p" + id % 100, true), 0, 0)));
+                .forEach(id -> ops.send(new Request.Watch(id, new WatchSelection(true, "p" + id % 100, true), 0, 0)));
         assertThat(IntStream.range(0, 200).mapToObj(id -> ops.next())).hasOnlyElementsOfType(Response.Changes.class);
         for (int holders = 1; holders <= 3; holders++) {
             ops.apply(Commands.acquire("members/" + holders));

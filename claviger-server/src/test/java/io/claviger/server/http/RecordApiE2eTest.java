@@ -3,7 +3,7 @@ package io.claviger.server.http;
 import static io.claviger.server.http.ApiClient.newRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.http.ApiClient.Reply;
 import java.nio.file.Path;
@@ -156,7 +156,7 @@ class RecordApiE2eTest {
 
     @Test
     void valuesFromEmptyToTheLimitArriveWhole_withAnyContentType() {
-        for (String value : new String[] {"", "a=b&c", "x".repeat(Limits.MAX_VALUE_BYTES)}) {
+        for (String value : new String[] {"", "a=b&c", "x".repeat(EngineLimits.MAX_VALUE_BYTES)}) {
             api.put("record?key=v", value, "Content-Type", "application/x-www-form-urlencoded");
             assertThat(api.get("record?key=v").http().body()).isEqualTo(value);
         }
@@ -222,7 +222,7 @@ class RecordApiE2eTest {
                                 api.put(record, "", "Claviger-Fence", "a=1, b=2"),
                                 api.put(record, "", "Claviger-Fence", "a=1", "Claviger-Fence", "b=2"),
                                 api.put(record, "", KEY, "k".repeat(256)),
-                                api.put(record, "x".repeat(Limits.MAX_VALUE_BYTES + 1)))
+                                api.put(record, "x".repeat(EngineLimits.MAX_VALUE_BYTES + 1)))
                         .map(Reply::summary))
                 .containsExactly(
                         "400 missing_field key",

@@ -3,13 +3,13 @@ package io.claviger.server.wire;
 import static io.claviger.server.AccessServer.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.engine.Change;
+import io.claviger.engine.WatchedChange;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockView;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.AccessServer;
 import io.claviger.server.InlineSequencer;
@@ -91,9 +91,9 @@ class LongSearchesTest {
                 assertThat(holder.apply(acquire(Origin.NONE, i))).isInstanceOf(Event.Granted.class);
                 holder.acknowledge();
             }
-            watcher.send(new Request.Watch(1, new Selection(true, "", true), 0, 0));
+            watcher.send(new Request.Watch(1, new WatchSelection(true, "", true), 0, 0));
             assertThat(((Response.Changes) watcher.next()).batch().changes())
-                    .map(Change::name)
+                    .map(WatchedChange::name)
                     .containsExactly("b/1", "b/2");
 
             // So much garbage ends the order that the watch has made.

@@ -16,7 +16,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.engine.Selection;
+import io.claviger.engine.WatchSelection;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.TestConnection;
 import io.claviger.server.gate.Commands;
@@ -147,7 +147,7 @@ public final class NativeRows implements PermissionTable.Protocol {
         return new Row(
                 type,
                 allowed,
-                scene -> send(scene, new Request.Watch(1, new Selection(ofLocks, scene.name(), isPrefix), 0, 0))
+                scene -> send(scene, new Request.Watch(1, new WatchSelection(ofLocks, scene.name(), isPrefix), 0, 0))
                                 instanceof Response.Changes answer
                         && (!isPrefix || !answer.batch().changes().isEmpty()));
     }

@@ -1,6 +1,6 @@
 package io.claviger.server.http.locks;
 
-import io.claviger.engine.Change;
+import io.claviger.engine.WatchedChange;
 import io.claviger.engine.ChangeBatch;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.Call;
@@ -37,7 +37,7 @@ final class ChangeAnswers {
     private final Backlog backlog;
 
     /** Guarded by this. */
-    private final IdentityHashMap<List<Change>, Body> underWay = new IdentityHashMap<>();
+    private final IdentityHashMap<List<WatchedChange>, Body> underWay = new IdentityHashMap<>();
 
     ChangeAnswers(Backlog backlog) {
         this.backlog = backlog;
@@ -105,7 +105,7 @@ final class ChangeAnswers {
         final Backlog.Part part;
 
         /** Has at least one page, and only an empty answer has an empty one. */
-        final List<List<Change>> pages = new ArrayList<>();
+        final List<List<WatchedChange>> pages = new ArrayList<>();
 
         /** Guarded by this. The references are weak, so only the pages that are being written need memory. */
         private final Map<Form, WeakReference<byte[]>> written = new HashMap<>();
@@ -114,7 +114,7 @@ final class ChangeAnswers {
             this.batch = batch;
             this.bytes = batch.bytes();
             this.part = backlog.of(first.getRemoteSocketAddress(), () -> readers.forEach(EndPoint::close));
-            List<Change> changes = batch.changes();
+            List<WatchedChange> changes = batch.changes();
             int start = 0;
             long length = 0;
             for (int i = 0; i < changes.size(); i++) {

@@ -1,7 +1,7 @@
 package io.claviger.server.http.locks;
 
-import io.claviger.engine.Limits;
-import io.claviger.engine.Selection;
+import io.claviger.engine.EngineLimits;
+import io.claviger.engine.WatchSelection;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.Call;
@@ -46,7 +46,7 @@ final class ChangeApi {
 
     private void poll(Context context) {
         Fields query = Fields.ofQuery(context.queryString(), PARAMETERS);
-        Selection selection = selection(query);
+        WatchSelection selection = selection(query);
         Matcher after = POSITION.matcher(query.has("after") ? query.text("after", Integer.MAX_VALUE) : "0");
         if (!after.matches()) {
             throw Problem.INVALID_VALUE.in(
@@ -73,7 +73,7 @@ final class ChangeApi {
         });
     }
 
-    private static Selection selection(Fields query) {
+    private static WatchSelection selection(Fields query) {
         boolean ofLocks = query.choice("of", "records", "locks")
                 .orElseThrow(
                         () -> Problem.MISSING_FIELD.in("of", "the parameter of is missing. Add of=records or of=locks"))
@@ -82,10 +82,10 @@ final class ChangeApi {
             Problem problem = query.has("name") ? Problem.INVALID_VALUE : Problem.MISSING_FIELD;
             throw problem.in("name", "give either name or prefix. An empty prefix selects everything");
         }
-        int maxLength = ofLocks ? Limits.MAX_NAME_LENGTH : Limits.MAX_RECORD_KEY_LENGTH;
+        int maxLength = ofLocks ? EngineLimits.MAX_NAME_LENGTH : EngineLimits.MAX_RECORD_KEY_LENGTH;
         return query.has("name")
-                ? new Selection(ofLocks, query.required("name", maxLength), false)
-                : new Selection(ofLocks, query.text("prefix", maxLength), true);
+                ? new WatchSelection(ofLocks, query.required("name", maxLength), false)
+                : new WatchSelection(ofLocks, query.text("prefix", maxLength), true);
     }
 
     private void send(Outcome outcome, Context context) {

@@ -1,7 +1,7 @@
 package io.claviger.server.http.locks;
 
 import com.google.gson.JsonObject;
-import io.claviger.engine.Change;
+import io.claviger.engine.WatchedChange;
 import io.claviger.engine.RecordView;
 import io.claviger.server.http.route.JsonSyntax;
 import java.util.Base64;
@@ -11,19 +11,19 @@ import java.util.Locale;
 final class ChangeJson {
     private ChangeJson() {}
 
-    static JsonObject of(Change change, boolean withType, boolean withText) {
+    static JsonObject of(WatchedChange change, boolean withType, boolean withText) {
         JsonObject json = new JsonObject();
-        if (change instanceof Change.Put put) {
+        if (change instanceof WatchedChange.Put put) {
             json.addProperty("type", "put");
             addRecord(put.record(), withText, json);
-        } else if (change instanceof Change.Removed removed) {
+        } else if (change instanceof WatchedChange.Removed removed) {
             json.addProperty("type", "removed");
             json.addProperty("key", removed.name());
             json.addProperty("cause", removed.expired() ? "expired" : "deleted");
-        } else if (change instanceof Change.Granted grant) {
+        } else if (change instanceof WatchedChange.Granted grant) {
             json.addProperty("type", "granted");
             addGrant(grant, json);
-        } else if (change instanceof Change.Ended end) {
+        } else if (change instanceof WatchedChange.Ended end) {
             json.addProperty("type", "ended");
             addGrant(end.grant(), json);
             json.addProperty("cause", end.cause().name().toLowerCase(Locale.ROOT));
@@ -49,7 +49,7 @@ final class ChangeJson {
         }
     }
 
-    private static void addGrant(Change.Granted grant, JsonObject json) {
+    private static void addGrant(WatchedChange.Granted grant, JsonObject json) {
         json.addProperty("name", grant.name());
         json.addProperty("token", grant.token());
         json.addProperty("permits", grant.permits());

@@ -3,7 +3,7 @@ package io.claviger.server.http.locks;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.server.http.route.JsonSyntax;
 import java.io.IOException;
 import java.io.StringReader;
@@ -140,7 +140,7 @@ final class Fields {
         if (text.length() > maxLength) {
             throw Problem.INVALID_VALUE.in(field, field + " is longer than " + maxLength + " characters");
         }
-        if (!Limits.isWellFormed(text, maxLength)) {
+        if (!EngineLimits.isWellFormed(text, maxLength)) {
             throw Problem.INVALID_VALUE.in(field, field + " has an unpaired surrogate. Send well-formed Unicode");
         }
         return text;

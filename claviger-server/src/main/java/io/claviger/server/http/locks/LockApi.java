@@ -6,7 +6,7 @@ import static io.javalin.http.HandlerType.HEAD;
 import static io.javalin.http.HandlerType.POST;
 import static io.javalin.http.HandlerType.PUT;
 
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.BadBodyException;
 import io.claviger.server.http.route.HttpLimits;
@@ -152,7 +152,7 @@ final class LockApi {
     }
 
     private static Terms terms(Fields fields) {
-        String name = fields.required("name", Limits.MAX_NAME_LENGTH);
+        String name = fields.required("name", EngineLimits.MAX_NAME_LENGTH);
         int capacity = fields.count("capacity", Integer.MAX_VALUE);
         int permits = fields.count("permits", capacity);
         Optional<String> mode = fields.choice("mode", "read", "write");
@@ -163,7 +163,7 @@ final class LockApi {
                         "mode",
                         "mode is for readers and writers, and capacity and permits are for semaphores. Omit one");
             }
-            capacity = Limits.READ_WRITE_CAPACITY;
+            capacity = EngineLimits.READ_WRITE_CAPACITY;
             permits = mode.get().equals("read") ? 1 : capacity;
         }
         return new Terms(

@@ -7,8 +7,8 @@ import static io.javalin.http.HandlerType.PUT;
 
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
-import io.claviger.engine.Guard;
-import io.claviger.engine.Limits;
+import io.claviger.engine.RecordWriteGuard;
+import io.claviger.engine.EngineLimits;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Call;
 import io.claviger.server.http.route.Route;
@@ -47,7 +47,7 @@ final class RecordApi {
 
     private static final Pattern TOKEN = Pattern.compile("[1-9][0-9]{0,15}");
     private static final Pattern KEY = Pattern.compile("[ -~]{1,255}");
-    private static final long MAX_TTL_SECONDS = TimeUnit.NANOSECONDS.toSeconds(Limits.MAX_LEASE_NANOS);
+    private static final long MAX_TTL_SECONDS = TimeUnit.NANOSECONDS.toSeconds(EngineLimits.MAX_LEASE_NANOS);
 
     private final RecordRequests records;
     private final Calls calls;
@@ -63,7 +63,7 @@ final class RecordApi {
     }
 
     private Route route(HandlerType method, Calls.Endpoint endpoint) {
-        return new Route(method, PATH, Access.PRIVATE, calls.handler("value", Limits.MAX_VALUE_BYTES, endpoint));
+        return new Route(method, PATH, Access.PRIVATE, calls.handler("value", EngineLimits.MAX_VALUE_BYTES, endpoint));
     }
 
     private CompletableFuture<Outcome> get(Context context, Requester from, byte[] body) {
@@ -128,10 +128,10 @@ final class RecordApi {
     }
 
     private static String key(Fields query) {
-        return query.required("key", Limits.MAX_RECORD_KEY_LENGTH);
+        return query.required("key", EngineLimits.MAX_RECORD_KEY_LENGTH);
     }
 
-    private static Optional<Guard> guard(Context context) {
+    private static Optional<RecordWriteGuard> guard(Context context) {
         return header(context, FENCE).map(text -> {
             List<String> parts = new ArrayList<>();
             Fields.decode(text, FENCE, (name, token) -> Collections.addAll(parts, name, token));
@@ -140,7 +140,7 @@ final class RecordApi {
                     || !TOKEN.matcher(parts.get(1)).matches()) {
                 throw Problem.INVALID_VALUE.in(FENCE, "Claviger-Fence must be one name=token, such as orders%2F7=42");
             }
-            return new Guard(parts.get(0), Long.parseLong(parts.get(1)));
+            return new RecordWriteGuard(parts.get(0), Long.parseLong(parts.get(1)));
         });
     }
 

@@ -4,7 +4,7 @@ import io.claviger.engine.ByteReader;
 import io.claviger.engine.ByteWriter;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
@@ -37,7 +37,7 @@ final class BulkSession implements Closeable {
     private long sequence;
 
     BulkSession(int port) throws IOException {
-        this(port, "", () -> Limits.MAX_SESSION_TTL_NANOS);
+        this(port, "", () -> EngineLimits.MAX_SESSION_TTL_NANOS);
     }
 
     /** @param ttlNanos is asked when the connection is open */

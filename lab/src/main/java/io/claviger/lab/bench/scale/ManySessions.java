@@ -4,7 +4,7 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import java.io.IOException;
@@ -49,11 +49,11 @@ final class ManySessions {
         try (RemoteAdmin admin = RemoteConfig.parse(url).connectAdmin()) {
             int before = admin.status().sessions();
             while (true) {
-                long deadline = System.nanoTime() + count * nanosEach * 2 + Limits.MIN_SESSION_TTL_NANOS;
+                long deadline = System.nanoTime() + count * nanosEach * 2 + EngineLimits.MIN_SESSION_TTL_NANOS;
                 openAll(count, number -> openWithLock(number, deadline));
                 long left = deadline - System.nanoTime();
                 // Otherwise the last sessions have a later deadline. The next attempt knows the time that it needs.
-                boolean isInTime = left >= Limits.MIN_SESSION_TTL_NANOS;
+                boolean isInTime = left >= EngineLimits.MIN_SESSION_TTL_NANOS;
                 TimeUnit.NANOSECONDS.sleep(left - LEAD_NANOS);
                 Bystander.Times times = other.during(() -> {
                     while (admin.status().sessions() > before) {
@@ -69,7 +69,7 @@ final class ManySessions {
 
     private BulkSession openWithLock(int number, long deadline) throws IOException {
         BulkSession session =
-                new BulkSession(port, "", () -> Math.max(Limits.MIN_SESSION_TTL_NANOS, deadline - System.nanoTime()));
+                new BulkSession(port, "", () -> Math.max(EngineLimits.MIN_SESSION_TTL_NANOS, deadline - System.nanoTime()));
         Command acquire = new Command.Acquire(
                 Origin.NONE, "expiring-" + number, new OwnerKey(1, number), 1, 1, 0, Command.Waiting.NEVER);
         session.apply(1, only -> acquire, Event.Granted.class);

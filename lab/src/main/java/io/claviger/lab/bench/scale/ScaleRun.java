@@ -3,7 +3,7 @@ package io.claviger.lab.bench.scale;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.lab.Arguments;
@@ -126,7 +126,7 @@ public final class ScaleRun {
     /** Makes the log longer, but not the state. */
     private void writeUntilSnapshot(ScaleServer server, BulkSession bulk) throws IOException, InterruptedException {
         Command nothing =
-                new Command.DeleteRecord(Origin.NONE, "x".repeat(Limits.MAX_RECORD_KEY_LENGTH), -1, Optional.empty());
+                new Command.DeleteRecord(Origin.NONE, "x".repeat(EngineLimits.MAX_RECORD_KEY_LENGTH), -1, Optional.empty());
         while (!server.hasSnapshot()) {
             bulk.apply(COMMANDS_PER_WRITE, i -> nothing, Event.Reply.class);
             pause(PAUSE_MILLIS);

@@ -1,6 +1,6 @@
 package io.claviger.lab.bench.scale;
 
-import io.claviger.engine.Limits;
+import io.claviger.engine.EngineLimits;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -64,7 +64,7 @@ final class ScaleServer implements AutoCloseable {
     BulkSession awaitSession(String password) throws IOException, InterruptedException {
         while (process.isAlive()) {
             try {
-                return new BulkSession(port, password, () -> Limits.MAX_SESSION_TTL_NANOS);
+                return new BulkSession(port, password, () -> EngineLimits.MAX_SESSION_TTL_NANOS);
             } catch (ConnectException notYet) {
                 Thread.sleep(10);
             }
