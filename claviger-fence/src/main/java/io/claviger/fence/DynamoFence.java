@@ -58,8 +58,8 @@ public final class DynamoFence implements ExecutionInterceptor {
 
     private static final Pattern TOKEN = Pattern.compile("\\d{1,16}");
 
-    /** The start of the fence's placeholders. */
-    private static final String STEM = "fence";
+    /** The prefix of the fence's placeholders. */
+    private static final String PLACEHOLDER_PREFIX = "fence";
 
     private static final int MAX_EXPRESSION_BYTES = 4_096;
 
@@ -106,15 +106,15 @@ public final class DynamoFence implements ExecutionInterceptor {
 
     private static PutItemRequest fenced(PutItemRequest put, List<Fence> fences) {
         refuseLegacy(put.expected(), "Expected", "ConditionExpression", fences);
-        String stem = unusedStem(put.expressionAttributeNames(), put.expressionAttributeValues());
+        String prefix = unusedPrefix(put.expressionAttributeNames(), put.expressionAttributeValues());
         Map<String, AttributeValue> item = new HashMap<>(put.item());
         fences.forEach(fence -> item.put(attribute(fence), token(fence)));
         return put.toBuilder()
                 .item(item)
                 .expected(null)
-                .conditionExpression(condition(put.conditionExpression(), fences, stem))
-                .expressionAttributeNames(names(put.expressionAttributeNames(), fences, stem))
-                .expressionAttributeValues(values(put.expressionAttributeValues(), fences, stem))
+                .conditionExpression(condition(put.conditionExpression(), fences, prefix))
+                .expressionAttributeNames(names(put.expressionAttributeNames(), fences, prefix))
+                .expressionAttributeValues(values(put.expressionAttributeValues(), fences, prefix))
                 .returnValuesOnConditionCheckFailure(ReturnValuesOnConditionCheckFailure.ALL_OLD)
                 .build();
     }
@@ -122,26 +122,26 @@ public final class DynamoFence implements ExecutionInterceptor {
     private static UpdateItemRequest fenced(UpdateItemRequest update, List<Fence> fences) {
         refuseLegacy(update.attributeUpdates(), "AttributeUpdates", "UpdateExpression", fences);
         refuseLegacy(update.expected(), "Expected", "ConditionExpression", fences);
-        String stem = unusedStem(update.expressionAttributeNames(), update.expressionAttributeValues());
+        String prefix = unusedPrefix(update.expressionAttributeNames(), update.expressionAttributeValues());
         return update.toBuilder()
                 .attributeUpdates(null)
                 .expected(null)
-                .updateExpression(withinLimit(assignment(update.updateExpression(), fences, stem), fences))
-                .conditionExpression(condition(update.conditionExpression(), fences, stem))
-                .expressionAttributeNames(names(update.expressionAttributeNames(), fences, stem))
-                .expressionAttributeValues(values(update.expressionAttributeValues(), fences, stem))
+                .updateExpression(withinLimit(assignment(update.updateExpression(), fences, prefix), fences))
+                .conditionExpression(condition(update.conditionExpression(), fences, prefix))
+                .expressionAttributeNames(names(update.expressionAttributeNames(), fences, prefix))
+                .expressionAttributeValues(values(update.expressionAttributeValues(), fences, prefix))
                 .returnValuesOnConditionCheckFailure(ReturnValuesOnConditionCheckFailure.ALL_OLD)
                 .build();
     }
 
     private static DeleteItemRequest fenced(DeleteItemRequest delete, List<Fence> fences) {
         refuseLegacy(delete.expected(), "Expected", "ConditionExpression", fences);
-        String stem = unusedStem(delete.expressionAttributeNames(), delete.expressionAttributeValues());
+        String prefix = unusedPrefix(delete.expressionAttributeNames(), delete.expressionAttributeValues());
         return delete.toBuilder()
                 .expected(null)
-                .conditionExpression(condition(delete.conditionExpression(), fences, stem))
-                .expressionAttributeNames(names(delete.expressionAttributeNames(), fences, stem))
-                .expressionAttributeValues(values(delete.expressionAttributeValues(), fences, stem))
+                .conditionExpression(condition(delete.conditionExpression(), fences, prefix))
+                .expressionAttributeNames(names(delete.expressionAttributeNames(), fences, prefix))
+                .expressionAttributeValues(values(delete.expressionAttributeValues(), fences, prefix))
                 .returnValuesOnConditionCheckFailure(ReturnValuesOnConditionCheckFailure.ALL_OLD)
                 .build();
     }
@@ -168,24 +168,24 @@ public final class DynamoFence implements ExecutionInterceptor {
                 + ". " + remedy + ", or a client without this interceptor");
     }
 
-    /** Returns a start for the fence's placeholders that none of the caller's has. */
-    private static String unusedStem(Map<String, String> names, Map<String, AttributeValue> values) {
+    /** Returns a prefix for the fence's placeholders that none of the caller's has. */
+    private static String unusedPrefix(Map<String, String> names, Map<String, AttributeValue> values) {
         Set<String> taken = new HashSet<>(names.keySet());
         taken.addAll(values.keySet());
-        return Stream.iterate(STEM, stem -> stem + "_")
-                .filter(stem -> taken.stream().noneMatch(placeholder -> placeholder.startsWith(stem, 1)))
+        return Stream.iterate(PLACEHOLDER_PREFIX, prefix -> prefix + "_")
+                .filter(prefix -> taken.stream().noneMatch(placeholder -> placeholder.startsWith(prefix, 1)))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private static String condition(@Nullable String own, List<Fence> fences, String stem) {
+    private static String condition(@Nullable String own, List<Fence> fences, String prefix) {
         StringJoiner all = new StringJoiner(" AND ");
         if (own != null) {
             // DynamoDB refuses double parentheses.
             all.add(isInParentheses(own.strip()) ? own : "(" + own + ")");
         }
         for (int i = 0; i < fences.size(); i++) {
-            all.add("(attribute_not_exists(#" + stem + i + ") OR #" + stem + i + " <= :" + stem + i + ")");
+            all.add("(attribute_not_exists(#" + prefix + i + ") OR #" + prefix + i + " <= :" + prefix + i + ")");
         }
         return withinLimit(all.toString(), fences);
     }
@@ -207,10 +207,10 @@ public final class DynamoFence implements ExecutionInterceptor {
     }
 
     /** Adds the tokens to the SET clause of an update, which may occur only once. */
-    static String assignment(@Nullable String own, List<Fence> fences, String stem) {
+    static String assignment(@Nullable String own, List<Fence> fences, String prefix) {
         StringJoiner tokens = new StringJoiner(", ", "SET ", "");
         for (int i = 0; i < fences.size(); i++) {
-            tokens.add("#" + stem + i + " = :" + stem + i);
+            tokens.add("#" + prefix + i + " = :" + prefix + i);
         }
         if (own == null) {
             return tokens.toString();
@@ -218,19 +218,19 @@ public final class DynamoFence implements ExecutionInterceptor {
         return SET.matcher(own).find() ? SET.matcher(own).replaceFirst(tokens + ", ") : own + " " + tokens;
     }
 
-    private static Map<String, String> names(Map<String, String> own, List<Fence> fences, String stem) {
+    private static Map<String, String> names(Map<String, String> own, List<Fence> fences, String prefix) {
         Map<String, String> names = new HashMap<>(own);
         for (int i = 0; i < fences.size(); i++) {
-            names.put("#" + stem + i, attribute(fences.get(i)));
+            names.put("#" + prefix + i, attribute(fences.get(i)));
         }
         return names;
     }
 
     private static Map<String, AttributeValue> values(
-            Map<String, AttributeValue> own, List<Fence> fences, String stem) {
+            Map<String, AttributeValue> own, List<Fence> fences, String prefix) {
         Map<String, AttributeValue> values = new HashMap<>(own);
         for (int i = 0; i < fences.size(); i++) {
-            values.put(":" + stem + i, token(fences.get(i)));
+            values.put(":" + prefix + i, token(fences.get(i)));
         }
         return values;
     }
@@ -243,7 +243,10 @@ public final class DynamoFence implements ExecutionInterceptor {
         return AttributeValue.fromN(fence.token().toString());
     }
 
-    /** Says so if a fence was the reason, and not the caller's own condition. The SDK insists on the same class. */
+    /**
+     * Explains the failure if a fence caused it, and not the caller's own condition. The SDK requires the same
+     * exception class.
+     */
     @Override
     public Throwable modifyException(Context.FailedExecution context, ExecutionAttributes attributes) {
         List<Fence> fences = attributes.getAttribute(FENCES);
@@ -284,7 +287,7 @@ public final class DynamoFence implements ExecutionInterceptor {
         return (request instanceof PutItemRequest
                         || request instanceof UpdateItemRequest
                         || request instanceof DeleteItemRequest)
-                && DynamoRefusal.of(failed) == DynamoRefusal.INVALID_WITH_FENCE;
+                && DynamoWriteErrorKind.of(failed) == DynamoWriteErrorKind.INVALID_WITH_FENCE;
     }
 
     private static Throwable outdated(

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /**
  * A servlet filter that receives the fencing tokens which {@link FencedHttpClient} sends. The filter itself stores
  * nothing: it hands the tokens to the guards of the service's own data, {@link FencedDataSource} and
- * {@link DynamoFence}. If they refuse a write, the response has the status 412 and says why.
+ * {@link DynamoFence}. If they refuse a write, the response has the status 412 and states the reason.
  *
  * <p>The tokens belong to the thread that serves the request. Other threads do not see them.
  *
@@ -33,7 +33,7 @@ public final class FenceFilter implements Filter {
     @Override
     public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
             throws IOException, ServletException {
-        HttpServletResponse answer = (HttpServletResponse) response;
+        HttpServletResponse httpResponse = (HttpServletResponse) response;
         List<Fence> received;
         try {
             // Proxies may join headers of the same name with commas. Names have none, because they are encoded.
@@ -42,7 +42,7 @@ public final class FenceFilter implements Filter {
                     .map(fence -> Fence.ofHeader(fence.strip()))
                     .toList();
         } catch (IllegalArgumentException malformed) {
-            refuse(answer, HttpServletResponse.SC_BAD_REQUEST, malformed);
+            refuse(httpResponse, HttpServletResponse.SC_BAD_REQUEST, malformed);
             return;
         }
         List<Fence> before = Fence.receive(received);
@@ -50,10 +50,10 @@ public final class FenceFilter implements Filter {
             chain.doFilter(request, response);
         } catch (IOException | ServletException | RuntimeException failed) {
             Optional<Throwable> refusal = refusal(failed);
-            if (refusal.isEmpty() || answer.isCommitted()) {
+            if (refusal.isEmpty() || httpResponse.isCommitted()) {
                 throw failed;
             }
-            refuse(answer, HttpServletResponse.SC_PRECONDITION_FAILED, refusal.get());
+            refuse(httpResponse, HttpServletResponse.SC_PRECONDITION_FAILED, refusal.get());
         } finally {
             Fence.receive(before);
         }

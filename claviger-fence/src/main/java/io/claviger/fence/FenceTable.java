@@ -37,7 +37,7 @@ final class FenceTable {
      * @param id on PostgreSQL, the key of an advisory lock that begins and ends with the lock of the row. On MariaDB
      *     and MySQL, the id of the connection
      * @param table on MariaDB and MySQL with its database, since the connection may switch to another one
-     * @param gate the key of the row's {@link CommitGate}
+     * @param gate the key of the row's {@link InnerCommitGate}
      */
     record RowLock(long id, String table, long gate) {}
 
@@ -163,8 +163,8 @@ final class FenceTable {
     }
 
     /**
-     * Asks through any connection whether a lock exists. The response of PostgreSQL is exact. MariaDB and MySQL only say
-     * whether the connection that took it is alive.
+     * Checks through any connection whether a lock exists. The result on PostgreSQL is exact. MariaDB and MySQL only
+     * report whether the connection that took it is alive.
      */
     static boolean exists(Connection connection, RowLock lock) throws SQLException {
         try (PreparedStatement read = connection.prepareStatement(
@@ -181,7 +181,7 @@ final class FenceTable {
     }
 
     /**
-     * Repeats a claim on MariaDB or MySQL. It costs one statement if the token is in place.
+     * Repeats a claim on MariaDB or MySQL. It costs one statement if the row already has the token.
      *
      * @return false if the connection has gone on to a read-only transaction
      * @throws StaleTokenException if the table has a greater token
@@ -228,10 +228,10 @@ final class FenceTable {
                 row.next();
                 check(fence, row);
                 // Each schema can have a table of its own.
-                lock = new RowLock(key, table, CommitGate.key(fence) ^ row.getLong(3));
+                lock = new RowLock(key, table, InnerCommitGate.key(fence) ^ row.getLong(3));
             }
         }
-        CommitGate.pass(connection, lock, fence, timeoutSeconds);
+        InnerCommitGate.pass(connection, lock, fence, timeoutSeconds);
         return lock;
     }
 
@@ -257,12 +257,12 @@ final class FenceTable {
      */
     private static Optional<RowLock> lockOnMySql(
             Connection connection, String table, Fence fence, boolean written, int timeoutSeconds) throws SQLException {
-        long gate = CommitGate.key(fence);
+        long gate = InnerCommitGate.key(fence);
         // Without FOR UPDATE, this would read the state at the start of the transaction.
         try (PreparedStatement read = connection.prepareStatement("SELECT token, @@autocommit, CONNECTION_ID(),"
                 + " DATABASE(), IS_USED_LOCK(?) FROM " + table + " WHERE name = ? LIMIT 1 FOR UPDATE")) {
             read.setQueryTimeout(timeoutSeconds);
-            read.setString(1, CommitGate.lockName(gate));
+            read.setString(1, InnerCommitGate.lockName(gate));
             read.setString(2, fence.name());
             try (ResultSet row = read.executeQuery()) {
                 if (!row.next() || !check(fence, row)) {
@@ -275,7 +275,7 @@ final class FenceTable {
                 String database = String.valueOf(row.getString(4)).replace("`", "``");
                 RowLock lock = new RowLock(row.getLong(3), "`" + database + "`." + NAME, gate);
                 if (written && row.getObject(5) != null) {
-                    CommitGate.pass(connection, lock, fence, timeoutSeconds);
+                    InnerCommitGate.pass(connection, lock, fence, timeoutSeconds);
                 }
                 return Optional.of(lock);
             }

@@ -14,21 +14,24 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a {@link FencedTransaction} about the calls to a connection, and to its statements and result sets. */
+/**
+ * Wraps a JDBC connection, and notifies a {@link FencedTransaction} of the calls to that connection, and to its
+ * statements and result sets.
+ */
 final class FencedConnection implements InvocationHandler {
     private static final System.Logger LOG = System.getLogger(FencedDataSource.class.getName());
     private static final Set<String> ROW_CHANGES = Set.of("insertRow", "updateRow", "deleteRow");
 
     /** Opens another connection like this one. */
-    interface Opener {
+    interface ConnectionOpener {
         Connection open() throws Throwable;
     }
 
     private final Connection connection;
     private final FencedTransaction transaction;
-    private final Opener opener;
+    private final ConnectionOpener opener;
 
-    private FencedConnection(Connection connection, Claims claims, Opener opener) {
+    private FencedConnection(Connection connection, FenceClaimRegistry claims, ConnectionOpener opener) {
         this.connection = connection;
         this.transaction = new FencedTransaction(connection, claims);
         this.opener = opener;
@@ -39,8 +42,8 @@ final class FencedConnection implements InvocationHandler {
      *
      * @param claims shared by all connections of a data source
      */
-    static Connection over(Connection connection, Claims claims, Opener opener) {
-        return PassOn.proxy(Connection.class, new FencedConnection(connection, claims, opener));
+    static Connection wrap(Connection connection, FenceClaimRegistry claims, ConnectionOpener opener) {
+        return JdbcProxyFactory.proxy(Connection.class, new FencedConnection(connection, claims, opener));
     }
 
     @Override
@@ -50,7 +53,7 @@ final class FencedConnection implements InvocationHandler {
             case "commit" -> {
                 transaction.addUnseenWork();
                 commit(method, arguments);
-                commitOwedTokens();
+                commitInnerTokens();
             }
             case "setAutoCommit" -> setAutoCommit(method, arguments, Boolean.TRUE.equals(first));
             case "rollback" -> {
@@ -58,7 +61,7 @@ final class FencedConnection implements InvocationHandler {
                 if (first == null) {
                     transaction.ended(true);
                     transaction.afterCall();
-                    commitOwedTokens();
+                    commitInnerTokens();
                 } else {
                     transaction.rolledBackTo(first);
                 }
@@ -78,7 +81,7 @@ final class FencedConnection implements InvocationHandler {
             case "close", "abort" -> close(method, arguments);
             case "setReadOnly" -> {
                 // A read-only transaction has claimed nothing.
-                transaction.doubt();
+                transaction.invalidateClaims();
                 call(connection, method, arguments);
             }
             default -> {
@@ -119,9 +122,9 @@ final class FencedConnection implements InvocationHandler {
         }
     }
 
-    private void commitOwedTokens() {
+    private void commitInnerTokens() {
         try {
-            transaction.commitOwedTokens(connection);
+            transaction.commitInnerTokens(connection);
         } catch (SQLException failed) {
             LOG.log(Level.DEBUG, "cannot commit a fencing token; retrying when the connection is closed", failed);
         }
@@ -136,17 +139,17 @@ final class FencedConnection implements InvocationHandler {
         try {
             call(connection, method, arguments);
         } finally {
-            if (transaction.owesTokens()) {
-                commitOwedTokensElsewhere();
+            if (transaction.hasUncommittedTokens()) {
+                commitInnerTokensElsewhere();
             }
         }
     }
 
-    private void commitOwedTokensElsewhere() throws Throwable {
+    private void commitInnerTokensElsewhere() throws Throwable {
         try (Connection other = opener.open()) {
             boolean autoCommit = other.getAutoCommit();
             other.setAutoCommit(false);
-            transaction.commitOwedTokens(other);
+            transaction.commitInnerTokens(other);
             other.setAutoCommit(autoCommit);
         } catch (SQLException failed) {
             LOG.log(
@@ -160,13 +163,13 @@ final class FencedConnection implements InvocationHandler {
     /** Calls an object of the driver. Any error may have ended the transaction, such as a deadlock or a timeout. */
     private @Nullable Object call(Object target, Method method, Object @Nullable [] arguments) throws Throwable {
         try {
-            Object result = PassOn.call(target, method, arguments);
+            Object result = JdbcProxyFactory.call(target, method, arguments);
             if (method.getName().equals("unwrap")) {
                 transaction.unwrapped();
             }
             return result;
         } catch (SQLException | RuntimeException failed) {
-            transaction.doubt();
+            transaction.invalidateClaims();
             throw failed;
         }
     }
@@ -193,9 +196,9 @@ final class FencedConnection implements InvocationHandler {
         if (type != ResultSet.class && type != DatabaseMetaData.class) {
             return result;
         }
-        return PassOn.proxy(type, (wrapper, called, arguments) -> {
+        return JdbcProxyFactory.proxy(type, (wrapper, called, arguments) -> {
             if (ROW_CHANGES.contains(called.getName())) {
-                transaction.beforeStatement(SqlText.ROW_CHANGE, Fence.current(), 0);
+                transaction.beforeStatement(SqlTransactionEffects.ROW_CHANGE, Fence.current(), 0);
                 transaction.started();
             }
             return wrapped(call(result, called, arguments), called, self, statement, "");
@@ -204,7 +207,7 @@ final class FencedConnection implements InvocationHandler {
 
     private Object fenced(Class<?> type, Statement statement, Object self, String prepared) {
         List<String> batch = new ArrayList<>();
-        return PassOn.proxy(type, (wrapper, method, given) -> {
+        return JdbcProxyFactory.proxy(type, (wrapper, method, given) -> {
             String name = method.getName();
             boolean executes = name.startsWith("execute");
             Object[] arguments = executes || name.equals("addBatch") ? lockingFenceTable(given) : given;
@@ -223,7 +226,7 @@ final class FencedConnection implements InvocationHandler {
             texts.add(sql);
             try {
                 // Here and not when it is prepared: a prepared statement may run in many transactions.
-                SqlText text = before(texts, statement);
+                SqlTransactionEffects text = before(texts, statement);
                 if (isBatch) {
                     batch.clear();
                 }
@@ -238,12 +241,12 @@ final class FencedConnection implements InvocationHandler {
         });
     }
 
-    /** Guards the SQL that is about to run, and returns it; null if no lock concerns it. */
-    private @Nullable SqlText before(List<String> texts, Statement statement) throws SQLException {
+    /** Guards the SQL that is about to run, and returns it; null if no lock applies to it. */
+    private @Nullable SqlTransactionEffects before(List<String> texts, Statement statement) throws SQLException {
         List<Fence> fences = Fence.current();
-        SqlText text = null;
+        SqlTransactionEffects text = null;
         if (!transaction.isUnguarded(fences)) {
-            text = SqlText.of(texts, FenceTable.isPostgres(connection));
+            text = SqlTransactionEffects.of(texts, FenceTable.isPostgres(connection));
             transaction.beforeStatement(text, fences, statement.getQueryTimeout());
         }
         transaction.started();
@@ -255,7 +258,7 @@ final class FencedConnection implements InvocationHandler {
         if (arguments == null || !(arguments[0] instanceof String sql)) {
             return arguments;
         }
-        String locking = SqlText.alsoLocking(sql, FenceTable.NAME);
+        String locking = SqlTransactionEffects.alsoLocking(sql, FenceTable.NAME);
         if (locking.equals(sql) || Fence.current().isEmpty() || FenceTable.isPostgres(connection)) {
             return arguments;
         }

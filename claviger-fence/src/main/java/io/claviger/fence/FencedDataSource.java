@@ -19,7 +19,7 @@ import javax.sql.DataSource;
  *
  * <p><b>Which locks:</b> those of {@link Fence#current()}. Without a lock, nothing is added.
  *
- * <p><b>Databases:</b> PostgreSQL, MariaDB and MySQL. If the table is missing, the exception says how to create it.
+ * <p><b>Databases:</b> PostgreSQL, MariaDB and MySQL. If the table is missing, the exception explains how to create it.
  *
  * <p><b>Auto-commit:</b> under a lock, such statements are refused.
  *
@@ -35,12 +35,12 @@ public final class FencedDataSource {
      * data source below it.
      */
     public static DataSource over(DataSource source) {
-        Claims claims = new Claims();
-        return PassOn.proxy(DataSource.class, (self, method, arguments) -> {
-            Object result = PassOn.call(source, method, arguments);
+        FenceClaimRegistry claims = new FenceClaimRegistry();
+        return JdbcProxyFactory.proxy(DataSource.class, (self, method, arguments) -> {
+            Object result = JdbcProxyFactory.call(source, method, arguments);
             return result instanceof Connection connection
-                    ? FencedConnection.over(connection, claims, () ->
-                            (Connection) Objects.requireNonNull(PassOn.call(source, method, arguments)))
+                    ? FencedConnection.wrap(connection, claims, () ->
+                            (Connection) Objects.requireNonNull(JdbcProxyFactory.call(source, method, arguments)))
                     : result;
         });
     }

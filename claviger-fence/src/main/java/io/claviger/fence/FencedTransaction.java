@@ -1,6 +1,6 @@
 package io.claviger.fence;
 
-import io.claviger.fence.Claimant.Progress;
+import io.claviger.fence.FenceRowClaimer.TransactionProgress;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLSyntaxErrorException;
@@ -25,7 +25,7 @@ final class FencedTransaction {
     private static final int MAX_ATTEMPTS = 100;
 
     private final Connection connection;
-    private final Claimant claimant;
+    private final FenceRowClaimer claimer;
 
     private final IdentityHashMap<Object, List<Fence>> usedAtSavepoint = new IdentityHashMap<>();
 
@@ -38,23 +38,23 @@ final class FencedTransaction {
     /** Whether the caller has an object of the driver, through which it can work unseen. */
     private boolean unwrapped;
 
-    FencedTransaction(Connection connection, Claims claims) {
+    FencedTransaction(Connection connection, FenceClaimRegistry claims) {
         this.connection = connection;
-        this.claimant = new Claimant(connection, claims);
+        this.claimer = new FenceRowClaimer(connection, claims);
     }
 
     // ------------------------------------------------------------------------------------------ events
 
     /** Whether statements need no attention, except for {@link #started()}. */
     boolean isUnguarded(List<Fence> fences) {
-        return fences.isEmpty() && claimant.isIdle();
+        return fences.isEmpty() && claimer.isIdle();
     }
 
     void started() {
         started = true;
     }
 
-    void beforeStatement(SqlText text, List<Fence> fences, int timeoutSeconds) throws SQLException {
+    void beforeStatement(SqlTransactionEffects text, List<Fence> fences, int timeoutSeconds) throws SQLException {
         if (!fences.isEmpty() && connection.getAutoCommit()) {
             throw FenceTable.needsTransaction(fences.get(0));
         }
@@ -67,12 +67,12 @@ final class FencedTransaction {
             beforePassive(fences, timeoutSeconds);
         }
         if (text.mayCommit()) {
-            claimant.secureBorrowed(timeoutSeconds);
+            claimer.secureBorrowed(timeoutSeconds);
         }
     }
 
-    private void beforeWork(SqlText text, List<Fence> fences, int timeoutSeconds) throws SQLException {
-        claimant.report();
+    private void beforeWork(SqlTransactionEffects text, List<Fence> fences, int timeoutSeconds) throws SQLException {
+        claimer.throwIfFailed();
         if (text.mustComeFirst()) {
             beforePassive(fences, timeoutSeconds);
         }
@@ -81,19 +81,19 @@ final class FencedTransaction {
             claimAfterOpening(text, fences, timeoutSeconds);
         }
         for (Fence fence : fences) {
-            if (!claimant.isReadOnly(fence) || text.mayDropClaims()) {
-                claimant.worked(fence);
+            if (!claimer.isReadOnly(fence) || text.mayDropClaims()) {
+                claimer.recordWork(fence);
             }
         }
     }
 
-    void afterStatement(SqlText text) {
+    void afterStatement(SqlTransactionEffects text) {
         if (text.ends()) {
             // A text can also start the next transaction and set it up.
             ended(false);
             started = true;
         } else if (text.mayDropClaims()) {
-            doubt();
+            invalidateClaims();
         }
     }
 
@@ -101,7 +101,7 @@ final class FencedTransaction {
     void beforePassive(List<Fence> fences, int timeoutSeconds) throws SQLException {
         try {
             if (isEmpty()) {
-                retrying(() -> claimant.commitTokens(fences, timeoutSeconds));
+                retrying(() -> claimer.commitTokens(fences, timeoutSeconds));
             }
         } catch (StaleTokenException | SQLSyntaxErrorException reportedLater) {
             // A rollback must not be refused, and a statement such as USE may make the table visible.
@@ -110,7 +110,7 @@ final class FencedTransaction {
 
     void savepointSet(Object savepoint) {
         started = true;
-        usedAtSavepoint.put(savepoint, claimant.used());
+        usedAtSavepoint.put(savepoint, claimer.used());
     }
 
     void savepointReleased(Object savepoint) {
@@ -120,14 +120,14 @@ final class FencedTransaction {
     void rolledBackTo(Object savepoint) {
         List<Fence> before = usedAtSavepoint.get(savepoint);
         if (before != null) {
-            claimant.keepWork(before);
+            claimer.keepWork(before);
         }
-        doubt();
+        invalidateClaims();
     }
 
-    /** Notes that the database may have dropped the claims. */
-    void doubt() {
-        claimant.doubt();
+    /** Records that the database may have dropped the claims. */
+    void invalidateClaims() {
+        claimer.invalidateClaims();
     }
 
     void unwrapped() throws SQLException {
@@ -138,18 +138,18 @@ final class FencedTransaction {
     /** Assumes that the caller has worked under its current fences, if it can do so unseen. */
     void addUnseenWork() throws SQLException {
         if (unwrapped && !Fence.current().isEmpty() && !connection.getAutoCommit()) {
-            Fence.current().forEach(claimant::worked);
+            Fence.current().forEach(claimer::recordWork);
         }
     }
 
-    /** Notes that auto-commit was switched off. */
+    /** Records that auto-commit was switched off. */
     void began() {
         startSeen = true;
     }
 
     /** @param certain whether the connection is certain to have no transaction now */
     void ended(boolean certain) {
-        claimant.ended();
+        claimer.ended();
         usedAtSavepoint.clear();
         started = false;
         startSeen = certain;
@@ -158,63 +158,63 @@ final class FencedTransaction {
     /** Prepares a commit through JDBC. Call {@link #afterCall()} afterwards, also if this fails. */
     void beforeCommit() throws SQLException {
         confirm(0);
-        claimant.secureBorrowed(0);
+        claimer.secureBorrowed(0);
     }
 
     /** Releases the locks that have protected a call which may commit. */
     void afterCall() {
-        claimant.gate().leave();
+        claimer.gate().leave();
     }
 
     /** Makes sure that the next user of a pooled connection finds no lock of the fence. */
     void beforeClose() {
-        claimant.gate().leaveOrAbort();
+        claimer.gate().leaveOrAbort();
     }
 
-    boolean owesTokens() {
-        return claimant.owesTokens();
+    boolean hasUncommittedTokens() {
+        return claimer.hasUncommittedTokens();
     }
 
     /** Commits the tokens of inner transactions, through a connection that has no transaction. */
-    void commitOwedTokens(Connection through) throws SQLException {
-        claimant.commitOwedTokens(through);
+    void commitInnerTokens(Connection through) throws SQLException {
+        claimer.commitInnerTokens(through);
     }
 
     // ------------------------------------------------------------------------------------------ claims
 
     /** Whether a commit or a rollback is certain to affect nothing of the caller. */
     private boolean isEmpty() {
-        return progress() == Progress.EMPTY;
+        return progress() == TransactionProgress.EMPTY;
     }
 
-    private Progress progress() {
+    private TransactionProgress progress() {
         if (started || unwrapped) {
-            return Progress.STARTED;
+            return TransactionProgress.STARTED;
         }
-        return startSeen ? Progress.EMPTY : Progress.UNKNOWN;
+        return startSeen ? TransactionProgress.EMPTY : TransactionProgress.UNKNOWN;
     }
 
     /**
      * Makes sure that all fences with work are claimed, before a commit.
      *
      * @throws StaleTokenException if a later holder has worked. The transaction is rolled back then, since some
-     *     connection pools would pass it on to their next user
+     *     connection pools would hand the open transaction to their next user
      */
     private void confirm(int timeoutSeconds) throws SQLException {
-        claimant.report();
-        if (claimant.used().isEmpty()) {
+        claimer.throwIfFailed();
+        if (claimer.used().isEmpty()) {
             return;
         }
-        // The driver of MariaDB can reconnect and replay a transaction without a sign.
+        // The driver of MariaDB can reconnect and replay a transaction silently.
         if (FenceTable.isPostgres(connection) && !unwrapped) {
-            claimant.doubtAllButOwn();
+            claimer.invalidateAllButOwn();
         } else {
-            doubt();
+            invalidateClaims();
         }
         try {
-            claimUnlessAborted(claimant.used(), timeoutSeconds);
+            claimUnlessAborted(claimer.used(), timeoutSeconds);
         } catch (StaleTokenException stale) {
-            claimant.rollBackAfter(stale);
+            claimer.rollBackAfter(stale);
             throw stale;
         }
     }
@@ -223,15 +223,15 @@ final class FencedTransaction {
         try {
             retrying(() -> {
                 if (isEmpty()) {
-                    claimant.commitTokens(fences, timeoutSeconds);
+                    claimer.commitTokens(fences, timeoutSeconds);
                 }
                 for (Fence fence : fences) {
-                    claimant.settle(fence, progress(), timeoutSeconds);
+                    claimer.ensureClaimed(fence, progress(), timeoutSeconds);
                 }
             });
             return true;
         } catch (SQLException failed) {
-            doubt();
+            invalidateClaims();
             if (ABORTED.equals(failed.getSQLState())) {
                 return false;
             }
@@ -240,14 +240,14 @@ final class FencedTransaction {
     }
 
     /** Checks the fences for a text that begins before a claim is possible, and commits by itself. */
-    private void claimAfterOpening(SqlText text, List<Fence> fences, int timeoutSeconds) throws SQLException {
+    private void claimAfterOpening(SqlTransactionEffects text, List<Fence> fences, int timeoutSeconds) throws SQLException {
         started = true;
         try (Statement statement = connection.createStatement()) {
             for (String sql : text.opening()) {
                 statement.execute(sql);
             }
         }
-        doubt();
+        invalidateClaims();
         confirm(timeoutSeconds);
         claimUnlessAborted(fences, timeoutSeconds);
         if (!FenceTable.isPostgres(connection)) {
@@ -255,19 +255,19 @@ final class FencedTransaction {
         }
     }
 
-    private interface Attempt {
+    private interface ClaimAttempt {
         void run() throws SQLException;
     }
 
-    /** Above READ COMMITTED, PostgreSQL refuses a claim that had to wait. An empty transaction can begin again. */
-    private void retrying(Attempt attempt) throws SQLException {
+    /** Above READ COMMITTED, PostgreSQL refuses a claim that had to wait. An empty transaction can be retried. */
+    private void retrying(ClaimAttempt attempt) throws SQLException {
         for (int attempts = 1; ; attempts++) {
             try {
                 attempt.run();
                 return;
             } catch (SQLException failed) {
                 if (!isEmpty()
-                        || !Claimant.SERIALIZATION_FAILURE.equals(failed.getSQLState())
+                        || !FenceRowClaimer.SERIALIZATION_FAILURE.equals(failed.getSQLState())
                         || attempts == MAX_ATTEMPTS) {
                     throw failed;
                 }

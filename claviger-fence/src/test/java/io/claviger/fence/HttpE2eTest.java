@@ -87,7 +87,7 @@ class HttpE2eTest {
         }
     }
 
-    private static PausedHolder.Account at(URI service, HttpClient http, List<HttpResponse<String>> answers) {
+    private static PausedHolder.Account at(URI service, HttpClient http, List<HttpResponse<String>> responses) {
         return new PausedHolder.Account() {
             @Override
             public int read() throws Exception {
@@ -100,9 +100,9 @@ class HttpE2eTest {
             }
 
             private HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
-                HttpResponse<String> answer = http.send(request.build(), BodyHandlers.ofString());
-                answers.add(answer);
-                return answer;
+                HttpResponse<String> response = http.send(request.build(), BodyHandlers.ofString());
+                responses.add(response);
+                return response;
             }
         };
     }
@@ -118,17 +118,17 @@ class HttpE2eTest {
         }
         URI service = serve(new AccountServlet(FencedDataSource.over(database.source(""))));
         HttpClient plain = HttpClient.newHttpClient();
-        List<HttpResponse<String>> answers = new ArrayList<>();
+        List<HttpResponse<String>> responses = new ArrayList<>();
 
-        PausedHolder.wakesUp(at(service, FencedHttpClient.over(plain), answers));
-        assertThat(answers).extracting(HttpResponse::statusCode).containsExactly(200, 200, 200, 412);
-        assertThat(answers.get(3).body())
+        PausedHolder.wakesUp(at(service, FencedHttpClient.over(plain), responses));
+        assertThat(responses).extracting(HttpResponse::statusCode).containsExactly(200, 200, 200, 412);
+        assertThat(responses.get(3).body())
                 .startsWith("refused: lock 'account/1', token ")
                 .hasLineCount(1);
         assertThat(balance(database)).isEqualTo(PausedHolder.AFTER_THE_SECOND);
 
-        at(service, plain, answers).write(PausedHolder.START);
-        PausedHolder.wakesUp(at(service, plain, answers));
+        at(service, plain, responses).write(PausedHolder.START);
+        PausedHolder.wakesUp(at(service, plain, responses));
         assertThat(balance(database)).isEqualTo(PausedHolder.SECOND_IS_LOST);
     }
 
@@ -184,9 +184,9 @@ class HttpE2eTest {
         for (String header : List.of("a", "a=", "a=x", "a=-1", "%zz=1", "=", "a=1,")) {
             HttpRequest request =
                     HttpRequest.newBuilder(service).header(Fence.HEADER, header).build();
-            HttpResponse<String> answer = HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
-            assertThat(answer.statusCode()).as(header).isEqualTo(400);
-            assertThat(answer.body())
+            HttpResponse<String> response = HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
+            assertThat(response.statusCode()).as(header).isEqualTo(400);
+            assertThat(response.body())
                     .isEqualTo("the header Claviger-Fence is malformed: expected name=token, such as orders%2F7=42\n");
         }
     }

@@ -43,14 +43,14 @@ abstract class InnerCommitContract extends DroppedClaimsContract {
         }
 
         <T> T in(Class<T> type, T target) {
-            return PassOn.proxy(type, (self, method, arguments) -> {
+            return JdbcProxyFactory.proxy(type, (self, method, arguments) -> {
                 String call = method.getName() + " " + (arguments == null ? "" : arguments[0]);
                 if (call.matches(".*(" + pattern + ").*")) {
                     Work once = work;
                     work = () -> {};
                     once.run();
                 }
-                Object result = PassOn.call(target, method, arguments);
+                Object result = JdbcProxyFactory.call(target, method, arguments);
                 if (method.getName().equals("createStatement") && result instanceof Statement statement) {
                     return in(Statement.class, statement);
                 }

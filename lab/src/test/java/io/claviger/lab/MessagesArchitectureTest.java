@@ -45,7 +45,7 @@ class MessagesArchitectureTest {
             "SdkErrorKind.java",
             "NetworkErrorFormatter.java",
             "CredentialsErrorFormatter.java",
-            "DynamoRefusal.java",
+            "DynamoWriteErrorKind.java",
             // JRaft, LDLM and the driver of PostgreSQL
             "DownloadFailure.java",
             "StepDownFilter.java",

@@ -7,9 +7,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Quotes and comments may cause a needless check, but never one too few. */
-class SqlTextTest {
-    private static List<SqlText> inBothDialects(String sql) {
-        return List.of(SqlText.of(List.of(sql), true), SqlText.of(List.of(sql), false));
+class SqlTransactionEffectsTest {
+    private static List<SqlTransactionEffects> inBothDialects(String sql) {
+        return List.of(SqlTransactionEffects.of(List.of(sql), true), SqlTransactionEffects.of(List.of(sql), false));
     }
 
     @ParameterizedTest
@@ -23,7 +23,7 @@ class SqlTextTest {
                 "SELECT '\\'; COMMIT"
             })
     void aCommitIsFound(String sql) {
-        assertThat(inBothDialects(sql)).allMatch(SqlText::mayCommit);
+        assertThat(inBothDialects(sql)).allMatch(SqlTransactionEffects::mayCommit);
     }
 
     @ParameterizedTest
@@ -39,13 +39,13 @@ class SqlTextTest {
                 "/* COMMIT"
             })
     void aTransactionThatMayGoOnIsNotTakenAsEnded(String sql) {
-        assertThat(inBothDialects(sql)).noneMatch(SqlText::ends);
+        assertThat(inBothDialects(sql)).noneMatch(SqlTransactionEffects::ends);
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {"(SELECT 1)", "{call p()}", "SAVEPOINT a; DELETE FROM t", "SHOW ';'; DELETE FROM t", "unknown"})
     void workIsFound(String sql) {
-        assertThat(inBothDialects(sql)).allMatch(SqlText::works);
+        assertThat(inBothDialects(sql)).allMatch(SqlTransactionEffects::works);
     }
 }

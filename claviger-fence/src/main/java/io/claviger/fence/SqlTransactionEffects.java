@@ -12,9 +12,9 @@ import java.util.regex.Pattern;
  * <p>The meaning of quotes depends on settings of the session, so they are not parsed: every semicolon counts as the
  * start of a statement. A semicolon in a literal can therefore cause a needless check, but cannot hide a commit.
  */
-final class SqlText {
+final class SqlTransactionEffects {
     /** Stands for a change of a row through its result set. */
-    static final SqlText ROW_CHANGE = new SqlText(List.of(new Part(Kind.WORK, "")), false);
+    static final SqlTransactionEffects ROW_CHANGE = new SqlTransactionEffects(List.of(new ClassifiedStatement(StatementKind.WORK, "")), false);
 
     private static final Pattern WORD = Pattern.compile("[A-Za-z]*");
     private static final Pattern LOCK_TABLES = Pattern.compile("(?i)LOCK\\s+TABLES?\\b");
@@ -30,7 +30,7 @@ final class SqlText {
     private static final Pattern SESSION_STATE =
             Pattern.compile("(?i)SELECT\\s+(@@[\\w.]+|(ROW_COUNT|FOUND_ROWS)\\(\\s*\\))(\\s+AS\\s+\\w+)?\\s*");
 
-    private enum Kind {
+    private enum StatementKind {
         /** Neither reads nor writes data, and keeps the transaction. */
         PASSIVE,
         /** Sets up the transaction. The database refuses it after a claim. */
@@ -47,31 +47,31 @@ final class SqlText {
         }
     }
 
-    private record Part(Kind kind, String sql) {}
+    private record ClassifiedStatement(StatementKind kind, String sql) {}
 
-    private final List<Part> parts;
+    private final List<ClassifiedStatement> parts;
     private final boolean hasLineComment;
 
-    private SqlText(List<Part> parts, boolean hasLineComment) {
+    private SqlTransactionEffects(List<ClassifiedStatement> parts, boolean hasLineComment) {
         this.parts = parts;
         this.hasLineComment = hasLineComment;
     }
 
     /** Reads the text of a statement, or the texts of a batch. */
-    static SqlText of(List<String> texts, boolean postgres) {
-        List<Part> parts = new ArrayList<>();
+    static SqlTransactionEffects of(List<String> texts, boolean postgres) {
+        List<ClassifiedStatement> parts = new ArrayList<>();
         for (String text : texts) {
             int from = afterComments(text, 0, postgres);
             while (from < text.length()) {
                 int start = afterComments(text, from, postgres);
                 String sql = text.substring(start, nextSemicolon(text, start));
                 if (!sql.isEmpty()) {
-                    parts.add(new Part(postgres ? onPostgres(sql) : onMySql(sql), sql));
+                    parts.add(new ClassifiedStatement(postgres ? onPostgres(sql) : onMySql(sql), sql));
                 }
                 from = nextSemicolon(text, from) + 1;
             }
         }
-        return new SqlText(parts, texts.stream().anyMatch(text -> text.contains("--") || text.contains("#")));
+        return new SqlTransactionEffects(parts, texts.stream().anyMatch(text -> text.contains("--") || text.contains("#")));
     }
 
     /** Adds a table to {@code LOCK TABLES} of MariaDB and MySQL. Returns any other text unchanged. */
@@ -88,20 +88,20 @@ final class SqlText {
     }
 
     boolean mayCommit() {
-        // PostgreSQL runs the statements behind a ROLLBACK in auto-commit mode.
-        return has(Kind.COMMIT)
-                || has(Kind.WORK_AND_COMMIT)
-                || parts.stream().dropWhile(part -> part.kind != Kind.ROLLBACK).anyMatch(part -> part.kind.works());
+        // PostgreSQL runs the statements after a ROLLBACK in auto-commit mode.
+        return has(StatementKind.COMMIT)
+                || has(StatementKind.WORK_AND_COMMIT)
+                || parts.stream().dropWhile(part -> part.kind != StatementKind.ROLLBACK).anyMatch(part -> part.kind.works());
     }
 
     boolean mayDropClaims() {
-        return mayCommit() || has(Kind.ROLLBACK) || has(Kind.ROLLBACK_TO_SAVEPOINT);
+        return mayCommit() || has(StatementKind.ROLLBACK) || has(StatementKind.ROLLBACK_TO_SAVEPOINT);
     }
 
     /** Whether its last statement is certain to end the transaction. */
     boolean ends() {
         if (parts.size() <= 1) {
-            return has(Kind.COMMIT) || has(Kind.ROLLBACK);
+            return has(StatementKind.COMMIT) || has(StatementKind.ROLLBACK);
         }
         // A literal or a block comment would have to be closed after these words, but a line comment would not.
         return !hasLineComment
@@ -110,58 +110,58 @@ final class SqlText {
 
     /** Whether the database would refuse it after a claim. */
     boolean mustComeFirst() {
-        return parts.stream().takeWhile(part -> !part.kind.works()).anyMatch(part -> part.kind == Kind.SETUP);
+        return parts.stream().takeWhile(part -> !part.kind.works()).anyMatch(part -> part.kind == StatementKind.SETUP);
     }
 
     /** Returns the statements before the first work that set up or end a transaction. They can be run twice. */
     List<String> opening() {
         return parts.stream()
                 .takeWhile(part -> !part.kind.works())
-                .filter(part -> part.kind != Kind.PASSIVE)
-                .map(Part::sql)
+                .filter(part -> part.kind != StatementKind.PASSIVE)
+                .map(ClassifiedStatement::sql)
                 .toList();
     }
 
-    private boolean has(Kind kind) {
+    private boolean has(StatementKind kind) {
         return parts.stream().anyMatch(part -> part.kind == kind);
     }
 
     /** In a transaction of PostgreSQL, neither DDL nor a procedure can commit. */
-    private static Kind onPostgres(String sql) {
+    private static StatementKind onPostgres(String sql) {
         return switch (firstWord(sql)) {
-            case "BEGIN", "START" -> Kind.SETUP;
+            case "BEGIN", "START" -> StatementKind.SETUP;
             case "SET" -> setting(sql);
-            case "RESET", "SHOW", "SAVEPOINT", "RELEASE", "LOCK", "LISTEN", "UNLISTEN" -> Kind.PASSIVE;
-            case "COMMIT", "END" -> Kind.COMMIT;
-            case "PREPARE" -> TRANSACTION.matcher(sql).find() ? Kind.WORK_AND_COMMIT : Kind.WORK;
+            case "RESET", "SHOW", "SAVEPOINT", "RELEASE", "LOCK", "LISTEN", "UNLISTEN" -> StatementKind.PASSIVE;
+            case "COMMIT", "END" -> StatementKind.COMMIT;
+            case "PREPARE" -> TRANSACTION.matcher(sql).find() ? StatementKind.WORK_AND_COMMIT : StatementKind.WORK;
             case "ROLLBACK", "ABORT" -> rollback(sql);
-            default -> Kind.WORK;
+            default -> StatementKind.WORK;
         };
     }
 
     /** On MariaDB and MySQL, many statements commit implicitly, so an unknown one is assumed to. */
-    private static Kind onMySql(String sql) {
+    private static StatementKind onMySql(String sql) {
         return switch (firstWord(sql)) {
-            case "SELECT" -> SESSION_STATE.matcher(sql).matches() ? Kind.PASSIVE : Kind.WORK;
-            case "INSERT", "UPDATE", "DELETE", "REPLACE", "VALUES", "WITH", "TABLE", "DO" -> Kind.WORK;
-            case "SET" -> MORE_THAN_A_SETTING.matcher(sql).find() ? Kind.WORK_AND_COMMIT : setting(sql);
-            case "SHOW", "GET", "USE", "SAVEPOINT", "RELEASE" -> Kind.PASSIVE;
-            case "COMMIT" -> Kind.COMMIT;
-            case "START" -> TRANSACTION.matcher(sql).find() ? Kind.COMMIT : Kind.WORK_AND_COMMIT;
-            case "BEGIN" -> ONLY_BEGIN.matcher(sql).matches() ? Kind.COMMIT : Kind.WORK_AND_COMMIT;
+            case "SELECT" -> SESSION_STATE.matcher(sql).matches() ? StatementKind.PASSIVE : StatementKind.WORK;
+            case "INSERT", "UPDATE", "DELETE", "REPLACE", "VALUES", "WITH", "TABLE", "DO" -> StatementKind.WORK;
+            case "SET" -> MORE_THAN_A_SETTING.matcher(sql).find() ? StatementKind.WORK_AND_COMMIT : setting(sql);
+            case "SHOW", "GET", "USE", "SAVEPOINT", "RELEASE" -> StatementKind.PASSIVE;
+            case "COMMIT" -> StatementKind.COMMIT;
+            case "START" -> TRANSACTION.matcher(sql).find() ? StatementKind.COMMIT : StatementKind.WORK_AND_COMMIT;
+            case "BEGIN" -> ONLY_BEGIN.matcher(sql).matches() ? StatementKind.COMMIT : StatementKind.WORK_AND_COMMIT;
             // After XA END, the transaction accepts no claim.
-            case "XA" -> END.matcher(sql).find() ? Kind.COMMIT : Kind.PASSIVE;
+            case "XA" -> END.matcher(sql).find() ? StatementKind.COMMIT : StatementKind.PASSIVE;
             case "ROLLBACK" -> rollback(sql);
-            default -> sql.startsWith("(") ? Kind.WORK : Kind.WORK_AND_COMMIT;
+            default -> sql.startsWith("(") ? StatementKind.WORK : StatementKind.WORK_AND_COMMIT;
         };
     }
 
-    private static Kind setting(String sql) {
-        return CHARACTERISTICS.matcher(sql).find() ? Kind.SETUP : Kind.PASSIVE;
+    private static StatementKind setting(String sql) {
+        return CHARACTERISTICS.matcher(sql).find() ? StatementKind.SETUP : StatementKind.PASSIVE;
     }
 
-    private static Kind rollback(String sql) {
-        return TO.matcher(sql).find() ? Kind.ROLLBACK_TO_SAVEPOINT : Kind.ROLLBACK;
+    private static StatementKind rollback(String sql) {
+        return TO.matcher(sql).find() ? StatementKind.ROLLBACK_TO_SAVEPOINT : StatementKind.ROLLBACK;
     }
 
     private static String firstWord(String sql) {

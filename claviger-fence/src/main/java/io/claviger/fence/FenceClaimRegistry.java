@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** The open claims and the committed tokens of all connections of a fenced data source. Thread-safe. */
-final class Claims {
+final class FenceClaimRegistry {
     /** A forgotten token is committed once more, which does no harm. */
     private static final int MAX_COMMITTED = 1_024;
 
@@ -15,26 +15,26 @@ final class Claims {
      *
      * @param database distinguishes the databases behind a data source that routes
      */
-    record Claim(String database, Fence fence, FenceTable.RowLock lock, Claimant owner, Thread thread) {}
+    record RowClaim(String database, Fence fence, FenceTable.RowLock lock, FenceRowClaimer owner, Thread thread) {}
 
-    private record Token(String database, Fence fence) {}
+    private record CommittedToken(String database, Fence fence) {}
 
-    private final Set<Claim> open = ConcurrentHashMap.newKeySet();
-    private final Set<Token> committed = new LinkedHashSet<>();
+    private final Set<RowClaim> open = ConcurrentHashMap.newKeySet();
+    private final Set<CommittedToken> committed = new LinkedHashSet<>();
 
-    void add(Claim claim) {
+    void add(RowClaim claim) {
         open.add(claim);
     }
 
-    boolean isOpen(Claim claim) {
+    boolean isOpen(RowClaim claim) {
         return open.contains(claim);
     }
 
-    void remove(Claim claim) {
+    void remove(RowClaim claim) {
         open.remove(claim);
     }
 
-    void removeAll(Claimant owner) {
+    void removeAll(FenceRowClaimer owner) {
         open.removeIf(claim -> claim.owner() == owner);
     }
 
@@ -42,7 +42,7 @@ final class Claims {
      * Returns the claims of a lock that a transaction must not wait for: its own, and those of the current thread.
      * Another transaction with an older token is an earlier holder, even in this thread.
      */
-    List<Claim> near(Claimant transaction, String database, Fence fence) {
+    List<RowClaim> ownOrSameThread(FenceRowClaimer transaction, String database, Fence fence) {
         return open.stream()
                 .filter(claim -> claim.fence().name().equals(fence.name()))
                 .filter(claim -> claim.owner() == transaction
@@ -53,11 +53,11 @@ final class Claims {
     }
 
     synchronized boolean isCommitted(String database, Fence fence) {
-        return committed.contains(new Token(database, fence));
+        return committed.contains(new CommittedToken(database, fence));
     }
 
     synchronized void committed(String database, Fence fence) {
-        committed.add(new Token(database, fence));
+        committed.add(new CommittedToken(database, fence));
         if (committed.size() > MAX_COMMITTED) {
             committed.remove(committed.iterator().next());
         }

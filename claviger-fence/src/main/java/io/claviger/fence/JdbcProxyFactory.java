@@ -7,13 +7,13 @@ import java.lang.reflect.Proxy;
 import org.jspecify.annotations.Nullable;
 
 /** Wraps objects of JDBC, whose interfaces have hundreds of methods, to change a few of them. */
-final class PassOn {
-    private PassOn() {}
+final class JdbcProxyFactory {
+    private JdbcProxyFactory() {}
 
     /** Returns a wrapper that is equal only to itself. The handler gets all other calls. */
     static <T> T proxy(Class<T> type, InvocationHandler handler) {
         return type.cast(Proxy.newProxyInstance(
-                PassOn.class.getClassLoader(),
+                JdbcProxyFactory.class.getClassLoader(),
                 new Class<?>[] {type},
                 (self, method, arguments) -> method.getName().equals("equals")
                         ? self == arguments[0]

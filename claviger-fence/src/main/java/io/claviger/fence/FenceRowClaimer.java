@@ -1,6 +1,6 @@
 package io.claviger.fence;
 
-import io.claviger.fence.Claims.Claim;
+import io.claviger.fence.FenceClaimRegistry.RowClaim;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -18,17 +18,17 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Transactions inside others.</b> A thread may need a second connection while its first one has an open
  * transaction, for example for Spring's {@code REQUIRES_NEW}. If both claimed the same fence, the second one would wait
  * for the first one forever. So the second one borrows the claim of the first one, for as long as the database has it.
- * The {@link CommitGate} protects its commit.
+ * The {@link InnerCommitGate} protects its commit.
  */
-final class Claimant {
+final class FenceRowClaimer {
     /** The driver of MySQL refuses a statement with this state, without sending it, while it streams a result. */
     private static final String STREAMING = "S1000";
 
-    /** The state that tells frameworks to repeat a transaction. */
+    /** The SQL state that makes frameworks retry a transaction. */
     static final String SERIALIZATION_FAILURE = "40001";
 
-    /** Says whether a transaction has run statements of the caller. */
-    enum Progress {
+    /** Whether a transaction has run statements of the caller. */
+    enum TransactionProgress {
         EMPTY,
         /** None was seen, but the transaction may have begun elsewhere. */
         UNKNOWN,
@@ -36,31 +36,31 @@ final class Claimant {
     }
 
     private final Connection connection;
-    private final Claims claims;
-    private final CommitGate gate;
+    private final FenceClaimRegistry claims;
+    private final InnerCommitGate gate;
 
     /** The fences under which the transaction has worked. */
     private final Set<Fence> used = new LinkedHashSet<>();
 
     /** The fences that the next statement need not claim, each with its claim; empty in a read-only transaction. */
-    private final Map<Fence, Optional<Claim>> settled = new HashMap<>();
+    private final Map<Fence, Optional<RowClaim>> settled = new HashMap<>();
 
     /** For a lock that was acquired again during the transaction, the fence that stands for the earlier one. */
     private final Map<Fence, Fence> successors = new HashMap<>();
 
     /** The fences under which an inner transaction has committed, although their tokens are not committed. */
-    private final Set<Fence> owed = new LinkedHashSet<>();
+    private final Set<Fence> uncommittedTokens = new LinkedHashSet<>();
 
     /** The error that all work and commits get until the caller ends the transaction. */
     private @Nullable SQLException failure;
 
-    Claimant(Connection connection, Claims claims) {
+    FenceRowClaimer(Connection connection, FenceClaimRegistry claims) {
         this.connection = connection;
         this.claims = claims;
-        this.gate = new CommitGate(connection);
+        this.gate = new InnerCommitGate(connection);
     }
 
-    CommitGate gate() {
+    InnerCommitGate gate() {
         return gate;
     }
 
@@ -76,7 +76,7 @@ final class Claimant {
         return List.copyOf(used);
     }
 
-    void worked(Fence fence) {
+    void recordWork(Fence fence) {
         used.add(fence);
     }
 
@@ -85,12 +85,12 @@ final class Claimant {
         used.retainAll(fences);
     }
 
-    /** Notes that the database may have dropped the claims. */
-    void doubt() {
+    /** Records that the database may have dropped the claims. */
+    void invalidateClaims() {
         settled.clear();
     }
 
-    void doubtAllButOwn() {
+    void invalidateAllButOwn() {
         settled.values().removeIf(claim -> claim.isEmpty() || claim.get().owner() != this);
     }
 
@@ -102,7 +102,7 @@ final class Claimant {
         failure = null;
     }
 
-    void report() throws SQLException {
+    void throwIfFailed() throws SQLException {
         if (failure != null) {
             throw new SQLTransactionRollbackException(failure.getMessage(), failure.getSQLState(), failure.getCause());
         }
@@ -111,20 +111,21 @@ final class Claimant {
     void rollBackAfter(SQLException reason) {
         FenceTable.rollBackAfter(connection, reason);
         claims.removeAll(this);
-        doubt();
+        invalidateClaims();
     }
 
     /**
-     * Keeps later holders waiting until the next call has committed, even if a lender loses its connection meanwhile.
+     * Keeps later holders waiting until the next call has committed, even if the owner of a borrowed claim loses its
+     * connection meanwhile.
      *
      * @throws SQLException if that is not certain. The transaction is rolled back then
      */
     void secureBorrowed(int timeoutSeconds) throws SQLException {
-        List<Claim> borrowed = settled.values().stream()
+        List<RowClaim> borrowed = settled.values().stream()
                 .flatMap(Optional::stream)
                 .filter(claim -> claim.owner() != this)
                 .toList();
-        for (Claim claim : borrowed) {
+        for (RowClaim claim : borrowed) {
             try {
                 secure(claim, timeoutSeconds);
             } catch (SQLException failed) {
@@ -137,10 +138,10 @@ final class Claimant {
         }
     }
 
-    private void secure(Claim lent, int timeoutSeconds) throws SQLException {
-        Fence fence = lent.fence();
-        Optional<FenceTable.RowLock> entered = gate.enter(lent.lock(), fence, timeoutSeconds);
-        if (entered.isEmpty() || !isKept(lent, timeoutSeconds)) {
+    private void secure(RowClaim borrowedClaim, int timeoutSeconds) throws SQLException {
+        Fence fence = borrowedClaim.fence();
+        Optional<FenceTable.RowLock> entered = gate.enter(borrowedClaim.lock(), fence, timeoutSeconds);
+        if (entered.isEmpty() || !isStillHeld(borrowedClaim, timeoutSeconds)) {
             // No new claim: a later holder may have the row, and wait at the gate.
             connection.rollback();
             FenceTable.compare(connection, fence);
@@ -149,42 +150,42 @@ final class Claimant {
                             + " Roll back, and repeat the work",
                     SERIALIZATION_FAILURE);
         }
-        if (!claims.isCommitted(lent.database(), fence)) {
-            lent.owner().owed.add(fence);
+        if (!claims.isCommitted(borrowedClaim.database(), fence)) {
+            borrowedClaim.owner().uncommittedTokens.add(fence);
         }
         if (FenceTable.isPostgres(connection)) {
             // If the call does not commit, the gate stays locked. This thread must borrow it instead of waiting for it.
-            Claim own = new Claim(lent.database(), fence, entered.get(), this, Thread.currentThread());
+            RowClaim own = new RowClaim(borrowedClaim.database(), fence, entered.get(), this, Thread.currentThread());
             claims.add(own);
             settled.put(fence, Optional.of(own));
         }
     }
 
-    boolean owesTokens() {
-        return !owed.isEmpty();
+    boolean hasUncommittedTokens() {
+        return !uncommittedTokens.isEmpty();
     }
 
     /** Commits the tokens of inner transactions, through a connection that has no transaction. */
-    void commitOwedTokens(Connection through) throws SQLException {
-        for (Fence fence : List.copyOf(owed)) {
-            List<Claim> near = claims.near(this, database(through), fence);
+    void commitInnerTokens(Connection through) throws SQLException {
+        for (Fence fence : List.copyOf(uncommittedTokens)) {
+            List<RowClaim> nonBlocking = claims.ownOrSameThread(this, database(through), fence);
             try {
-                if (near.isEmpty()) {
+                if (nonBlocking.isEmpty()) {
                     commitToken(through, fence, 0);
                 } else {
-                    near.get(0).owner().owed.add(fence);
+                    nonBlocking.get(0).owner().uncommittedTokens.add(fence);
                 }
             } catch (StaleTokenException superseded) {
                 // A greater token refuses earlier holders just as well.
             }
-            owed.remove(fence);
+            uncommittedTokens.remove(fence);
         }
     }
 
     /** Gives the tokens a transaction of their own. The connection must have none. */
     void commitTokens(List<Fence> fences, int timeoutSeconds) throws SQLException {
         for (Fence fence : fences) {
-            if (claims.near(this, database(connection), fence).isEmpty()) {
+            if (claims.ownOrSameThread(this, database(connection), fence).isEmpty()) {
                 commitToken(connection, fence, timeoutSeconds);
             }
         }
@@ -202,21 +203,21 @@ final class Claimant {
     }
 
     /** Finds a claim that protects the work under a fence, or makes one. */
-    void settle(Fence wanted, Progress progress, int timeoutSeconds) throws SQLException {
-        Fence successor = successors.get(wanted);
+    void ensureClaimed(Fence requested, TransactionProgress progress, int timeoutSeconds) throws SQLException {
+        Fence successor = successors.get(requested);
         if (successor != null) {
-            settle(successor, progress, timeoutSeconds);
-        } else if (!isSettled(wanted)) {
-            settled.put(wanted, findOrClaim(wanted, progress, timeoutSeconds));
+            ensureClaimed(successor, progress, timeoutSeconds);
+        } else if (!isSettled(requested)) {
+            settled.put(requested, findOrClaim(requested, progress, timeoutSeconds));
         }
     }
 
     private boolean isSettled(Fence fence) {
-        Optional<Claim> claim = settled.get(fence);
+        Optional<RowClaim> claim = settled.get(fence);
         return claim != null && claim.map(claims::isOpen).orElse(true);
     }
 
-    private Optional<Claim> findOrClaim(Fence fence, Progress progress, int timeoutSeconds) throws SQLException {
+    private Optional<RowClaim> findOrClaim(Fence fence, TransactionProgress progress, int timeoutSeconds) throws SQLException {
         List<Fence> earlier = used.stream()
                 .filter(other -> other.name().equals(fence.name())
                         && fence.token().isNewerThan(other.token())
@@ -226,7 +227,7 @@ final class Claimant {
             // The new token would hide whether another holder has worked in between.
             findOrClaim(other, progress, timeoutSeconds);
         }
-        Optional<Claim> claim = find(fence, timeoutSeconds);
+        Optional<RowClaim> claim = find(fence, timeoutSeconds);
         if (claim.isEmpty()) {
             claim = claim(fence, progress, timeoutSeconds);
         }
@@ -234,12 +235,12 @@ final class Claimant {
         return claim;
     }
 
-    private Optional<Claim> find(Fence fence, int timeoutSeconds) throws SQLException {
-        for (Claim known : claims.near(this, database(connection), fence)) {
+    private Optional<RowClaim> find(Fence fence, int timeoutSeconds) throws SQLException {
+        for (RowClaim known : claims.ownOrSameThread(this, database(connection), fence)) {
             if (known.fence().token().isNewerThan(fence.token())) {
                 throw new StaleTokenException(fence, known.fence().token());
             }
-            if (known.fence().equals(fence) && isKept(known, timeoutSeconds)) {
+            if (known.fence().equals(fence) && isStillHeld(known, timeoutSeconds)) {
                 return Optional.of(known);
             }
             claims.remove(known);
@@ -247,33 +248,36 @@ final class Claimant {
         return Optional.empty();
     }
 
-    private Optional<Claim> claim(Fence fence, Progress progress, int timeoutSeconds) throws SQLException {
+    private Optional<RowClaim> claim(Fence fence, TransactionProgress progress, int timeoutSeconds) throws SQLException {
         if (used.contains(fence) && FenceTable.isPostgres(connection)) {
             // A later holder may wait for the rows of this transaction. Waiting for it in turn would be a deadlock.
             FenceTable.compare(connection, fence);
         }
         String database = database(connection);
-        Optional<Claim> claim = FenceTable.claim(connection, fence, timeoutSeconds, progress != Progress.EMPTY)
-                .map(lock -> new Claim(database, fence, lock, this, Thread.currentThread()));
+        Optional<RowClaim> claim = FenceTable.claim(connection, fence, timeoutSeconds, progress != TransactionProgress.EMPTY)
+                .map(lock -> new RowClaim(database, fence, lock, this, Thread.currentThread()));
         claim.ifPresent(claims::add);
-        if (claim.isEmpty() && progress == Progress.UNKNOWN && connection.isReadOnly()) {
+        if (claim.isEmpty() && progress == TransactionProgress.UNKNOWN && connection.isReadOnly()) {
             // A read-only transaction has nothing to lose, regardless of how it was started.
             commitToken(connection, fence, timeoutSeconds);
         }
         return claim;
     }
 
-    /** Whether the database still has a claim of this or an outer transaction. MariaDB and MySQL cannot say, so it is repeated. */
-    private boolean isKept(Claim claim, int timeoutSeconds) throws SQLException {
+    /**
+     * Whether the database still has a claim of this or an outer transaction. MariaDB and MySQL cannot report that, so
+     * the claim is repeated.
+     */
+    private boolean isStillHeld(RowClaim claim, int timeoutSeconds) throws SQLException {
         if (FenceTable.isPostgres(connection)) {
             return FenceTable.exists(connection, claim.lock());
         }
-        Claimant owner = claim.owner();
+        FenceRowClaimer owner = claim.owner();
         try {
             return FenceTable.claimAgain(owner.connection, claim.lock(), claim.fence(), timeoutSeconds);
         } catch (SQLException failed) {
             if (owner == this || failed instanceof StaleTokenException) {
-                owner.doubt();
+                owner.invalidateClaims();
                 throw failed;
             }
             if (STREAMING.equals(failed.getSQLState())) {

@@ -25,7 +25,7 @@ import java.util.UUID;
  * <p>On PostgreSQL, the lock ends with the transaction. On MariaDB and MySQL it belongs to the session, and must be
  * released after the call that may commit.
  */
-final class CommitGate {
+final class InnerCommitGate {
     private static final System.Logger LOG = System.getLogger(FencedDataSource.class.getName());
 
     private final Connection connection;
@@ -33,7 +33,7 @@ final class CommitGate {
     /** The locks that the session may hold. */
     private final Set<String> held = new LinkedHashSet<>();
 
-    CommitGate(Connection connection) {
+    InnerCommitGate(Connection connection) {
         this.connection = connection;
     }
 
@@ -59,7 +59,7 @@ final class CommitGate {
             }
             return;
         }
-        CommitGate gate = new CommitGate(connection);
+        InnerCommitGate gate = new InnerCommitGate(connection);
         try {
             gate.lockOnMySql(row, fence, timeoutSeconds);
         } finally {
