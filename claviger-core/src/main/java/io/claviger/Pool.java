@@ -1,7 +1,7 @@
 package io.claviger;
 
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.holds.LockTargets;
 import io.claviger.kv.KeyValueStore;
 import java.time.Duration;
@@ -39,7 +39,7 @@ public final class Pool {
     public static final int MAX_ITEM_LENGTH = 128;
 
     /** The maximum length of a pool's name: 1,009 characters. */
-    public static final int MAX_NAME_LENGTH = KeyValueStore.MAX_KEY_LENGTH - DerivedNames.POOL_PREFIX.length();
+    public static final int MAX_NAME_LENGTH = KeyValueStore.MAX_KEY_LENGTH - JobAndPoolNames.POOL_PREFIX.length();
 
     private static final Set<Capability> REQUIRED_CAPABILITIES =
             Set.of(Capability.FIFO_QUEUE, Capability.SEMAPHORES, Capability.KEY_VALUE);
@@ -147,7 +147,7 @@ public final class Pool {
     public Map<String, Holder> holders() {
         Map<String, Holder> holders = new LinkedHashMap<>();
         for (String item : items) {
-            client.holders(DerivedNames.itemLock(name, item)).forEach(holder -> holders.put(item, holder));
+            client.holders(JobAndPoolNames.itemLock(name, item)).forEach(holder -> holders.put(item, holder));
         }
         return Collections.unmodifiableMap(holders);
     }

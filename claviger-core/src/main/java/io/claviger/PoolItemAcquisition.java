@@ -2,8 +2,8 @@ package io.claviger;
 
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Rejection;
-import io.claviger.internal.Denial;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.AccessDenialReason;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.Reasons;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
@@ -62,7 +62,7 @@ final class PoolItemAcquisition {
             // The denial of the permit describes the missing role better than the denial of the record.
             if (failure != null
                     && UserCallbacks.cause(failure) instanceof RejectedException
-                    && !Reasons.has(failure, Denial.ROLE)
+                    && !Reasons.has(failure, AccessDenialReason.ROLE)
                     && request.cancel(true)) {
                 result.completeExceptionally(UserCallbacks.cause(failure));
             }
@@ -71,7 +71,7 @@ final class PoolItemAcquisition {
             if (failure == null) {
                 permit.ifPresentOrElse(this::onPermitGranted, () -> afterCheck(checked, () -> result.complete(Optional.empty())));
             } else if (UserCallbacks.cause(failure) instanceof RejectedException rejection
-                    && !Reasons.has(rejection, Denial.ROLE)) {
+                    && !Reasons.has(rejection, AccessDenialReason.ROLE)) {
                 afterCheck(checked, () -> result.completeExceptionally(explained(rejection)));
             } else if (!request.isCancelled()) {
                 result.completeExceptionally(UserCallbacks.cause(failure));
@@ -188,7 +188,7 @@ final class PoolItemAcquisition {
      */
     private DistributedLock lockOf(String item) {
         return client.lock(
-                DerivedNames.itemLock(pool, item),
+                JobAndPoolNames.itemLock(pool, item),
                 new LockOptions(
                         options.lease(), options.renewal(), Optional.empty(), options.atLeast(), options.atMost()));
     }

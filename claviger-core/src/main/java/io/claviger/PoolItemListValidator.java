@@ -1,7 +1,7 @@
 package io.claviger;
 
-import io.claviger.internal.DerivedNames;
-import io.claviger.internal.FormFields;
+import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
@@ -31,7 +31,7 @@ final class PoolItemListValidator {
     PoolItemListValidator(LockClient client, String pool, List<String> items) {
         this.client = client;
         this.pool = pool;
-        this.key = DerivedNames.poolRecord(pool);
+        this.key = JobAndPoolNames.poolRecord(pool);
         this.items = items;
     }
 
@@ -47,7 +47,7 @@ final class PoolItemListValidator {
             if (stored.filter(this::agrees).filter(same -> same.token >= token).isPresent()) {
                 return CompletableFuture.completedFuture(null);
             }
-            FormFields fields = FormFields.ofFormat(FORMAT).add("token", token);
+            UrlEncodedFields fields = UrlEncodedFields.ofFormat(FORMAT).add("token", token);
             items.forEach(item -> fields.add("item", item));
             long version = stored.map(StoredItems::version).orElse(KeyValueStore.ABSENT);
             // The retries are finite: each follows a write by another holder, and the first write under a later permit
@@ -83,7 +83,7 @@ final class PoolItemListValidator {
 
     private StoredItems read(Entry entry) {
         try {
-            FormFields fields = FormFields.read(entry.value().asBytes(), FORMAT);
+            UrlEncodedFields fields = UrlEncodedFields.read(entry.value().asBytes(), FORMAT);
             return new StoredItems(fields.all("item"), fields.number("token"), entry.version());
         } catch (IllegalArgumentException unreadable) {
             throw new RejectedException("the record '" + key + "' is damaged or comes from a newer version."

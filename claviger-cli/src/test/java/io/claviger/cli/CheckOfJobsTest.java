@@ -7,8 +7,8 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.client.RemoteConfig;
-import io.claviger.internal.DerivedNames;
-import io.claviger.internal.FormFields;
+import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import io.claviger.server.ClavigerServer;
@@ -70,7 +70,7 @@ class CheckOfJobsTest {
         claviger(0, "once", "check", "migrate");
 
         claviger(0, "once", "forget", "migrate", "--all");
-        assertThat(others.keyValues().entries(DerivedNames.ONCE_PREFIX)).isEmpty();
+        assertThat(others.keyValues().entries(JobAndPoolNames.ONCE_PREFIX)).isEmpty();
     }
 
     @Test
@@ -158,13 +158,13 @@ class CheckOfJobsTest {
         claviger(1, "run", "--once-per", RARE, "beta/backup", "--", "false");
         String run = "format=1&state=running&attempts=1&host=web1&token=7&started_ms=1000"
                 + "&schedule=day&zone=UTC&scheduled_ms=0&next_ms=86400000&due_ms=172800000";
-        String summary = FormFields.ofFormat(1)
+        String summary = UrlEncodedFields.ofFormat(1)
                 .add("run_key", "k".repeat(1_024))
                 .add("run", run)
                 .encoded();
         others.keyValues()
                 .put(
-                        DerivedNames.onceSummary("alpha/odd"),
+                        JobAndPoolNames.onceSummary("alpha/odd"),
                         Value.text(summary),
                         PutOptions.timeToLive(Duration.ofDays(1)));
         assertThat(claviger(1, "once", "check")).contains("beta/backup", "alpha/odd");

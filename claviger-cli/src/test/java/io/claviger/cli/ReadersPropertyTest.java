@@ -8,10 +8,10 @@ import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.RemoteConfig;
 import io.claviger.dynamodb.DynamoConfig;
 import io.claviger.dynamodb.items.SecondsConverter;
-import io.claviger.internal.Booleans;
+import io.claviger.internal.BooleanParser;
 import io.claviger.internal.Durations;
-import io.claviger.internal.FileNames;
-import io.claviger.internal.Passwords;
+import io.claviger.internal.FilePathParser;
+import io.claviger.internal.PasswordParser;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.server.ClusterConfig;
 import io.claviger.testkit.Gen;
@@ -77,7 +77,7 @@ class ReadersPropertyTest {
     @Test
     void durations() {
         check(Durations::parse, duration -> {
-            assertThat(duration).isBetween(Duration.ZERO, Durations.LONGEST);
+            assertThat(duration).isBetween(Duration.ZERO, Durations.MAX_DURATION);
             assertThat(Durations.parse(Durations.format(duration))).isEqualTo(duration);
         });
     }
@@ -108,13 +108,13 @@ class ReadersPropertyTest {
     @Test
     void booleans() {
         check(
-                Booleans::parse,
-                value -> assertThat(Booleans.parse(value.toString())).isEqualTo(value));
+                BooleanParser::parse,
+                value -> assertThat(BooleanParser.parse(value.toString())).isEqualTo(value));
     }
 
     @Test
     void fileNames() {
-        FileNames names = new FileNames(Map.of("HOME", folder.resolve("home").toString()));
+        FilePathParser names = new FilePathParser(Map.of("HOME", folder.resolve("home").toString()));
         Consumer<Path> hasNoPlaceholder = path ->
                 assertThat(path.toString()).doesNotContain("${", "$HOME").doesNotStartWith(folder + "/~");
         check(text -> names.file(text, folder), hasNoPlaceholder);
@@ -146,10 +146,10 @@ class ReadersPropertyTest {
 
     @Test
     void passwords_aServerAcceptsWhatAClientReadsFromTheSameText() {
-        check(text -> Map.entry(text, Passwords.readings(text)), server -> {
-            String client = Passwords.ofClientFile(server.getKey().getBytes(StandardCharsets.UTF_8));
+        check(text -> Map.entry(text, PasswordParser.acceptedForms(text)), server -> {
+            String client = PasswordParser.ofClientFile(server.getKey().getBytes(StandardCharsets.UTF_8));
             assertThat(client).isNotEmpty().isIn(server.getValue());
-            assertThat(Passwords.parse(client)).isEqualTo(client);
+            assertThat(PasswordParser.parse(client)).isEqualTo(client);
         });
     }
 

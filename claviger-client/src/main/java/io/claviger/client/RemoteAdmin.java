@@ -14,7 +14,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.ConnectFailure;
-import io.claviger.internal.Denial;
+import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Protocol;
@@ -502,7 +502,7 @@ public final class RemoteAdmin implements AutoCloseable {
         try {
             return readNewestToken(name);
         } catch (RejectedException refused) {
-            if (!Reasons.has(refused, Denial.ROLE)) {
+            if (!Reasons.has(refused, AccessDenialReason.ROLE)) {
                 throw refused;
             }
             // An administrator of some names may not read the server's status. Without any role, the server refuses the

@@ -315,7 +315,7 @@ public final class RemoteConfig {
          * process id and program.
          */
         public Builder label(String text) {
-            this.label = Optional.of(ClientLabel.SERVER.cut(text));
+            this.label = Optional.of(ClientLabel.SERVER.truncate(text));
             return this;
         }
 

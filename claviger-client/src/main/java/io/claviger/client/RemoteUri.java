@@ -2,8 +2,8 @@ package io.claviger.client;
 
 import io.claviger.ServerAddress;
 import io.claviger.client.RemoteConfig.TlsFiles;
-import io.claviger.internal.FileNames;
-import io.claviger.internal.ServerLists;
+import io.claviger.internal.FilePathParser;
+import io.claviger.internal.ServerListParser;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.UrlOptions;
 import io.claviger.tls.PasswordFile;
@@ -35,7 +35,7 @@ final class RemoteUri {
         if (location.startsWith(SOCKET_START)
                 || location.startsWith(SOCKET_SCHEME + ":~")
                 || location.startsWith(SOCKET_SCHEME + ":$")) {
-            Path file = new FileNames(System.getenv()).file(location.substring(SOCKET_SCHEME.length() + 1));
+            Path file = new FilePathParser(System.getenv()).file(location.substring(SOCKET_SCHEME.length() + 1));
             builder.servers(List.of(ServerAddress.ofSocket(file)));
         } else if (location.startsWith(START)) {
             builder.servers(servers(location.substring(START.length()), uri));
@@ -58,7 +58,7 @@ final class RemoteUri {
                     + StrayCharacters.quoted(SOCKET_SCHEME + ":" + hosts));
         }
         List<ServerAddress> servers = new ArrayList<>();
-        for (String host : ServerLists.split(hosts)) {
+        for (String host : ServerListParser.split(hosts)) {
             servers.add(ServerAddress.parse(host));
         }
         return servers;

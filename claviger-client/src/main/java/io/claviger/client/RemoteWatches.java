@@ -5,7 +5,7 @@ import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.WatchSelection;
-import io.claviger.internal.Denial;
+import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.TimeSource;
@@ -144,7 +144,7 @@ final class RemoteWatches {
             feed.fail(
                     switch (refused.reason()) {
                         case NOT_ALLOWED -> EngineErrorTranslator.notAllowed(refused.message());
-                        case TOO_MANY -> Reasons.attach(failure, Denial.LIMIT);
+                        case TOO_MANY -> Reasons.attach(failure, AccessDenialReason.LIMIT);
                         case TOO_LARGE -> failure;
                     });
         }

@@ -1,6 +1,6 @@
 package io.claviger.client;
 
-import io.claviger.internal.BoundSessions;
+import io.claviger.internal.BoundSessionTimeouts;
 import io.claviger.spi.TimeSource;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -23,9 +23,9 @@ final class ServerPingMonitor {
     private static final int RESPONSE_TICKS = 1;
 
     private static final int WAITER_TICKS = 3;
-    private static final long HOLDER_TICKS = BoundSessions.PROBE_INTERVAL.toNanos() / TICK_NANOS - 1;
+    private static final long HOLDER_TICKS = BoundSessionTimeouts.PROBE_INTERVAL.toNanos() / TICK_NANOS - 1;
 
-    private static final long BOUND_TIMEOUT_TICKS = BoundSessions.SILENCE_LIMIT.toNanos() / TICK_NANOS - 1;
+    private static final long BOUND_TIMEOUT_TICKS = BoundSessionTimeouts.SILENCE_LIMIT.toNanos() / TICK_NANOS - 1;
 
     /** The timeout for a ping: 1 s. After such a silence, the followers elect another leader. */
     private static final int TIMEOUT_TICKS = 4;

@@ -6,7 +6,7 @@ import io.claviger.RejectedException;
 import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Rejection;
-import io.claviger.internal.Denial;
+import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import io.claviger.spi.AcquireRequest;
 import java.util.Locale;
@@ -35,12 +35,12 @@ public final class EngineErrorTranslator {
     /** Returns the exception for a rejection with a denial: the client's identity lacks a role, or is at a limit. */
     public static RejectedException denied(Event.Rejected rejection) {
         return Reasons.attach(
-                new RejectedException(rejection.denial()), rejection.isAtLimit() ? Denial.LIMIT : Denial.ROLE);
+                new RejectedException(rejection.denial()), rejection.isAtLimit() ? AccessDenialReason.LIMIT : AccessDenialReason.ROLE);
     }
 
     /** Returns the exception for a query for which the client's identity lacks a role. */
     public static RejectedException notAllowed(String denial) {
-        return Reasons.attach(new RejectedException(denial), Denial.ROLE);
+        return Reasons.attach(new RejectedException(denial), AccessDenialReason.ROLE);
     }
 
     /** Returns a message for a rejection. */

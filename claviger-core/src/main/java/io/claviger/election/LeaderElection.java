@@ -14,7 +14,7 @@ import io.claviger.UnavailableException;
 import io.claviger.Watch;
 import io.claviger.backend.GrantFuture;
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.Candidates;
+import io.claviger.internal.CandidateActorNames;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -189,7 +189,7 @@ public final class LeaderElection {
     }
 
     private DistributedLock campaignLock() {
-        String actor = Candidates.newActor(candidate);
+        String actor = CandidateActorNames.newActor(candidate);
         return client.lock(
                 name, new LockOptions(options.lease(), Renewal.AUTOMATIC, Optional.of(actor), Optional.empty()));
     }
@@ -200,6 +200,6 @@ public final class LeaderElection {
 
     private static String candidateName(Holder holder) {
         String actor = holder.actor().orElse(holder.label());
-        return Candidates.nameIn(actor).orElse(actor);
+        return CandidateActorNames.nameIn(actor).orElse(actor);
     }
 }

@@ -5,7 +5,7 @@ import io.claviger.LockChange;
 import io.claviger.RejectedException;
 import io.claviger.Watch;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.internal.Denial;
+import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.LockBackend;
@@ -50,11 +50,11 @@ public final class LeaderObservation implements AutoCloseable {
     }
 
     private void failed(ChangeFeed<LockChange> feed, Throwable failure) {
-        if (Reasons.has(failure, Denial.LIMIT) && !(feed instanceof PollingFeed)) {
+        if (Reasons.has(failure, AccessDenialReason.LIMIT) && !(feed instanceof PollingFeed)) {
             // Unlike watches, observations have no limit.
             follow(PollingFeed.ofLocks(backend, request));
         } else if (failure instanceof RejectedException denial
-                && (Reasons.has(denial, Denial.ROLE) || Reasons.has(denial, Denial.TABLE))) {
+                && (Reasons.has(denial, AccessDenialReason.ROLE) || Reasons.has(denial, AccessDenialReason.TABLE))) {
             // Otherwise the listener would wait for a leader forever, with no sign of the cause.
             UserCallbacks.run(backend.executor(), () -> {
                 throw denial;

@@ -31,20 +31,20 @@ public enum ClientLabel {
     /** Returns the default label, with the host, the process id and the program. */
     public String ofThisProcess(String program) {
         String user = withUser ? System.getProperty("user.name", "").replaceAll("\\s", "_") : "";
-        // The JVM of `claviger run` ignores signals, so its launcher names the process that takes them.
+        // The JVM of `claviger run` ignores signals, so its launcher passes the id of the process that handles them.
         long pid = Long.getLong("claviger.pid", ProcessHandle.current().pid());
-        return cut((user.isEmpty() ? "" : user + "@") + host() + " pid " + pid + " " + program);
+        return truncate((user.isEmpty() ? "" : user + "@") + host() + " pid " + pid + " " + program);
     }
 
-    /** Cuts a text to the maximum length, never in the middle of a character. */
-    public String cut(String text) {
+    /** Truncates a text to the maximum length, never in the middle of a character. */
+    public String truncate(String text) {
         if (text.length() <= maxLength) {
             return text;
         }
         return text.substring(0, Character.isHighSurrogate(text.charAt(maxLength - 1)) ? maxLength - 1 : maxLength);
     }
 
-    /** Returns the host name without the JDK's method, which asks a name server and may take seconds. */
+    /** Returns the host name without the JDK's method, which queries a name server and may take seconds. */
     public static String host() {
         try {
             return Files.readString(HOST_NAME).strip();

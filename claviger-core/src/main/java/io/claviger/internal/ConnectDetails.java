@@ -3,9 +3,9 @@ package io.claviger.internal;
 import java.io.Serializable;
 
 /**
- * The facts about a failed connection that go with its {@link ConnectFailure}.
+ * The details of a failed connection, which accompany its {@link ConnectFailure}.
  *
- * @param wrongPassword whether a server has got a password, and refused it. False if the password is missing
+ * @param wrongPassword whether a server has received a password, and refused it. False if the password is missing
  * @param pause why and how long the database grants nothing, without its name; empty unless the reason is
  *     {@link ConnectFailure#PAUSED}
  */

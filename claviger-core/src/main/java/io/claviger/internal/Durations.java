@@ -10,7 +10,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes durations. A duration is one or more numbers with units, such as {@code 500ms}, {@code 1.5h},
+ * Parses and formats durations. A duration is one or more numbers with units, such as {@code 500ms}, {@code 1.5h},
  * {@code 5 min}, {@code 1h30m} and {@code 9m 58s}, or has the form of ISO 8601, such as {@code PT30S}. Letter case does
  * not matter. A day has 24 hours.
  */
@@ -19,14 +19,14 @@ public final class Durations {
     public static final String EXAMPLES = "500ms, 30s, 5m or 2h";
 
     /** The usual limit of a duration: 100 years of 365 days, which is longer than any lease. */
-    public static final Duration LONGEST = Duration.ofDays(36_500);
+    public static final Duration MAX_DURATION = Duration.ofDays(36_500);
 
     private static final int MAX_CHARACTERS = 200;
     private static final int DIGITS_IN_GROUP = 3;
 
     private final String given;
     private final String text;
-    private int at;
+    private int position;
 
     private Durations(String given) {
         this.given = given;
@@ -34,7 +34,7 @@ public final class Durations {
     }
 
     /**
-     * Reads a duration up to {@link #LONGEST}. A number without a unit counts seconds.
+     * Parses a duration up to {@link #MAX_DURATION}. A number without a unit counts seconds.
      *
      * @throws IllegalArgumentException if the text is not such a duration
      */
@@ -43,14 +43,14 @@ public final class Durations {
     }
 
     /**
-     * Reads a duration up to {@link #LONGEST}.
+     * Parses a duration up to {@link #MAX_DURATION}.
      *
      * @param bareUnit the unit of a number without one; null if every number except 0 needs a unit
      * @throws IllegalArgumentException if the text is not such a duration
      */
     public static Duration parse(String text, @Nullable ChronoUnit bareUnit) {
         Duration duration = parseAnyLength(text, bareUnit);
-        if (duration.compareTo(LONGEST) > 0) {
+        if (duration.compareTo(MAX_DURATION) > 0) {
             throw tooLong(text);
         }
         return duration;
@@ -66,7 +66,9 @@ public final class Durations {
         return unit(word.toLowerCase(Locale.ROOT)) != null;
     }
 
-    /** Writes a duration so that {@link #parse} can read it, in the largest unit up to hours that gives a whole number. */
+    /**
+     * Formats a duration so that {@link #parse} can read it, in the largest unit up to hours that gives a whole number.
+     */
     public static String format(Duration duration) {
         int nanos = duration.getNano();
         if (nanos % 1_000_000 != 0) {
@@ -99,7 +101,7 @@ public final class Durations {
 
     private Duration read(@Nullable ChronoUnit bareUnit) {
         if (text.length() > MAX_CHARACTERS) {
-            throw wrong("");
+            throw invalid("");
         }
         skip('+');
         if (skip('p')) {
@@ -110,15 +112,15 @@ public final class Durations {
         do {
             BigDecimal number = number();
             String word = word();
-            boolean isBare = isFirst && word.isEmpty() && at == text.length();
+            boolean isBare = isFirst && word.isEmpty() && position == text.length();
             ChronoUnit unit = !isBare ? unit(word) : number.signum() == 0 ? ChronoUnit.SECONDS : bareUnit;
             if (unit == null) {
-                throw wrong(advice(word));
+                throw invalid(advice(word));
             }
             nanos = nanos.add(
                     number.multiply(BigDecimal.valueOf(unit.getDuration().toNanos())));
             isFirst = false;
-        } while (at < text.length());
+        } while (position < text.length());
         return ofNanos(nanos);
     }
 
@@ -126,17 +128,17 @@ public final class Durations {
         if (!word.isEmpty()) {
             return ". The units are ms, s, m, h and d";
         }
-        if (text.startsWith(",", at)) {
+        if (text.startsWith(",", position)) {
             return ". Write a fraction with a point";
         }
-        return at == text.length() ? ". The unit is missing" : "";
+        return position == text.length() ? ". The unit is missing" : "";
     }
 
     /** Reads what follows the P. The JDK knows neither weeks, nor fractions of other units than seconds. */
     private Duration iso() {
         if (text.endsWith("w")) {
             BigDecimal weeks = number();
-            if (at == text.length() - 1) {
+            if (position == text.length() - 1) {
                 return ofNanos(weeks.multiply(
                         BigDecimal.valueOf(ChronoUnit.WEEKS.getDuration().toNanos())));
             }
@@ -144,23 +146,23 @@ public final class Durations {
         try {
             Duration duration = Duration.parse(text);
             if (duration.isNegative()) {
-                throw wrong("");
+                throw invalid("");
             }
             return duration;
         } catch (DateTimeParseException invalid) {
-            throw wrong(". In ISO 8601, write whole days, hours and minutes as in P1DT2H30M");
+            throw invalid(". In ISO 8601, write whole days, hours and minutes as in P1DT2H30M");
         }
     }
 
     private BigDecimal number() {
-        int start = at;
+        int start = position;
         int digits = skipDigits();
         // Claviger prints 12,000 µs. A comma in any other position may be a decimal comma.
         boolean mayHaveGroups = digits > 0 && digits <= DIGITS_IN_GROUP && text.charAt(start) != '0';
         int groups = 0;
         while (mayHaveGroups && skip(',')) {
             if (skipDigits() != DIGITS_IN_GROUP) {
-                throw wrong(". Write a fraction with a point");
+                throw invalid(". Write a fraction with a point");
             }
             groups++;
         }
@@ -168,44 +170,44 @@ public final class Durations {
             digits += skipDigits();
         }
         if (digits == 0) {
-            throw wrong("");
+            throw invalid("");
         }
-        if (groups > 0 && (at == text.length() || !Character.isSpaceChar(text.charAt(at)))) {
-            throw wrong(". Leave out the comma, or write a fraction with a point");
+        if (groups > 0 && (position == text.length() || !Character.isSpaceChar(text.charAt(position)))) {
+            throw invalid(". Leave out the comma, or write a fraction with a point");
         }
-        return new BigDecimal(text.substring(start, at).replace(",", ""));
+        return new BigDecimal(text.substring(start, position).replace(",", ""));
     }
 
     /** Reads letters, and the blanks around them. */
     private String word() {
         skipBlanks();
-        int start = at;
-        while (at < text.length() && Character.isLetter(text.charAt(at))) {
-            at++;
+        int start = position;
+        while (position < text.length() && Character.isLetter(text.charAt(position))) {
+            position++;
         }
-        String word = text.substring(start, at);
+        String word = text.substring(start, position);
         skipBlanks();
         return word;
     }
 
     private int skipDigits() {
-        int start = at;
-        while (at < text.length() && text.charAt(at) >= '0' && text.charAt(at) <= '9') {
-            at++;
+        int start = position;
+        while (position < text.length() && text.charAt(position) >= '0' && text.charAt(position) <= '9') {
+            position++;
         }
-        return at - start;
+        return position - start;
     }
 
     private void skipBlanks() {
-        while (at < text.length() && Character.isSpaceChar(text.charAt(at))) {
-            at++;
+        while (position < text.length() && Character.isSpaceChar(text.charAt(position))) {
+            position++;
         }
     }
 
     private boolean skip(char expected) {
-        boolean found = at < text.length() && text.charAt(at) == expected;
+        boolean found = position < text.length() && text.charAt(position) == expected;
         if (found) {
-            at++;
+            position++;
         }
         return found;
     }
@@ -220,7 +222,7 @@ public final class Durations {
         return Duration.ofSeconds(parts[0].longValue(), parts[1].longValue());
     }
 
-    private IllegalArgumentException wrong(String advice) {
+    private IllegalArgumentException invalid(String advice) {
         return new IllegalArgumentException(
                 StrayCharacters.quoted(given) + " is not a duration such as " + EXAMPLES + advice);
     }

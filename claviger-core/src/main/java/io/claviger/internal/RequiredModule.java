@@ -119,14 +119,14 @@ public enum RequiredModule {
         StringJoiner names = new StringJoiner(", ");
         StringJoiner requires = new StringJoiner(" ");
         StringJoiner option = new StringJoiner(",");
-        StringJoiner ofJdk = new StringJoiner(",");
+        StringJoiner jdkModules = new StringJoiner(",");
         StringJoiner artifacts = new StringJoiner(", ");
         for (RequiredModule module : missing) {
             names.add(module.moduleName);
             requires.add("requires " + module.moduleName + ";");
             option.add(module.moduleName);
             if (module.artifact.isEmpty()) {
-                ofJdk.add(module.moduleName);
+                jdkModules.add(module.moduleName);
             } else {
                 artifacts.add(module.artifact);
             }
@@ -137,8 +137,8 @@ public enum RequiredModule {
         if (modulePath) {
             text.add("Add \"" + requires + "\" to module-info.java, or start java with --add-modules " + option);
         }
-        if (ofJdk.length() > 0) {
-            text.add("If jlink makes the runtime, pass it --add-modules " + ofJdk);
+        if (jdkModules.length() > 0) {
+            text.add("If jlink makes the runtime, pass it --add-modules " + jdkModules);
         }
         if (artifacts.length() > 0) {
             text.add("The " + (modulePath ? "module" : "class") + " path must have " + artifacts);

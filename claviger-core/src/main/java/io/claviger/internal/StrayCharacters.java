@@ -39,7 +39,7 @@ public final class StrayCharacters {
     }
 
     /**
-     * Names what {@link #remove} would remove, such as {@code ends with a space}.
+     * Describes what {@link #remove} would remove, such as {@code ends with a space}.
      *
      * @return empty if there is nothing to remove
      */
@@ -83,11 +83,11 @@ public final class StrayCharacters {
 
     private static boolean isQuoted(String text) {
         int kind = text.length() < 2 ? -1 : OPENING.indexOf(text.charAt(0));
-        // The marks at the ends of 'a', 'b' are no pair.
+        // The marks at the ends of 'a', 'b' are not a pair.
         return kind >= 0 && text.indexOf(CLOSING.charAt(kind), 1) == text.length() - 1;
     }
 
-    /** Names an invisible character, such as {@code a tab}. */
+    /** Describes an invisible character, such as {@code a tab}. */
     public static String name(char c) {
         return switch (c) {
             case '\r' -> "a carriage return (a Windows line end)";

@@ -3,7 +3,10 @@ package io.claviger.internal;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 
-/** The reason why TLS failed in a client. The JDK and Netty tell most reasons only by their messages, which are read here alone. */
+/**
+ * The reason why TLS failed in a client. The JDK and Netty report most reasons only in their messages. Only this class
+ * parses them.
+ */
 public enum TlsFailure {
     /** The server's certificate has expired. */
     EXPIRED_CERTIFICATE,

@@ -1,6 +1,9 @@
 package io.claviger.internal;
 
-/** The reason why a URL opens no client. {@link Reasons} attaches it to the {@link IllegalArgumentException}. */
+/**
+ * The reason why no client can be opened for a URL. {@link Reasons} attaches it to the {@link
+ * IllegalArgumentException}.
+ */
 public enum UrlFailure {
     /** No backend on the class path has the scheme of the URL. */
     UNKNOWN_SCHEME

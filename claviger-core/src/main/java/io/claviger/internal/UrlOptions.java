@@ -19,8 +19,8 @@ import java.util.function.Function;
  * options.duration("lease").ifPresent(builder::lease);
  * }</pre>
  *
- * <p>Every invalid option causes an {@link IllegalArgumentException}. Its message is one line that says how to correct
- * the option.
+ * <p>Every invalid option causes an {@link IllegalArgumentException}. Its message is one line that explains how to
+ * correct the option.
  */
 public final class UrlOptions {
     /** The values as they stand in the address. */
@@ -39,18 +39,18 @@ public final class UrlOptions {
      * Parses the query of an address.
      *
      * @param query the part of the address after the question mark
-     * @param place the kind of address for error messages, such as {@code a table}
+     * @param addressKind the kind of address for error messages, such as {@code a table}
      * @param known the names of the supported options
      * @throws IllegalArgumentException if a name is unknown or duplicate, or has no value
      */
-    public static UrlOptions parse(String query, String place, List<String> known) {
+    public static UrlOptions parse(String query, String addressKind, List<String> known) {
         Map<String, String> values = new LinkedHashMap<>();
         for (String pair : query.split("&", -1)) {
             int equals = pair.indexOf('=');
             String name = StrayCharacters.trim(equals < 0 ? pair : pair.substring(0, equals));
             String value = equals < 0 ? "" : pair.substring(equals + 1);
             if (!known.contains(name)) {
-                throw new IllegalArgumentException(StrayCharacters.quoted(name) + " is no option of " + place
+                throw new IllegalArgumentException(StrayCharacters.quoted(name) + " is no option of " + addressKind
                         + "; there are " + String.join(", ", known));
             }
             // An empty value is an error. Otherwise a script with an unset variable could turn off encryption, for
@@ -83,7 +83,7 @@ public final class UrlOptions {
     }
 
     /**
-     * Returns the value of an option that says where the locks are; empty if the option is not given.
+     * Returns the value of an option that specifies where the locks are; empty if the option is not given.
      *
      * @throws IllegalArgumentException if the value has stray characters. Without them it would name other locks
      */
@@ -113,7 +113,7 @@ public final class UrlOptions {
      * @throws IllegalArgumentException if the value is not a boolean
      */
     public Optional<Boolean> flag(String name) {
-        return read(name, Booleans::parse);
+        return read(name, BooleanParser::parse);
     }
 
     /**
@@ -122,13 +122,13 @@ public final class UrlOptions {
      * @throws IllegalArgumentException if the value is not a file name, or has a placeholder
      */
     public Optional<Path> file(String name) {
-        return read(name, text -> new FileNames(System.getenv()).file(text));
+        return read(name, text -> new FilePathParser(System.getenv()).file(text));
     }
 
-    private <T> Optional<T> read(String name, Function<String, T> reader) {
+    private <T> Optional<T> read(String name, Function<String, T> parser) {
         Optional<String> text = text(name);
         try {
-            return text.map(reader);
+            return text.map(parser);
         } catch (IllegalArgumentException wrong) {
             throw new IllegalArgumentException(name + ": " + wrong.getMessage(), wrong);
         }

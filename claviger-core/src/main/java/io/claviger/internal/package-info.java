@@ -1,12 +1,12 @@
 /**
- * Code that Claviger's modules share: readers of values, the labels of clients, and the typed reasons of failures. It
+ * Code that Claviger's modules share: parsers of values, the labels of clients, and the typed reasons of failures. It
  * needs nothing of the API.
  *
- * <p>The readers read the values that users type: one reader for each kind of value, shared by options, variables, files, URLs and
- * Spring's properties. A reader returns a value, or throws an {@link java.lang.IllegalArgumentException} whose message
- * is one line with the cause and the remedy.
+ * <p>The parsers read the values that users type: one parser for each kind of value, shared by options, variables,
+ * files, URLs and Spring's properties. A parser returns a value, or throws an
+ * {@link java.lang.IllegalArgumentException} whose message is one line with the cause and the remedy.
  *
- * <p>Every start of the command line loads the readers, so they use no regular expressions.
+ * <p>Every start of the command line loads the parsers, so they use no regular expressions.
  *
  * <p>Internal; may change in any release.
  */

@@ -1,7 +1,7 @@
 package io.claviger.once;
 
-import io.claviger.internal.DerivedNames;
-import io.claviger.internal.FormFields;
+import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import java.nio.charset.StandardCharsets;
@@ -59,12 +59,12 @@ public final class JobHistory {
     /** @param withAllRuns whether runs with a key of the caller's choice count too */
     JobHistory(String name, Instant now, boolean withAllRuns) {
         this.name = name;
-        this.prefix = DerivedNames.onceRecord(name, "");
-        this.summaryKey = DerivedNames.onceSummary(name);
-        this.startKey = DerivedNames.onceStart(name);
-        this.startNoteKey = DerivedNames.onceStartNote(name);
-        this.muteKey = DerivedNames.onceMute(name);
-        this.keyedStartKey = DerivedNames.onceKeyedStart(name);
+        this.prefix = JobAndPoolNames.onceRecord(name, "");
+        this.summaryKey = JobAndPoolNames.onceSummary(name);
+        this.startKey = JobAndPoolNames.onceStart(name);
+        this.startNoteKey = JobAndPoolNames.onceStartNote(name);
+        this.muteKey = JobAndPoolNames.onceMute(name);
+        this.keyedStartKey = JobAndPoolNames.onceKeyedStart(name);
         this.now = now;
         this.withAllRuns = withAllRuns;
         this.order = RunRecord.order(now);
@@ -143,7 +143,7 @@ public final class JobHistory {
 
     private void addSummary(Value value) {
         try {
-            FormFields fields = FormFields.read(value.asBytes(), SUMMARY_FORMAT);
+            UrlEncodedFields fields = UrlEncodedFields.read(value.asBytes(), SUMMARY_FORMAT);
             Optional<RunRecord> succeeded = copy(fields, SUCCESS);
             succeeded.ifPresent(this::addRun);
             copy(fields, NEWEST).ifPresent(this::addRun);
@@ -156,10 +156,10 @@ public final class JobHistory {
         }
     }
 
-    private Optional<RunRecord> copy(FormFields fields, String field) {
+    private Optional<RunRecord> copy(UrlEncodedFields fields, String field) {
         return fields.optional(field)
                 .flatMap(text -> RunRecord.of(
-                        new DerivedNames.Parts(name, StoredFields.longText(fields, field + KEY)),
+                        new JobAndPoolNames.ParsedName(name, StoredFields.longText(fields, field + KEY)),
                         text.getBytes(StandardCharsets.UTF_8),
                         false));
     }
@@ -200,7 +200,7 @@ public final class JobHistory {
     }
 
     Value summary() {
-        FormFields fields = FormFields.ofFormat(SUMMARY_FORMAT);
+        UrlEncodedFields fields = UrlEncodedFields.ofFormat(SUMMARY_FORMAT);
         newest.ifPresent(record -> fields.add(NEWEST + KEY, record.run().key()).add(NEWEST, record.encoded()));
         success.filter(record -> !newest.equals(success))
                 .ifPresent(

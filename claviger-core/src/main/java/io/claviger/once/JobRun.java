@@ -1,7 +1,7 @@
 package io.claviger.once;
 
-import io.claviger.internal.DerivedNames;
-import io.claviger.internal.FormFields;
+import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import java.time.Duration;
@@ -62,14 +62,14 @@ public record JobRun(
      */
     public static Optional<JobRun> of(Entry record) {
         try {
-            return DerivedNames.ofOnceRecord(record.key())
-                    .map(parts -> of(parts, FormFields.read(record.value().asBytes(), FORMAT)));
+            return JobAndPoolNames.ofOnceRecord(record.key())
+                    .map(parts -> of(parts, UrlEncodedFields.read(record.value().asBytes(), FORMAT)));
         } catch (IllegalArgumentException | ArithmeticException foreign) {
             return Optional.empty();
         }
     }
 
-    static JobRun of(DerivedNames.Parts parts, FormFields fields) {
+    static JobRun of(JobAndPoolNames.ParsedName parts, UrlEncodedFields fields) {
         int attempts = Math.toIntExact(fields.number("attempts"));
         if (attempts < 1) {
             throw new IllegalArgumentException("a run has at least one attempt");
@@ -105,11 +105,11 @@ public record JobRun(
     }
 
     String recordKey() {
-        return DerivedNames.onceRecord(name, key);
+        return JobAndPoolNames.onceRecord(name, key);
     }
 
-    FormFields fields() {
-        FormFields fields = FormFields.ofFormat(FORMAT)
+    UrlEncodedFields fields() {
+        UrlEncodedFields fields = UrlEncodedFields.ofFormat(FORMAT)
                 .add("state", state.word())
                 .add("attempts", attempts)
                 .add("host", host)

@@ -4,7 +4,7 @@ import io.claviger.Holder;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.ListOptions;
@@ -48,7 +48,7 @@ public final class JobRuns {
 
     /** Returns the run of a job under a key; empty if there is none. */
     public Optional<JobRun> get(String name, String key) {
-        return read(DerivedNames.onceRecord(name, key)).flatMap(this::checked);
+        return read(JobAndPoolNames.onceRecord(name, key)).flatMap(this::checked);
     }
 
     /**
@@ -62,7 +62,7 @@ public final class JobRuns {
             throw new IllegalArgumentException("a limit is at least 1, but this is " + limit);
         }
         Map<String, Queue<JobRun>> jobs = new TreeMap<>();
-        for (Entry record : client.keyValues().entries(DerivedNames.ONCE_PREFIX + prefix, PAGES)) {
+        for (Entry record : client.keyValues().entries(JobAndPoolNames.ONCE_PREFIX + prefix, PAGES)) {
             JobRun.of(record).filter(run -> run.name().startsWith(prefix)).ifPresent(run -> {
                 Queue<JobRun> runs = jobs.computeIfAbsent(run.name(), name -> new PriorityQueue<>(OLDEST_FIRST));
                 runs.add(run);
@@ -89,7 +89,7 @@ public final class JobRuns {
     public List<JobStatus> check(Instant now) {
         List<JobStatus> jobs = new ArrayList<>();
         JobSurvey survey = new JobSurvey(now, false, job -> jobs.add(status(job)));
-        client.keyValues().entries(DerivedNames.ONCE_PREFIX, PAGES).forEach(survey::add);
+        client.keyValues().entries(JobAndPoolNames.ONCE_PREFIX, PAGES).forEach(survey::add);
         survey.finish();
         return jobs.stream().sorted(JobStatus.TROUBLED_FIRST).toList();
     }
@@ -115,7 +115,7 @@ public final class JobRuns {
         if (check(name, now).isEmpty()) {
             return false;
         }
-        String key = DerivedNames.onceMute(name);
+        String key = JobAndPoolNames.onceMute(name);
         Function<KeyValueStore, CompletableFuture<?>> write = store -> time.isZero()
                 ? store.deleteAsync(key)
                 : store.putAsync(key, new MuteRecord(now.plus(time)).encoded(), expiry);
@@ -139,13 +139,13 @@ public final class JobRuns {
 
     private Stream<Entry> recordsOf(String name) {
         // A listing hides what the caller may not see. This read is refused instead, and names the missing role.
-        client.keyValues().exists(DerivedNames.onceSummary(name));
+        client.keyValues().exists(JobAndPoolNames.onceSummary(name));
         return StreamSupport.stream(
                         client.keyValues()
-                                .entries(DerivedNames.onceRecord(name, ""), PAGES)
+                                .entries(JobAndPoolNames.onceRecord(name, ""), PAGES)
                                 .spliterator(),
                         false)
-                .filter(record -> DerivedNames.jobOfRecord(record.key()).equals(Optional.of(name)));
+                .filter(record -> JobAndPoolNames.jobOfRecord(record.key()).equals(Optional.of(name)));
     }
 
     /**
@@ -182,7 +182,7 @@ public final class JobRuns {
      * @throws RejectedException if an attempt is running; nothing was deleted
      */
     public boolean forget(String name, String key) {
-        String recordKey = DerivedNames.onceRecord(name, key);
+        String recordKey = JobAndPoolNames.onceRecord(name, key);
         Optional<Entry> record = client.keyValues().get(recordKey);
         if (record.isEmpty()) {
             return false;

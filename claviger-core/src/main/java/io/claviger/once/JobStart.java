@@ -3,7 +3,7 @@ package io.claviger.once;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.internal.ClientLabel;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.Durations;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
@@ -69,7 +69,7 @@ public final class JobStart {
 
     /** Makes a new job known, before it asks for its lock. A refusal is silent, because its run will do the same. */
     public CompletableFuture<Void> begun() {
-        return note(false, own -> unlessKnown(() -> putFirst(client.keyValues(), DerivedNames.onceStart(name), own)));
+        return note(false, own -> unlessKnown(() -> putFirst(client.keyValues(), JobAndPoolNames.onceStart(name), own)));
     }
 
     /** Like {@link #begun}, for a start that has not got the lock. No run follows, so the role {@code lock} suffices. */
@@ -79,8 +79,8 @@ public final class JobStart {
                 own -> unlessKnown(() -> Notes.write(
                         client,
                         name,
-                        store -> putFirst(store, DerivedNames.onceStart(name), own),
-                        store -> putFirst(store, DerivedNames.onceStartNote(name), own))));
+                        store -> putFirst(store, JobAndPoolNames.onceStart(name), own),
+                        store -> putFirst(store, JobAndPoolNames.onceStartNote(name), own))));
     }
 
     /** Records that the job could not start. */
@@ -104,9 +104,9 @@ public final class JobStart {
     public CompletableFuture<Void> declared() {
         return note(true, own -> {
             List<CompletableFuture<Optional<Entry>>> reads = List.of(
-                    client.keyValues().getAsync(DerivedNames.onceSummary(name)),
-                    client.keyValues().getAsync(DerivedNames.onceStart(name)),
-                    client.keyValues().getAsync(DerivedNames.onceStartNote(name)));
+                    client.keyValues().getAsync(JobAndPoolNames.onceSummary(name)),
+                    client.keyValues().getAsync(JobAndPoolNames.onceStart(name)),
+                    client.keyValues().getAsync(JobAndPoolNames.onceStartNote(name)));
             return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
                     .thenCompose(all -> {
                         JobHistory job = new JobHistory(name, time, false);
@@ -140,7 +140,7 @@ public final class JobStart {
     public CompletableFuture<Void> idled(Lease lease) {
         return note(false, own -> {
             KeyValueStore guarded = client.keyValues().ifHolding(lease);
-            String key = DerivedNames.onceStart(name);
+            String key = JobAndPoolNames.onceStart(name);
             return guarded.getAsync(key).thenCompose(stored -> {
                 int before = stored.flatMap(entry -> StartRecord.of(entry.value()))
                         .filter(start -> start.occurrence().key().equals(own.key()))
@@ -190,7 +190,7 @@ public final class JobStart {
 
     private CompletableFuture<?> unlessKnown(Supplier<CompletableFuture<?>> write) {
         return client.keyValues()
-                .existsAsync(DerivedNames.onceSummary(name))
+                .existsAsync(JobAndPoolNames.onceSummary(name))
                 .thenCompose(known -> known
                         ? CompletableFuture.completedFuture(null)
                         : write.get().thenRun(() -> {}));
@@ -198,9 +198,9 @@ public final class JobStart {
 
     private CompletableFuture<?> unlessRun(KeyedStartRecord failed) {
         Function<KeyValueStore, CompletableFuture<?>> write = store -> store.putAsync(
-                DerivedNames.onceKeyedStart(name), failed.encoded(), SummaryWriter.retention(time, time));
+                JobAndPoolNames.onceKeyedStart(name), failed.encoded(), SummaryWriter.retention(time, time));
         return client.keyValues()
-                .existsAsync(DerivedNames.onceRecord(name, runKey))
+                .existsAsync(JobAndPoolNames.onceRecord(name, runKey))
                 .thenCompose(hasRun -> hasRun
                         ? CompletableFuture.completedFuture(null)
                         : Notes.write(client, name, write, write).thenRun(() -> {}));
@@ -216,8 +216,8 @@ public final class JobStart {
         return Notes.write(
                 client,
                 name,
-                store -> store.putAsync(DerivedNames.onceStart(name), start.encoded(), retention),
-                store -> store.putAsync(DerivedNames.onceStartNote(name), start.encoded(), retention));
+                store -> store.putAsync(JobAndPoolNames.onceStart(name), start.encoded(), retention),
+                store -> store.putAsync(JobAndPoolNames.onceStartNote(name), start.encoded(), retention));
     }
 
     private StartRecord record(Occurrence own, boolean declared, Optional<JobStatus.IdleStarts> idle) {

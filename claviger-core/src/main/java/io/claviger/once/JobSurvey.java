@@ -1,6 +1,6 @@
 package io.claviger.once;
 
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -62,7 +62,7 @@ public final class JobSurvey {
                 return true;
             }
         }
-        Optional<String> name = DerivedNames.jobOfRecord(record.key());
+        Optional<String> name = JobAndPoolNames.jobOfRecord(record.key());
         if (name.isPresent()) {
             if (open.size() == maxOpen) {
                 return false;

@@ -1,6 +1,6 @@
 package io.claviger.once;
 
-import io.claviger.internal.FormFields;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.Value;
 import java.time.Instant;
 import java.util.Optional;
@@ -18,7 +18,7 @@ record KeyedStartRecord(String key, String host, Instant time, String error, int
     /** Returns empty if the value is damaged or has a newer format. */
     static Optional<KeyedStartRecord> of(Value value) {
         try {
-            FormFields fields = FormFields.read(value.asBytes(), FORMAT);
+            UrlEncodedFields fields = UrlEncodedFields.read(value.asBytes(), FORMAT);
             return Optional.of(new KeyedStartRecord(
                     StoredFields.longText(fields, "key"),
                     StoredFields.text(fields, "host"),
@@ -31,7 +31,7 @@ record KeyedStartRecord(String key, String host, Instant time, String error, int
     }
 
     Value encoded() {
-        return Value.text(FormFields.ofFormat(FORMAT)
+        return Value.text(UrlEncodedFields.ofFormat(FORMAT)
                 .add("key", key)
                 .add("host", host)
                 .add("started_ms", time.toEpochMilli())

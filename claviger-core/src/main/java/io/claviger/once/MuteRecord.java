@@ -1,6 +1,6 @@
 package io.claviger.once;
 
-import io.claviger.internal.FormFields;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.Value;
 import java.time.Instant;
 import java.util.Optional;
@@ -14,7 +14,7 @@ record MuteRecord(Instant until) {
     static Optional<MuteRecord> of(Value value) {
         try {
             return Optional.of(new MuteRecord(
-                    StoredFields.time(FormFields.read(value.asBytes(), FORMAT).text(UNTIL))));
+                    StoredFields.time(UrlEncodedFields.read(value.asBytes(), FORMAT).text(UNTIL))));
         } catch (IllegalArgumentException foreign) {
             return Optional.empty();
         }
@@ -22,6 +22,6 @@ record MuteRecord(Instant until) {
 
     Value encoded() {
         return Value.text(
-                FormFields.ofFormat(FORMAT).add(UNTIL, until.toEpochMilli()).encoded());
+                UrlEncodedFields.ofFormat(FORMAT).add(UNTIL, until.toEpochMilli()).encoded());
     }
 }

@@ -4,8 +4,8 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.internal.Denial;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.AccessDenialReason;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.Reasons;
 import io.claviger.kv.KeyValueStore;
 import java.time.Duration;
@@ -15,7 +15,7 @@ import java.util.function.Function;
 /**
  * Writes records of a job without its lock. The role {@code lock} allows only writes that the record's own lock guards.
  * Taking the job's lock for them could make another host skip its run, so they have {@linkplain
- * DerivedNames#onceNotesLock a lock of their own}, which only a client with that role needs.
+ * JobAndPoolNames#onceNotesLock a lock of their own}, which only a client with that role needs.
  */
 final class Notes {
     private static final Duration MAX_WAIT = Duration.ofSeconds(5);
@@ -31,14 +31,14 @@ final class Notes {
         return unguarded
                 .apply(client.keyValues())
                 .thenRun(() -> {})
-                .exceptionallyCompose(failure -> Reasons.has(failure, Denial.ROLE)
+                .exceptionallyCompose(failure -> Reasons.has(failure, AccessDenialReason.ROLE)
                         ? underLock(client, job, guarded)
                         : CompletableFuture.failedFuture(UserCallbacks.cause(failure)));
     }
 
     private static CompletableFuture<Void> underLock(
             LockClient client, String job, Function<KeyValueStore, CompletableFuture<?>> write) {
-        String name = DerivedNames.onceNotesLock(job);
+        String name = JobAndPoolNames.onceNotesLock(job);
         return client.lock(name).acquireAsync(MAX_WAIT).thenCompose(granted -> {
             Lease lease = granted.orElseThrow(
                     () -> new RejectedException("the lock '" + name + "' is taken. See: claviger why"));

@@ -9,7 +9,7 @@ import io.claviger.LockOptions;
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.holds.LockedTaskRunner;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
@@ -50,7 +50,7 @@ public final class Once {
 
     /** The maximum length of the name and the key together: 1,008 characters. {@code /} and {@code %} in a key count as 3. */
     public static final int MAX_NAME_AND_KEY_LENGTH =
-            KeyValueStore.MAX_KEY_LENGTH - DerivedNames.onceRecord("", "").length();
+            KeyValueStore.MAX_KEY_LENGTH - JobAndPoolNames.onceRecord("", "").length();
 
     private static final ValueCodec<String> TEXT = new ValueCodec<>() {
         @Override
@@ -154,7 +154,7 @@ public final class Once {
         if (key.isBlank()) {
             throw new IllegalArgumentException("the key is empty. Pass a text that identifies the run, such as v42");
         }
-        String record = DerivedNames.onceRecord(name, key);
+        String record = JobAndPoolNames.onceRecord(name, key);
         int excess = record.length() - KeyValueStore.MAX_KEY_LENGTH;
         if (excess > 0) {
             throw new IllegalArgumentException("the name and the key have up to " + MAX_NAME_AND_KEY_LENGTH
@@ -347,7 +347,7 @@ public final class Once {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return client.keyValues()
-                .getAsync(DerivedNames.onceRecord(name(), key()))
+                .getAsync(JobAndPoolNames.onceRecord(name(), key()))
                 .thenApply(record -> record.flatMap(JobRun::of)
                         .filter(run -> run.state() == JobRun.State.SUCCEEDED)
                         .map(turns::done));

@@ -1,7 +1,7 @@
 package io.claviger.once;
 
-import io.claviger.internal.DerivedNames;
-import io.claviger.internal.FormFields;
+import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.Entry;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -30,14 +30,14 @@ public record RunRecord(
 
     /** Reads a record, without its result. Returns empty if it is not that of a run. */
     public static Optional<RunRecord> of(Entry record) {
-        return DerivedNames.ofOnceRecord(record.key())
+        return JobAndPoolNames.ofOnceRecord(record.key())
                 .flatMap(parts ->
                         of(parts, record.value().asBytes(), record.timeLeft().isPresent()));
     }
 
-    static Optional<RunRecord> of(DerivedNames.Parts parts, byte[] value, boolean expires) {
+    static Optional<RunRecord> of(JobAndPoolNames.ParsedName parts, byte[] value, boolean expires) {
         try {
-            FormFields fields = FormFields.read(value, JobRun.FORMAT);
+            UrlEncodedFields fields = UrlEncodedFields.read(value, JobRun.FORMAT);
             JobRun run = JobRun.of(parts, fields);
             Optional<Occurrence> occurrence =
                     fields.optional("schedule").map(present -> StoredFields.occurrence(run.key(), fields));
@@ -117,7 +117,7 @@ public record RunRecord(
     }
 
     String encoded() {
-        FormFields fields = run.fields().add("max_attempts", maxAttempts);
+        UrlEncodedFields fields = run.fields().add("max_attempts", maxAttempts);
         occurrence.ifPresent(own -> StoredFields.add(fields, own));
         deadline.ifPresent(end -> fields.add("deadline_ms", end.toEpochMilli()));
         return (watched ? fields : fields.add("watched", false)).encoded();

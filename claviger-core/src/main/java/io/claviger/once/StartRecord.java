@@ -1,6 +1,6 @@
 package io.claviger.once;
 
-import io.claviger.internal.FormFields;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.Value;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,7 +29,7 @@ record StartRecord(
     /** Returns empty if the value is damaged or has a newer format. */
     static Optional<StartRecord> of(Value value) {
         try {
-            FormFields fields = FormFields.read(value.asBytes(), FORMAT);
+            UrlEncodedFields fields = UrlEncodedFields.read(value.asBytes(), FORMAT);
             return Optional.of(new StartRecord(
                     StoredFields.occurrence(StoredFields.longText(fields, "key"), fields),
                     StoredFields.text(fields, "host"),
@@ -51,7 +51,7 @@ record StartRecord(
 
     /** The fields {@code state} and {@code attempts} must stay absent, or older clients would take this for a run. */
     Value encoded() {
-        FormFields fields = StoredFields.add(FormFields.ofFormat(FORMAT).add("key", occurrence.key()), occurrence)
+        UrlEncodedFields fields = StoredFields.add(UrlEncodedFields.ofFormat(FORMAT).add("key", occurrence.key()), occurrence)
                 .add("host", host)
                 .add("started_ms", time.toEpochMilli());
         if (declared) {

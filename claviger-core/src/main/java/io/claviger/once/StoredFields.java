@@ -1,6 +1,6 @@
 package io.claviger.once;
 
-import io.claviger.internal.FormFields;
+import io.claviger.internal.UrlEncodedFields;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -20,11 +20,11 @@ final class StoredFields {
 
     private StoredFields() {}
 
-    static String text(FormFields fields, String name) {
+    static String text(UrlEncodedFields fields, String name) {
         return cut(fields.text(name), MAX_TEXT_LENGTH);
     }
 
-    static String longText(FormFields fields, String name) {
+    static String longText(UrlEncodedFields fields, String name) {
         return cut(fields.text(name), MAX_LONG_TEXT_LENGTH);
     }
 
@@ -53,7 +53,7 @@ final class StoredFields {
     }
 
     /** Reads an occurrence. Its retention is not stored. */
-    static Occurrence occurrence(String key, FormFields fields) {
+    static Occurrence occurrence(String key, UrlEncodedFields fields) {
         return new Occurrence(
                 key,
                 longText(fields, "schedule"),
@@ -64,7 +64,7 @@ final class StoredFields {
                 Duration.ZERO);
     }
 
-    static FormFields add(FormFields fields, Occurrence occurrence) {
+    static UrlEncodedFields add(UrlEncodedFields fields, Occurrence occurrence) {
         return fields.add("schedule", occurrence.schedule())
                 .add("zone", occurrence.zone())
                 .add("scheduled_ms", occurrence.start().toEpochMilli())

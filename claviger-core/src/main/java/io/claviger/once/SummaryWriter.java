@@ -1,7 +1,7 @@
 package io.claviger.once;
 
 import io.claviger.NotHoldingException;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
@@ -45,7 +45,7 @@ final class SummaryWriter {
         this.guarded = guarded;
         this.first = first;
         this.name = first.run().name();
-        this.key = DerivedNames.onceSummary(name);
+        this.key = JobAndPoolNames.onceSummary(name);
         this.now = now;
         this.warn = warn;
         this.before = first.occurrence().isEmpty()
@@ -58,7 +58,7 @@ final class SummaryWriter {
     }
 
     private CompletableFuture<List<Entry>> earlierRuns() {
-        return guarded.listAsync(DerivedNames.onceRecord(name, ""))
+        return guarded.listAsync(JobAndPoolNames.onceRecord(name, ""))
                 .thenApply(page -> page.entries().stream()
                         .filter(record -> !record.key().equals(first.run().recordKey()))
                         .toList())
@@ -75,7 +75,7 @@ final class SummaryWriter {
             return records.isEmpty()
                     ? CompletableFuture.completedFuture(null)
                     : CompletableFuture.allOf(
-                            guarded.deleteAsync(key), guarded.deleteAsync(DerivedNames.onceStart(name)));
+                            guarded.deleteAsync(key), guarded.deleteAsync(JobAndPoolNames.onceStart(name)));
         });
     }
 

@@ -8,7 +8,7 @@ import io.claviger.RejectedException;
 import io.claviger.backend.TimeLimitedLease;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.ClientLabel;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
@@ -88,7 +88,7 @@ record Turns(
                 first,
                 clock.instant(),
                 text -> log.accept(System.Logger.Level.WARNING, text));
-        return guarded.getAsync(DerivedNames.onceRecord(lease.name(), key)).thenCompose(read -> {
+        return guarded.getAsync(JobAndPoolNames.onceRecord(lease.name(), key)).thenCompose(read -> {
             Optional<Entry> stored = read.flatMap(this::withoutUnstarted);
             Optional<JobRun> previous = stored.map(Turns::readable);
             boolean succeeded = previous.filter(run -> run.state() == JobRun.State.SUCCEEDED)

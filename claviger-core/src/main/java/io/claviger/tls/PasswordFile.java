@@ -1,6 +1,6 @@
 package io.claviger.tls;
 
-import io.claviger.internal.Passwords;
+import io.claviger.internal.PasswordParser;
 import java.nio.file.Path;
 
 /** Reads the file of the option {@code password-file} in a URL. */
@@ -14,7 +14,7 @@ public final class PasswordFile {
      */
     public static String read(Path file) {
         try {
-            return Passwords.ofClientFile(SmallFile.read("password", file));
+            return PasswordParser.ofClientFile(SmallFile.read("password", file));
         } catch (BadSecurityFileException unreadable) {
             throw new IllegalArgumentException(unreadable.getMessage(), unreadable);
         } catch (IllegalArgumentException wrong) {

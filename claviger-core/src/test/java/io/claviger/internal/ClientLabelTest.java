@@ -21,7 +21,7 @@ class ClientLabelTest {
 
     @Test
     void aCharacterIsNeverSplit() {
-        assertThat(ClientLabel.TABLE.cut("x".repeat(255) + Character.toString(0x1F512)))
+        assertThat(ClientLabel.TABLE.truncate("x".repeat(255) + Character.toString(0x1F512)))
                 .isEqualTo("x".repeat(255));
     }
 }

@@ -381,7 +381,7 @@ public final class DynamoConfig {
          * is cut. The default is the host name, the process id and the program.
          */
         public Builder label(String text) {
-            this.label = Optional.of(ClientLabel.TABLE.cut(text));
+            this.label = Optional.of(ClientLabel.TABLE.truncate(text));
             return this;
         }
 

@@ -1,7 +1,7 @@
 package io.claviger.ldlm;
 
 import io.claviger.LossReason;
-import io.claviger.internal.BoundSessions;
+import io.claviger.internal.BoundSessionTimeouts;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.Validity;
@@ -89,7 +89,7 @@ final class HeldTime {
     /** Returns how long a lock with this timeout is certainly held while a Claviger server is silent. */
     static Duration silenceLimit(Duration lockTimeout) {
         if (lockTimeout.isZero()) {
-            return BoundSessions.SILENCE_LIMIT;
+            return BoundSessionTimeouts.SILENCE_LIMIT;
         }
         return lockTimeout.compareTo(LEASED_SILENCE_LIMIT) < 0 ? lockTimeout : LEASED_SILENCE_LIMIT;
     }

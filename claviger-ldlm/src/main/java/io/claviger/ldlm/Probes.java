@@ -1,6 +1,6 @@
 package io.claviger.ldlm;
 
-import io.claviger.internal.BoundSessions;
+import io.claviger.internal.BoundSessionTimeouts;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource.Timer;
@@ -34,7 +34,7 @@ final class Probes {
     /** Sends probes until this lock and all others are forgotten. */
     synchronized void watch(LockKey lock) {
         watched.add(lock);
-        schedule(BoundSessions.PROBE_INTERVAL.toNanos());
+        schedule(BoundSessionTimeouts.PROBE_INTERVAL.toNanos());
     }
 
     synchronized void forget(LockKey lock) {
@@ -60,7 +60,7 @@ final class Probes {
 
     /** Sends a probe now. The future completes in a thread that must not be blocked. */
     CompletableFuture<Reply<LockResponse>> send() {
-        return calls.start(Rpc.renew(NO_LOCK, Duration.ofSeconds(1), Optional.of(BoundSessions.SILENCE_LIMIT), 0))
+        return calls.start(Rpc.renew(NO_LOCK, Duration.ofSeconds(1), Optional.of(BoundSessionTimeouts.SILENCE_LIMIT), 0))
                 .thenApply(this::answered);
     }
 
@@ -86,7 +86,7 @@ final class Probes {
         send().whenComplete((reply, failure) -> {
             synchronized (this) {
                 isUnderWay = false;
-                schedule(BoundSessions.PROBE_INTERVAL.toNanos() - sent.elapsedNanos(calls.time()));
+                schedule(BoundSessionTimeouts.PROBE_INTERVAL.toNanos() - sent.elapsedNanos(calls.time()));
             }
         });
     }

@@ -1,7 +1,7 @@
 package io.claviger.server;
 
 import io.claviger.ServerAddress;
-import io.claviger.internal.ServerLists;
+import io.claviger.internal.ServerListParser;
 import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -117,7 +117,7 @@ public record ClusterConfig(
      */
     public static Map<String, ServerAddress> parseMembers(String text) {
         Map<String, ServerAddress> members = new LinkedHashMap<>();
-        for (String member : ServerLists.split(text)) {
+        for (String member : ServerListParser.split(text)) {
             int equals = member.indexOf('=');
             if (equals < 1) {
                 throw new IllegalArgumentException(StrayCharacters.quoted(member)

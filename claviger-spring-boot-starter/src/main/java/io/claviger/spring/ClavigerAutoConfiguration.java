@@ -2,7 +2,7 @@ package io.claviger.spring;
 
 import io.claviger.LockClient;
 import io.claviger.client.RemoteConfig;
-import io.claviger.internal.Passwords;
+import io.claviger.internal.PasswordParser;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.local.LocalBackendProvider;
 import io.claviger.micrometer.LockMetrics;
@@ -162,7 +162,7 @@ class ClavigerAutoConfiguration {
                 // Connects on first use, so that the application also starts without a server.
                 config.program(program).lazy(true).failFast(true);
                 if (password != null) {
-                    config.password(Passwords.parse(password));
+                    config.password(PasswordParser.parse(password));
                 }
                 return config.build().connect();
             }

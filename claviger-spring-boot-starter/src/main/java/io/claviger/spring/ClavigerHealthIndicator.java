@@ -2,7 +2,7 @@ package io.claviger.spring;
 
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
-import io.claviger.internal.Denial;
+import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
@@ -24,7 +24,7 @@ final class ClavigerHealthIndicator extends AbstractHealthIndicator {
             client.holders(UNUSED);
         } catch (RejectedException refused) {
             // A server that names a missing role has been reached.
-            if (!Reasons.has(refused, Denial.ROLE)) {
+            if (!Reasons.has(refused, AccessDenialReason.ROLE)) {
                 throw refused;
             }
         }

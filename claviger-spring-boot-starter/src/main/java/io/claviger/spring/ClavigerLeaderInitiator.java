@@ -6,7 +6,7 @@ import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.internal.Candidates;
+import io.claviger.internal.CandidateActorNames;
 import io.claviger.internal.ClientLabel;
 import io.claviger.internal.holds.LockedTaskRunner;
 import java.util.concurrent.CompletableFuture;
@@ -119,7 +119,7 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
 
         private void campaignOnce() throws Exception {
             // The actor of a candidate tells the server that the waiting instances stand by.
-            String actor = Candidates.newActor(ClientLabel.TABLE.ofThisProcess(ClientLabel.program()));
+            String actor = CandidateActorNames.newActor(ClientLabel.TABLE.ofThisProcess(ClientLabel.program()));
             CompletableFuture<Lease> request = client.lock(role.name(), LockOptions.DEFAULT.withActor(actor))
                     .acquireAsync();
             try {

@@ -4,7 +4,7 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.internal.ConnectFailure;
-import io.claviger.internal.Passwords;
+import io.claviger.internal.PasswordParser;
 import io.claviger.internal.UrlOptions;
 import io.claviger.postgresql.PostgresConfig;
 import java.util.List;
@@ -39,7 +39,7 @@ final class DatabaseClient {
                 config.user(username);
             }
             if (password != null) {
-                config.password(Passwords.parse(password));
+                config.password(PasswordParser.parse(password));
             }
             return connect(config.program(program).failFast(true));
         } catch (IllegalArgumentException wrong) {

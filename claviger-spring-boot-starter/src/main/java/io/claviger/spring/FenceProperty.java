@@ -1,6 +1,6 @@
 package io.claviger.spring;
 
-import io.claviger.internal.Booleans;
+import io.claviger.internal.BooleanParser;
 import io.claviger.internal.StrayCharacters;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
@@ -30,7 +30,7 @@ final class FenceProperty implements ConfigurationPropertiesBindHandlerAdvisor {
         String text =
                 Binder.get(environment).bind(FENCE, Bindable.of(String.class)).orElse("");
         try {
-            return text != null && !StrayCharacters.remove(text).isEmpty() && Booleans.parse(text);
+            return text != null && !StrayCharacters.remove(text).isEmpty() && BooleanParser.parse(text);
         } catch (IllegalArgumentException wrong) {
             throw new SettingException(FENCE + ": " + wrong.getMessage() + ".", "Correct '" + FENCE + "'.");
         }

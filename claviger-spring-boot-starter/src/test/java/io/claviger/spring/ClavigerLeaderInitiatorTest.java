@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.LossReason;
-import io.claviger.internal.Candidates;
+import io.claviger.internal.CandidateActorNames;
 import io.claviger.test.TestLocks;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -64,7 +64,7 @@ class ClavigerLeaderInitiatorTest {
     void O26_aServerCanTellThatAnInstanceIsACandidate() {
         application(new Instance("a")).run(a -> {
             assertNext("a leads billing");
-            assertThat(locks.client().holders(ROLE).get(0).actor().flatMap(Candidates::nameIn))
+            assertThat(locks.client().holders(ROLE).get(0).actor().flatMap(CandidateActorNames::nameIn))
                     .isPresent();
         });
     }

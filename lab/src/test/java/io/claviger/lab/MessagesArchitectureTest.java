@@ -34,12 +34,12 @@ class MessagesArchitectureTest {
     /** The classifiers for the texts of other programs that have no code. */
     private static final Set<String> THIRD_PARTY = Set.of(
             // The JDK, the operating system, CPython, gson and Netty
-            "SystemError.java",
+            "OsErrorCode.java",
             "BindFailure.java",
             "TlsFailure.java",
             "TlsFailures.java",
             "MixedVersionsAnalyzer.java",
-            "JsonPosition.java",
+            "JsonErrorPosition.java",
             "_background.py",
             // AWS
             "SdkErrorKind.java",

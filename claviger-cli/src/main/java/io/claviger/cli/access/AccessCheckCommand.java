@@ -6,7 +6,7 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.output.LibraryLogSilencer;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.AccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
@@ -78,7 +78,7 @@ final class AccessCheckCommand extends AccessFileCommand {
     private Need operationFor(Role requested) {
         return switch (requested) {
             case LOCK -> Need.LOCK;
-            case READ -> DerivedNames.ofItemLock(name).isPresent() ? Need.READ_HISTORY : Need.READ_RECORD;
+            case READ -> JobAndPoolNames.ofItemLock(name).isPresent() ? Need.READ_HISTORY : Need.READ_RECORD;
             case WRITE -> Need.WRITE_RECORD;
             case ADMIN -> Need.UNLOCK;
         };

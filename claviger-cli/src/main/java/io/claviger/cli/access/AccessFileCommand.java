@@ -7,7 +7,7 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.Typos;
+import io.claviger.internal.TypoSuggester;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.PatternMistakes;
 import io.claviger.server.access.Permission;
@@ -75,7 +75,7 @@ abstract class AccessFileCommand extends CliCommand {
     /** Returns the message for an identity that does not exist. */
     static String unknownIdentityMessage(String name, Path path, List<Identity> known) {
         return path + " has no identity " + StrayCharacters.quoted(name) + "."
-                + Typos.question(known.stream().map(Identity::name).toList(), name);
+                + TypoSuggester.didYouMean(known.stream().map(Identity::name).toList(), name);
     }
 
     /** Returns a value that was read from the command line, or ends the command with a usage error. */

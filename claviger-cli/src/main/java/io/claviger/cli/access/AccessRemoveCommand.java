@@ -6,7 +6,7 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.Typos;
+import io.claviger.internal.TypoSuggester;
 import io.claviger.server.access.AccessEditor;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Identity;
@@ -162,7 +162,7 @@ final class AccessRemoveCommand extends AccessFileCommand {
         named.stream()
                 .filter(part -> !has.contains(part))
                 .forEach(part -> missing.add(name + " has no " + kind + " " + StrayCharacters.quoted(part) + "."
-                        + Typos.question(has, part)));
+                        + TypoSuggester.didYouMean(has, part)));
         return named.stream().filter(has::contains).distinct().toList();
     }
 }

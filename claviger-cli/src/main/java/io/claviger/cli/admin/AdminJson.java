@@ -9,8 +9,8 @@ import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.client.RemoteAdmin.Session;
-import io.claviger.internal.DerivedNames;
-import io.claviger.internal.SessionIds;
+import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.SessionIdFormat;
 import java.util.List;
 import java.util.Optional;
 
@@ -34,7 +34,7 @@ final class AdminJson {
         lock.holders().forEach(holder -> holders.add(holder(holder)));
         json.add("holders", holders);
         json.addProperty("unlisted_permits", lock.unlistedPermits());
-        DerivedNames.ofItemLock(lock.name()).ifPresent(parts -> {
+        JobAndPoolNames.ofItemLock(lock.name()).ifPresent(parts -> {
             json.addProperty("pool", parts.name());
             json.addProperty("item", parts.part());
         });
@@ -90,7 +90,7 @@ final class AdminJson {
 
     static JsonObject session(Session session) {
         JsonObject json = new JsonObject();
-        json.addProperty("id", SessionIds.text(session.id()));
+        json.addProperty("id", SessionIdFormat.format(session.id()));
         json.addProperty("label", session.label());
         json.addProperty("kind", kind(session));
         json.addProperty("attachment", session.attachment());
@@ -158,7 +158,7 @@ final class AdminJson {
 
     private static void addClaim(JsonObject json, Claim claim) {
         json.addProperty("label", claim.label());
-        json.addProperty("session", claim.parked() || claim.kept() ? null : SessionIds.text(claim.session()));
+        json.addProperty("session", claim.parked() || claim.kept() ? null : SessionIdFormat.format(claim.session()));
         json.addProperty("actor", claim.actor().orElse(null));
         json.addProperty("permits", claim.permits());
     }

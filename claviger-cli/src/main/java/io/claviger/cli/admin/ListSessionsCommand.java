@@ -12,7 +12,7 @@ import io.claviger.cli.output.TablePrinter.Align;
 import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Session;
-import io.claviger.internal.SessionIds;
+import io.claviger.internal.SessionIdFormat;
 import java.util.List;
 
 /** {@code claviger sessions}: lists the sessions of clients that are connected or may reconnect. */
@@ -58,7 +58,7 @@ public final class ListSessionsCommand extends AdminCommand {
 
     private static List<String> row(Session session) {
         return List.of(
-                SessionIds.text(session.id()),
+                SessionIdFormat.format(session.id()),
                 session.label(),
                 AdminJson.kind(session),
                 LockFormatter.age(session.age()),

@@ -4,7 +4,7 @@ import io.claviger.Pool;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,8 +20,8 @@ final class PoolItemFinder {
         List<TakenItem> taken = new ArrayList<>();
         if (name.length() <= Pool.MAX_NAME_LENGTH) {
             admin.forEachLock(
-                    DerivedNames.itemLock(name, ""),
-                    lock -> DerivedNames.ofItemLock(lock.name())
+                    JobAndPoolNames.itemLock(name, ""),
+                    lock -> JobAndPoolNames.ofItemLock(lock.name())
                             .filter(parts -> parts.name().equals(name))
                             .ifPresent(parts -> lock.holders()
                                     .forEach(holder -> taken.add(new TakenItem(parts.part(), lock, holder)))));

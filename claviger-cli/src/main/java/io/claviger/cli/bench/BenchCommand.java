@@ -20,7 +20,7 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
-import io.claviger.internal.Denial;
+import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Durations;
 import io.claviger.internal.Reasons;
 import java.time.Duration;
@@ -120,7 +120,7 @@ public final class BenchCommand extends AdminCommand {
         try {
             return Optional.of(admin.status());
         } catch (RejectedException refused) {
-            if (!Reasons.has(refused, Denial.ROLE)) {
+            if (!Reasons.has(refused, AccessDenialReason.ROLE)) {
                 throw refused;
             }
             return Optional.empty();

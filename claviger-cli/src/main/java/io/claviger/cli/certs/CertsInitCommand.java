@@ -8,7 +8,7 @@ import io.claviger.cli.options.ConfigFileReader;
 import io.claviger.cli.options.YamlFileLocator;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.serve.ServeCommand;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.ShellQuoter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -88,7 +88,7 @@ final class CertsInitCommand extends CertFilesCommand {
         // The last file, because clients on this host use it at once.
         configure(YamlFileLocator.in(folder, ClientConfigFiles.NAME), "url: " + ConfigFileReader.yaml(url()) + "\n" + CLIENT_LINES);
         String home = context.environment().getOrDefault("HOME", "") + "/";
-        String config = ShellWords.word(YamlFileLocator.in(folder, ServeCommand.FILE).toString());
+        String config = ShellQuoter.word(YamlFileLocator.in(folder, ServeCommand.FILE).toString());
         out().println("To start the server: claviger serve --config "
                 + (config.startsWith(home) ? "~/" + config.substring(home.length()) : config));
         return 0;

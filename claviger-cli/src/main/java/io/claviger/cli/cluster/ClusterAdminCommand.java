@@ -9,7 +9,7 @@ import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.ServerBackend;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.internal.ConnectFailure;
-import io.claviger.internal.Denial;
+import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import java.util.stream.Collectors;
 
@@ -38,7 +38,7 @@ abstract class ClusterAdminCommand extends AdminCommand {
             return run(admin);
         } catch (RejectedException refused) {
             printError(refused.getMessage() + context.hintForJob(refused));
-            return Reasons.has(refused, Denial.ROLE) ? ExitCodes.NO_SERVER : refusedStatus;
+            return Reasons.has(refused, AccessDenialReason.ROLE) ? ExitCodes.NO_SERVER : refusedStatus;
         } catch (UnavailableException failed) {
             if (!RemoteAdmin.nodesOf(failed).isEmpty()) {
                 showWithoutLeader(failed);

@@ -3,7 +3,7 @@ package io.claviger.cli.command;
 import io.claviger.cli.process.Signals;
 import io.claviger.internal.ConnectDetails;
 import io.claviger.internal.ConnectFailure;
-import io.claviger.internal.FileNames;
+import io.claviger.internal.FilePathParser;
 import io.claviger.internal.StrayCharacters;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -45,7 +45,7 @@ public record CliContext(
         String home = StrayCharacters.remove(environment.getOrDefault("HOME", ""));
         try {
             return home.startsWith("/")
-                    ? Optional.of(new FileNames(environment).file(home).resolve(".config/claviger"))
+                    ? Optional.of(new FilePathParser(environment).file(home).resolve(".config/claviger"))
                     : Optional.empty();
         } catch (IllegalArgumentException placeholder) {
             return Optional.empty();

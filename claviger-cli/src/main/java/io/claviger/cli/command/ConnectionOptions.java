@@ -4,7 +4,7 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
-import io.claviger.internal.Passwords;
+import io.claviger.internal.PasswordParser;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -129,7 +129,7 @@ public final class ConnectionOptions {
 
     private static String password(String text) {
         try {
-            return Passwords.parse(text);
+            return PasswordParser.parse(text);
         } catch (IllegalArgumentException e) {
             throw new BadOptionException("--password", "is invalid: " + e.getMessage());
         }
@@ -141,7 +141,7 @@ public final class ConnectionOptions {
         try (InputStream in = Files.newInputStream(file)) {
             // One read is enough for a file. A pipe or a terminal may stay open after its first line.
             byte[] bytes = new byte[MAX_PASSWORD_FILE];
-            return Passwords.ofClientFile(Arrays.copyOf(bytes, Math.max(0, in.read(bytes))));
+            return PasswordParser.ofClientFile(Arrays.copyOf(bytes, Math.max(0, in.read(bytes))));
         } catch (IOException e) {
             throw new BadOptionException(option, "'" + file + "' cannot be read: " + e.getMessage());
         } catch (IllegalArgumentException e) {

@@ -1,7 +1,7 @@
 package io.claviger.cli.command;
 
 import io.claviger.RejectedException;
-import io.claviger.internal.Denial;
+import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 
 /** The exit statuses of the commands. The commands under a lock rarely use the numbers above 100. */
@@ -34,6 +34,6 @@ public final class ExitCodes {
      * scripts take for "busy".
      */
     public static int of(RejectedException refusal) {
-        return Reasons.has(refusal, Denial.ROLE) || Reasons.has(refusal, Denial.LIMIT) ? NO_SERVER : NOT_GRANTED;
+        return Reasons.has(refusal, AccessDenialReason.ROLE) || Reasons.has(refusal, AccessDenialReason.LIMIT) ? NO_SERVER : NOT_GRANTED;
     }
 }

@@ -18,7 +18,7 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.client.RemoteConfig;
 import io.claviger.internal.ConnectFailure;
-import io.claviger.internal.Denial;
+import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.ProtocolTexts;
@@ -122,7 +122,7 @@ final class ConnectivityCheck {
             }
             return true;
         } catch (ClavigerException | IllegalArgumentException failed) {
-            if (Reasons.has(failed, Denial.ROLE)) {
+            if (Reasons.has(failed, AccessDenialReason.ROLE)) {
                 findings.ok("The server " + server + " responds, and accepts this client's identity");
                 return true;
             }
@@ -208,7 +208,7 @@ final class ConnectivityCheck {
 
     /** An identity with few roles is no fault. */
     private void report(String check, ClavigerException failed) {
-        if (Reasons.has(failed, Denial.ROLE)) {
+        if (Reasons.has(failed, AccessDenialReason.ROLE)) {
             findings.skipped(check + " needs a role: " + failed.getMessage());
         } else {
             findings.fault(String.valueOf(failed.getMessage()));

@@ -2,7 +2,7 @@ package io.claviger.cli.doctor;
 
 import io.claviger.ServerAddress;
 import io.claviger.cli.output.LockFormatter;
-import io.claviger.internal.SystemError;
+import io.claviger.internal.OsErrorCode;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ListenAddress;
 import io.claviger.server.ServerConfig;
@@ -161,7 +161,7 @@ final class ServerSetupCheck {
                 socket.bind(new InetSocketAddress(address.host(), address.port()));
                 findings.ok("The server can listen on " + address);
             } catch (IOException failed) {
-                if (SystemError.of(failed) == SystemError.ADDRESS_NOT_AVAILABLE) {
+                if (OsErrorCode.of(failed) == OsErrorCode.ADDRESS_NOT_AVAILABLE) {
                     findings.fault(
                             address.host() + " is not an address of this host. Correct listen in the configuration.");
                     return;

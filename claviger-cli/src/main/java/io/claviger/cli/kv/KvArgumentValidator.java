@@ -6,7 +6,7 @@ import com.google.gson.stream.JsonToken;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.JsonPosition;
+import io.claviger.internal.JsonErrorPosition;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
 import java.io.IOException;
@@ -89,7 +89,7 @@ public final class KvArgumentValidator {
             }
         } catch (IOException | IllegalStateException invalid) {
 
-            throw new IllegalArgumentException("error" + JsonPosition.suffix(invalid), invalid);
+            throw new IllegalArgumentException("error" + JsonErrorPosition.suffix(invalid), invalid);
         }
         throw new IllegalArgumentException("more than one document");
     }

@@ -10,7 +10,7 @@ import io.claviger.cli.output.JsonPrinter;
 import io.claviger.cli.output.TablePrinter;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.SystemError;
+import io.claviger.internal.OsErrorCode;
 import io.claviger.kv.Entry;
 import java.io.IOException;
 
@@ -69,7 +69,7 @@ final class KvGetCommand extends KvBaseCommand {
             context.out().flush();
             return 0;
         } catch (IOException e) {
-            if (SystemError.of(e) == SystemError.BROKEN_PIPE) {
+            if (OsErrorCode.of(e) == OsErrorCode.BROKEN_PIPE) {
                 throw new TablePrinter.OutputClosedException();
             }
             printError("the value cannot be written to standard output: "

@@ -14,7 +14,7 @@ import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.client.RemoteAdmin.Urgency;
 import io.claviger.client.RemoteConfig;
 import io.claviger.internal.ConnectFailure;
-import io.claviger.internal.FileNames;
+import io.claviger.internal.FilePathParser;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.server.SocketConfig;
 import java.io.FileDescriptor;
@@ -196,7 +196,7 @@ public final class LdlmLockCli {
 
     private static String file(String name, Map<String, String> environment) throws LdlmLockUsageException {
         try {
-            return new FileNames(environment).file(name).toString();
+            return new FilePathParser(environment).file(name).toString();
         } catch (IllegalArgumentException wrong) {
             throw new LdlmLockUsageException("--socket: " + wrong.getMessage());
         }

@@ -6,7 +6,7 @@ import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.serve.ServerLogging;
 import io.claviger.cli.serve.ServerProcess;
-import io.claviger.internal.Placeholders;
+import io.claviger.internal.PlaceholderDetector;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.LdlmConfig;
@@ -89,7 +89,7 @@ public final class LdlmServer {
         ServerLogging.useJson(Level.convertAnSLF4JLevel(options.logLevel));
         Logger log = LoggerFactory.getLogger(LdlmServer.class);
         ServerConfig config = config(options);
-        if (Placeholders.isWhole(options.password)) {
+        if (PlaceholderDetector.isWhole(options.password)) {
             log.warn(
                     "{} Write the password itself, or use password_file", OptionSources.placeholderWarning("password"));
         }

@@ -5,9 +5,9 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.ConfigFileReader;
 import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.Booleans;
+import io.claviger.internal.BooleanParser;
 import io.claviger.internal.Durations;
-import io.claviger.internal.FileNames;
+import io.claviger.internal.FilePathParser;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.server.SocketConfig;
 import io.claviger.wire.Version;
@@ -228,7 +228,7 @@ final class LdlmServerOptions {
     private LdlmServerOptions(Map<String, String> environment) {
         // A surplus argument is an error. The original ignores it, so "--no_clear_on_disconnect false" means true
         // there.
-        FileNames names = new FileNames(environment);
+        FilePathParser names = new FilePathParser(environment);
         command = new CommandLine(this, new CommandLine.IFactory() {
             @Override
             public <K> K create(Class<K> type) throws Exception {
@@ -241,7 +241,7 @@ final class LdlmServerOptions {
                 .setOverwrittenOptionsAllowed(true)
                 .setAllowOptionsAsOptionParameters(true)
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .registerConverter(boolean.class, OptionConverters.of(Booleans::parse))
+                .registerConverter(boolean.class, OptionConverters.of(BooleanParser::parse))
                 .registerConverter(Duration.class, OptionConverters.of(LdlmServerOptions::duration))
                 .registerConverter(Path.class, text -> path(text, environment));
     }
@@ -390,16 +390,16 @@ final class LdlmServerOptions {
         }
         return name.isEmpty()
                 ? null
-                : OptionConverters.<Path>of(new FileNames(environment)::file).convert(text);
+                : OptionConverters.<Path>of(new FilePathParser(environment)::file).convert(text);
     }
 
     /** Reads the data directory. Returns null for an empty text, which keeps the locks in memory. */
-    private record StateDirectoryConverter(FileNames names) implements ITypeConverter<@Nullable Path> {
+    private record StateDirectoryConverter(FilePathParser names) implements ITypeConverter<@Nullable Path> {
         @Override
         public @Nullable Path convert(String text) throws Exception {
             return text.isEmpty()
                     ? null
-                    : OptionConverters.of(name -> names.dataDirectory(name, FileNames.WORKING_DIRECTORY))
+                    : OptionConverters.of(name -> names.dataDirectory(name, FilePathParser.WORKING_DIRECTORY))
                             .convert(text);
         }
     }

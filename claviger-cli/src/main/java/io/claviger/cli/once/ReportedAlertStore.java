@@ -2,8 +2,8 @@ package io.claviger.cli.once;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.internal.DerivedNames;
-import io.claviger.internal.FormFields;
+import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
@@ -63,14 +63,14 @@ final class ReportedAlertStore {
                 .map(IdentifiedLabel::identity)
                 .findFirst()
                 .orElse("");
-        this.prefix = DerivedNames.onceRecord(lease.name(), identity + ":");
+        this.prefix = JobAndPoolNames.onceRecord(lease.name(), identity + ":");
         client.keyValues().entries(prefix).forEach(this::read);
     }
 
     private void read(Entry record) {
         keys.add(record.key());
         try {
-            FormFields fields = FormFields.read(record.value().asBytes(), FORMAT);
+            UrlEncodedFields fields = UrlEncodedFields.read(record.value().asBytes(), FORMAT);
             Instant checked = Instant.ofEpochMilli(fields.number(TIME));
             if (checked.isAfter(now) && checked.isBefore(now.plus(MAX_CLOCK_DIFFERENCE))) {
                 now = checked;
@@ -140,7 +140,7 @@ final class ReportedAlertStore {
         }
         List<Map.Entry<String, String>> jobs = List.copyOf(after.entrySet());
         for (int first = 0; first < jobs.size(); first += JOBS_PER_RECORD) {
-            FormFields fields = FormFields.ofFormat(FORMAT).add(TIME, now.toEpochMilli());
+            UrlEncodedFields fields = UrlEncodedFields.ofFormat(FORMAT).add(TIME, now.toEpochMilli());
             jobs.subList(first, Math.min(jobs.size(), first + JOBS_PER_RECORD))
                     .forEach(job -> fields.add(JOB, job.getKey() + job.getValue()));
             String key = prefix + first / JOBS_PER_RECORD;

@@ -3,7 +3,7 @@ package io.claviger.cli.options;
 import io.claviger.cli.options.OptionSources.SourcedValue;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.Typos;
+import io.claviger.internal.TypoSuggester;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,7 +39,7 @@ public final class ConfigFileReader {
                         file,
                         entry.line(),
                         "unknown key '" + TerminalText.of(entry.key()) + "'"
-                                + Typos.nearest(keys, entry.key())
+                                + TypoSuggester.nearest(keys, entry.key())
                                         .map(nearest -> ". Did you mean " + nearest + "?")
                                         .orElse("; known are " + String.join(", ", keys)));
             }

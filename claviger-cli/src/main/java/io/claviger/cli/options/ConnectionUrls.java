@@ -1,6 +1,6 @@
 package io.claviger.cli.options;
 
-import io.claviger.internal.Placeholders;
+import io.claviger.internal.PlaceholderDetector;
 import io.claviger.internal.StrayCharacters;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
@@ -52,7 +52,7 @@ public final class ConnectionUrls {
     static boolean hasPlaceholderAsPassword(String url) {
         return PASSWORD.matcher(StrayCharacters.remove(url))
                 .results()
-                .anyMatch(found -> Placeholders.isWhole(Objects.requireNonNullElse(found.group(1), found.group(2))));
+                .anyMatch(found -> PlaceholderDetector.isWhole(Objects.requireNonNullElse(found.group(1), found.group(2))));
     }
 
     /** Makes the relative names of files absolute, if a directory has these files. Others start from the working directory. */

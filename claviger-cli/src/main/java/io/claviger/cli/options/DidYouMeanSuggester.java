@@ -1,6 +1,6 @@
 package io.claviger.cli.options;
 
-import io.claviger.internal.Typos;
+import io.claviger.internal.TypoSuggester;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -141,7 +141,7 @@ final class DidYouMeanSuggester {
         List<String> names =
                 command.options().stream().map(OptionSpec::longestName).toList();
         String nearest =
-                Typos.nearest(names.stream().map(DidYouMeanSuggester::plain).toList(), word).orElse("");
+                TypoSuggester.nearest(names.stream().map(DidYouMeanSuggester::plain).toList(), word).orElse("");
         return names.stream()
                 .filter(name -> plain(name).equals(nearest))
                 .findFirst()
@@ -164,7 +164,7 @@ final class DidYouMeanSuggester {
                 .or(() -> meanings(COMMANDS, word)
                         .filter(name -> group.subcommands().containsKey(name.split(" ", -1)[0]))
                         .findFirst())
-                .or(() -> Typos.nearest(group.subcommands().keySet(), word))
+                .or(() -> TypoSuggester.nearest(group.subcommands().keySet(), word))
                 .map(DidYouMeanSuggester::didYouMean)
                 .orElse("");
     }

@@ -2,7 +2,7 @@ package io.claviger.cli.options;
 
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.Typos;
+import io.claviger.internal.TypoSuggester;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -75,7 +75,7 @@ public final class EnvVariableChecker {
     }
 
     private static String suggestion(String name, List<String> known) {
-        return Typos.nearest(known, name)
+        return TypoSuggester.nearest(known, name)
                 .map(nearest -> ". Did you mean " + nearest + "?")
                 .orElse("");
     }

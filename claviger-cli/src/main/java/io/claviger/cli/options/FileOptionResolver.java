@@ -1,7 +1,7 @@
 package io.claviger.cli.options;
 
-import io.claviger.internal.Booleans;
-import io.claviger.internal.FileNames;
+import io.claviger.internal.BooleanParser;
+import io.claviger.internal.FilePathParser;
 import io.claviger.internal.StrayCharacters;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -22,15 +22,15 @@ public final class FileOptionResolver {
     /** The server creates this file, so only its directory must exist. */
     private static final String SOCKET = "--ipc-socket";
 
-    private final FileNames names;
+    private final FilePathParser names;
 
     FileOptionResolver(Map<String, String> environment) {
-        this.names = new FileNames(environment);
+        this.names = new FilePathParser(environment);
     }
 
     /** Returns whether a text stands for no port or no file. 0 is a port, and a single letter is a file. */
     public static boolean isOff(String text) {
-        return StrayCharacters.remove(text).length() > 1 && !Booleans.find(text).orElse(true);
+        return StrayCharacters.remove(text).length() > 1 && !BooleanParser.find(text).orElse(true);
     }
 
     static boolean isFile(OptionSpec option) {
@@ -68,7 +68,7 @@ public final class FileOptionResolver {
         try {
             Path needed = option.longestName().equals(SOCKET) ? Path.of(text).resolveSibling("") : Path.of(text);
             return Files.notExists(folder.resolve(needed), LinkOption.NOFOLLOW_LINKS) && Files.exists(needed)
-                    ? FileNames.WORKING_DIRECTORY
+                    ? FilePathParser.WORKING_DIRECTORY
                     : folder;
         } catch (InvalidPathException wrong) {
             // Reading the name refuses it.

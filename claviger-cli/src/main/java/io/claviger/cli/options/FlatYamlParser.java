@@ -2,8 +2,8 @@ package io.claviger.cli.options;
 
 import io.claviger.cli.process.OneLineEscaper;
 import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.TextFiles;
-import io.claviger.internal.YamlBlanks;
+import io.claviger.internal.TextFileDecoder;
+import io.claviger.internal.YamlWhitespaceNormalizer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
@@ -69,7 +69,7 @@ final class FlatYamlParser {
 
     private Optional<Node> compose() {
         boolean json = file.toLowerCase(Locale.ROOT).endsWith(".json");
-        String text = YamlBlanks.toSpaces(json ? text().replace('\t', ' ') : text());
+        String text = YamlWhitespaceNormalizer.toSpaces(json ? text().replace('\t', ' ') : text());
         try {
             return new Compose(LoadSettings.builder()
                             .setLabel(file)
@@ -103,7 +103,7 @@ final class FlatYamlParser {
                 // Reading from a device or a pipe may block or never end.
                 throw bad(0, attributes.isDirectory() ? "is a directory" : "is not a regular file");
             }
-            return TextFiles.decode(bytes(path));
+            return TextFileDecoder.decode(bytes(path));
         } catch (NoSuchFileException e) {
             throw bad(
                     0,

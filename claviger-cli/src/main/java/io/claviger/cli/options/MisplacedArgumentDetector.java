@@ -1,7 +1,7 @@
 package io.claviger.cli.options;
 
 import io.claviger.cli.options.ArgumentSplitter.ParsedWord;
-import io.claviger.internal.Booleans;
+import io.claviger.internal.BooleanParser;
 import io.claviger.internal.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -205,7 +205,7 @@ public final class MisplacedArgumentDetector {
         String name = option.longestName();
         if (value == null
                 && option.typeInfo().isBoolean()
-                && (text.startsWith("=") || Booleans.find(text).isPresent())) {
+                && (text.startsWith("=") || BooleanParser.find(text).isPresent())) {
             return Optional.of(
                     "'" + text + "' is not the value of " + name + ". Write " + name + " alone, or " + name + "=false");
         }

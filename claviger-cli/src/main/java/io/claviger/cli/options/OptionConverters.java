@@ -1,9 +1,9 @@
 package io.claviger.cli.options;
 
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.Booleans;
+import io.claviger.internal.BooleanParser;
 import io.claviger.internal.Durations;
-import io.claviger.internal.FileNames;
+import io.claviger.internal.FilePathParser;
 import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +21,7 @@ public final class OptionConverters {
     private OptionConverters() {}
 
     public static void register(CommandLine line) {
-        register(line, boolean.class, Boolean.class, of(Booleans::parse));
+        register(line, boolean.class, Boolean.class, of(BooleanParser::parse));
         register(line, int.class, Integer.class, OptionConverters::count);
         register(line, long.class, Long.class, OptionConverters::number);
         line.registerConverter(Duration.class, of(Durations::parse));
@@ -29,7 +29,7 @@ public final class OptionConverters {
 
     /** Registers the converter of file names, which needs the home directory. */
     public static void registerFiles(CommandLine line, Map<String, String> environment) {
-        line.registerConverter(Path.class, of(new FileNames(environment)::file));
+        line.registerConverter(Path.class, of(new FilePathParser(environment)::file));
     }
 
     /** Converts a text that can have no stray characters, such as the name of a host. It removes them. */

@@ -1,9 +1,9 @@
 package io.claviger.cli.options;
 
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.Booleans;
-import io.claviger.internal.FileNames;
-import io.claviger.internal.Placeholders;
+import io.claviger.internal.BooleanParser;
+import io.claviger.internal.FilePathParser;
+import io.claviger.internal.PlaceholderDetector;
 import io.claviger.internal.StrayCharacters;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
@@ -97,7 +97,7 @@ public final class OptionSources implements IDefaultValueProvider {
     /** Returns a warning for each password of a command that is a placeholder, from any source. Its arguments must be parsed. */
     public List<String> placeholderWarnings(CommandSpec command) {
         return Stream.concat(
-                        warningIf(command.findOption(PASSWORD), Placeholders::isWhole).stream(),
+                        warningIf(command.findOption(PASSWORD), PlaceholderDetector::isWhole).stream(),
                         warningIf(command.findOption(URL), ConnectionUrls::hasPlaceholderAsPassword).stream())
                 .toList();
     }
@@ -121,7 +121,7 @@ public final class OptionSources implements IDefaultValueProvider {
     }
 
     private String text(OptionSpec option, SourcedValue value) {
-        if (option.longestName().equals(URL) && !value.folder().equals(FileNames.WORKING_DIRECTORY)) {
+        if (option.longestName().equals(URL) && !value.folder().equals(FilePathParser.WORKING_DIRECTORY)) {
             return ConnectionUrls.withFilesIn(value.folder(), value.text());
         }
         if (!FileOptionResolver.isFile(option)) {
@@ -129,7 +129,7 @@ public final class OptionSources implements IDefaultValueProvider {
             boolean isText = option.typeInfo().getAuxiliaryTypes()[0] == String.class;
             return isText ? value.text() : StrayCharacters.remove(value.text());
         }
-        if (value.folder().equals(FileNames.WORKING_DIRECTORY)) {
+        if (value.folder().equals(FilePathParser.WORKING_DIRECTORY)) {
             return value.text();
         }
         boolean isOfServer = option.command().findOption(CONFIG) != null;
@@ -157,9 +157,9 @@ public final class OptionSources implements IDefaultValueProvider {
         String value = StrayCharacters.remove(text);
         Class<?> type = option.typeInfo().getAuxiliaryTypes()[0];
         if (FileOptionResolver.isFile(option)) {
-            value = fileOptions.absolute(option, text, FileNames.WORKING_DIRECTORY);
+            value = fileOptions.absolute(option, text, FilePathParser.WORKING_DIRECTORY);
         } else if (option.typeInfo().isBoolean()) {
-            value = String.valueOf(Booleans.parse(text));
+            value = String.valueOf(BooleanParser.parse(text));
         } else if (type == int.class && FileOptionResolver.isOff(text)) {
             value = FileOptionResolver.OFF;
         }
@@ -188,7 +188,7 @@ public final class OptionSources implements IDefaultValueProvider {
         String variable = variable(option);
         return Optional.ofNullable(environment.get(variable))
                 .filter(text -> !(EXACT.contains(option.longestName()) ? text : StrayCharacters.remove(text)).isEmpty())
-                .map(text -> new SourcedValue(text, "environment variable " + variable, FileNames.WORKING_DIRECTORY));
+                .map(text -> new SourcedValue(text, "environment variable " + variable, FilePathParser.WORKING_DIRECTORY));
     }
 
     private @Nullable SourcedValue ofFile(OptionSpec option) {
@@ -205,7 +205,7 @@ public final class OptionSources implements IDefaultValueProvider {
 
     private String configFile(String name) {
         try {
-            return name.isEmpty() ? name : new FileNames(environment).file(name).toString();
+            return name.isEmpty() ? name : new FilePathParser(environment).file(name).toString();
         } catch (IllegalArgumentException wrong) {
             throw new BadOptionException(CONFIG, String.valueOf(wrong.getMessage()));
         }

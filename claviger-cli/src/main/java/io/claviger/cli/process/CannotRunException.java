@@ -1,6 +1,6 @@
 package io.claviger.cli.process;
 
-import io.claviger.internal.SystemError;
+import io.claviger.internal.OsErrorCode;
 import java.io.IOException;
 
 /**
@@ -52,10 +52,10 @@ public final class CannotRunException extends Exception {
 
     /** Creates the exception for a failure of {@link ProcessBuilder#start}. */
     static CannotRunException of(String name, IOException failure) {
-        if (SystemError.of(failure) == SystemError.NO_SUCH_PROGRAM) {
+        if (OsErrorCode.of(failure) == OsErrorCode.NO_SUCH_PROGRAM) {
             return missingInterpreter(name);
         }
-        return notExecutable(name, SystemError.wordsOfStart(failure));
+        return notExecutable(name, OsErrorCode.processStartMessage(failure));
     }
 
     /** The program was found before, so the missing file is its interpreter. */

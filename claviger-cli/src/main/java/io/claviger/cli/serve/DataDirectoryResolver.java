@@ -3,7 +3,7 @@ package io.claviger.cli.serve;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.FileOptionResolver;
 import io.claviger.cli.options.OptionSources;
-import io.claviger.internal.FileNames;
+import io.claviger.internal.FilePathParser;
 import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
 import java.util.Map;
@@ -30,7 +30,7 @@ final class DataDirectoryResolver {
             return defaultDirectory(environment);
         }
         try {
-            return new FileNames(environment).dataDirectory(text.get(), FileNames.WORKING_DIRECTORY);
+            return new FilePathParser(environment).dataDirectory(text.get(), FilePathParser.WORKING_DIRECTORY);
         } catch (IllegalArgumentException wrong) {
             throw new BadOptionException(FileOptionResolver.DATA_DIRECTORY, String.valueOf(wrong.getMessage()));
         }
@@ -41,12 +41,12 @@ final class DataDirectoryResolver {
      * restarts.
      */
     static Path defaultDirectory(Map<String, String> environment) {
-        FileNames names = new FileNames(environment);
+        FilePathParser names = new FilePathParser(environment);
         String state = environment.getOrDefault(XDG, "");
         // The specification requires that a relative path is ignored.
         if (StrayCharacters.remove(state).startsWith("/")) {
             try {
-                return names.dataDirectory(state, FileNames.WORKING_DIRECTORY).resolve("claviger");
+                return names.dataDirectory(state, FilePathParser.WORKING_DIRECTORY).resolve("claviger");
             } catch (IllegalArgumentException wrong) {
                 throw new BadOptionException("environment variable " + XDG + ": " + wrong.getMessage());
             }

@@ -1,7 +1,7 @@
 package io.claviger.cli.tcpnetlock;
 
 import io.claviger.cli.process.OneLineEscaper;
-import io.claviger.internal.SystemError;
+import io.claviger.internal.OsErrorCode;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
@@ -80,11 +80,11 @@ record TcpnetlockRequest(ServerEndpoint server, String lockName) {
 
     private static LockResult unreachable(IOException e) {
 
-        if (SystemError.of(e) == SystemError.CONNECTION_REFUSED) {
+        if (OsErrorCode.of(e) == OsErrorCode.CONNECTION_REFUSED) {
             return new ConnectionRefused();
         }
         if (e instanceof UnknownHostException unknown) {
-            return new Unreachable(SystemError.wordsOfResolver(unknown).orElse("Name or service not known"));
+            return new Unreachable(OsErrorCode.resolverMessage(unknown).orElse("Name or service not known"));
         }
         if (e instanceof SocketTimeoutException) {
             return new Unreachable("Connection timed out");

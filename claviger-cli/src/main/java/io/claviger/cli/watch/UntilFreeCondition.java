@@ -7,7 +7,7 @@ import io.claviger.Watch;
 import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.Denial;
+import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import java.util.HashSet;
 import java.util.Optional;
@@ -50,7 +50,7 @@ final class UntilFreeCondition {
             try {
                 client.holders(name.length() > EngineLimits.MAX_NAME_LENGTH ? prefix.get() : name);
             } catch (RejectedException refused) {
-                throw Reasons.has(refused, Denial.ROLE) ? hidden() : refused;
+                throw Reasons.has(refused, AccessDenialReason.ROLE) ? hidden() : refused;
             }
         }
     }

@@ -7,7 +7,7 @@ import com.google.gson.stream.JsonWriter;
 import com.google.gson.stream.MalformedJsonException;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.JsonPosition;
+import io.claviger.internal.JsonErrorPosition;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
@@ -64,7 +64,7 @@ public final class ItemJsonCodec {
             return new ParsedDocument(value, json.exact);
         } catch (IOException | IllegalStateException malformed) {
 
-            throw new IllegalArgumentException("no valid JSON" + JsonPosition.suffix(malformed), malformed);
+            throw new IllegalArgumentException("no valid JSON" + JsonErrorPosition.suffix(malformed), malformed);
         }
     }
 

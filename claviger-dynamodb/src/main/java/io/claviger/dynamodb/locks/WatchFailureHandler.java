@@ -1,7 +1,7 @@
 package io.claviger.dynamodb.locks;
 
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
-import io.claviger.internal.Denial;
+import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import io.claviger.watch.PollingFeed;
 
@@ -52,7 +52,7 @@ final class WatchFailureHandler implements PollingFeed.Failures {
         if (begun && now - refusedSinceNanos < backend.settings().leaseNanos()) {
             return false;
         }
-        Reasons.attach(failure, Denial.TABLE);
+        Reasons.attach(failure, AccessDenialReason.TABLE);
         return true;
     }
 

@@ -1,7 +1,7 @@
 package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.Typos;
+import io.claviger.internal.TypoSuggester;
 import io.claviger.server.access.AccessYaml.Entry;
 import io.claviger.server.access.AccessYaml.Item;
 import io.claviger.server.access.Identity.Credentials;
@@ -69,7 +69,7 @@ final class AccessParser {
                     throw yaml.bad(
                             field.line(),
                             "unknown field " + StrayCharacters.quoted(field.key()) + "."
-                                    + Typos.question(FIELDS, field.key()) + " The fields are " + fields);
+                                    + TypoSuggester.didYouMean(FIELDS, field.key()) + " The fields are " + fields);
             }
         }
         return new Identity(name, new Credentials(passwords, certificates, users), permissions, limits);

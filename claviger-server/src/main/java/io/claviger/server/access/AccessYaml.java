@@ -1,8 +1,8 @@
 package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.TextFiles;
-import io.claviger.internal.YamlBlanks;
+import io.claviger.internal.TextFileDecoder;
+import io.claviger.internal.YamlWhitespaceNormalizer;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ final class AccessYaml {
     /** Returns the text of a file, without a byte order mark. */
     String text(byte[] content) throws BadSecurityFileException {
         try {
-            String text = TextFiles.decode(content);
+            String text = TextFileDecoder.decode(content);
             return text.startsWith("\uFEFF") ? text.substring(1) : text;
         } catch (IllegalArgumentException bad) {
             throw bad(0, bad.getMessage() + ". Save it with that encoding");
@@ -74,7 +74,7 @@ final class AccessYaml {
         try {
             Optional<Node> root = Optional.empty();
             Iterator<Node> documents = new Compose(settings)
-                    .composeAllFromString(YamlBlanks.toSpaces(text))
+                    .composeAllFromString(YamlWhitespaceNormalizer.toSpaces(text))
                     .iterator();
             while (documents.hasNext()) {
                 Node document = documents.next();

@@ -4,7 +4,7 @@ import io.claviger.engine.ActorNameQualifier;
 import io.claviger.engine.Event;
 import io.claviger.engine.KeyFilter;
 import io.claviger.internal.ClientLabel;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.ProtocolTexts;
 import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A client that has proved its identity. Each answer follows the current access file (A3). If the file no longer accepts
  * the client's credential, the caller has no roles. Thread-safe.
  *
- * <p>The roles for a name also cover its {@linkplain DerivedNames derived names}: the locks of a pool's items, and the
+ * <p>The roles for a name also cover its {@linkplain JobAndPoolNames derived names}: the locks of a pool's items, and the
  * records of a pool and of run-once jobs.
  */
 public final class Caller {
@@ -114,7 +114,7 @@ public final class Caller {
     public boolean may(Role role, String lock) {
         Identity identity = identity();
         return identity.may(role, lock)
-                || DerivedNames.ofItemLock(lock)
+                || JobAndPoolNames.ofItemLock(lock)
                         .filter(item -> identity.may(role, item.name()))
                         .isPresent();
     }
@@ -125,7 +125,7 @@ public final class Caller {
     }
 
     private boolean mayOnOwner(Role role, String key) {
-        Optional<String> owner = DerivedNames.ownerOfRecord(key);
+        Optional<String> owner = JobAndPoolNames.ownerOfRecord(key);
         return owner.isPresent() && may(role, owner.get());
     }
 
@@ -193,7 +193,7 @@ public final class Caller {
 
     /** Returns a label with the identity in front, such as {@code billing: export.py on batch1}. */
     public String label(String label) {
-        return isNamed() ? ClientLabel.SERVER.cut(new IdentifiedLabel(name, label).text()) : label;
+        return isNamed() ? ClientLabel.SERVER.truncate(new IdentifiedLabel(name, label).text()) : label;
     }
 
     /**

@@ -1,7 +1,7 @@
 package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.Typos;
+import io.claviger.internal.TypoSuggester;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -103,7 +103,7 @@ public final class Identity {
         public Limits with(String name, String text) {
             if (!NAMES.contains(name)) {
                 throw new IllegalArgumentException("unknown limit " + StrayCharacters.quoted(name) + "."
-                        + Typos.question(NAMES, name) + " The limits are sessions, claims and record-bytes");
+                        + TypoSuggester.didYouMean(NAMES, name) + " The limits are sessions, claims and record-bytes");
             }
             boolean isSize = name.equals(RECORD_BYTES);
             Matcher amount = AMOUNT.matcher(StrayCharacters.trim(text));

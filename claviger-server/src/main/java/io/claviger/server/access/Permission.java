@@ -1,7 +1,7 @@
 package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.Typos;
+import io.claviger.internal.TypoSuggester;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -53,7 +53,7 @@ public record Permission(String pattern, Set<Role> roles, int line) {
     public static Role role(String word) {
         return Role.of(StrayCharacters.trim(word))
                 .orElseThrow(() -> new IllegalArgumentException("unknown role " + StrayCharacters.quoted(word) + "."
-                        + Typos.question(
+                        + TypoSuggester.didYouMean(
                                 Arrays.stream(Role.values()).map(Role::word).toList(), word) + " " + ROLES));
     }
 

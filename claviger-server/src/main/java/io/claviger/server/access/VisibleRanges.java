@@ -1,7 +1,7 @@
 package io.claviger.server.access;
 
 import io.claviger.engine.NameRangeFilter;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -19,15 +19,15 @@ record VisibleRanges(NameRangeFilter locks, NameRangeFilter records) {
             String stem = permission.stem();
             if (permission.isPrefix()) {
                 lockPrefixes.add(stem);
-                keyPrefixes.add(DerivedNames.poolRecord(stem));
-                keyPrefixes.add(DerivedNames.ONCE_PREFIX + stem);
+                keyPrefixes.add(JobAndPoolNames.poolRecord(stem));
+                keyPrefixes.add(JobAndPoolNames.ONCE_PREFIX + stem);
             } else {
-                String items = DerivedNames.itemLock(stem, "");
+                String items = JobAndPoolNames.itemLock(stem, "");
                 locks.add(stem);
                 lockPrefixes.add(items);
-                keys.add(DerivedNames.poolRecord(stem));
-                keyPrefixes.add(DerivedNames.poolRecord(items));
-                keyPrefixes.add(DerivedNames.onceRecord(stem, ""));
+                keys.add(JobAndPoolNames.poolRecord(stem));
+                keyPrefixes.add(JobAndPoolNames.poolRecord(items));
+                keyPrefixes.add(JobAndPoolNames.onceRecord(stem, ""));
             }
             if (permission.gives(Role.READ)) {
                 (permission.isPrefix() ? keyPrefixes : keys).add(stem);

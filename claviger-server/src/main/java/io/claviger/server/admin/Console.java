@@ -8,7 +8,7 @@ import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
 import io.claviger.engine.IncrementalSessionCopy;
 import io.claviger.engine.SessionView;
-import io.claviger.internal.SessionIds;
+import io.claviger.internal.SessionIdFormat;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.access.Caller;
 import io.claviger.server.admin.PrometheusPage.State;
@@ -324,7 +324,7 @@ public final class Console {
     public CompletionStage<Object> sessions(
             Caller caller, String text, boolean onlyWaiting, int page, Executor threads) {
         require(caller, Need.SEE_SERVER, "list the sessions");
-        OptionalLong id = SessionIds.parse(text);
+        OptionalLong id = SessionIdFormat.parse(text);
         Predicate<SessionView> wanted =
                 matches(text, SessionView::label).or(session -> id.equals(OptionalLong.of(session.id())));
         return allSessions

@@ -3,7 +3,7 @@ package io.claviger.server.admin;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
 import io.claviger.engine.RecordView;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.once.JobHistory;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobStatus;
@@ -61,7 +61,7 @@ final class JobScan {
 
     /** Reads the records whose keys begin as those of jobs with a prefix, and finishes. */
     JobScan read(String prefix) {
-        records.visit(DerivedNames.ONCE_PREFIX + prefix, "", record -> {
+        records.visit(JobAndPoolNames.ONCE_PREFIX + prefix, "", record -> {
             add(record);
             return true;
         });
@@ -74,7 +74,7 @@ final class JobScan {
             return;
         }
         if (!survey.add(RecordScan.entry(record))) {
-            Optional<String> job = DerivedNames.ownerOfRecord(record.key());
+            Optional<String> job = JobAndPoolNames.ownerOfRecord(record.key());
             leftOut += job.equals(lastLeftOut) ? 0 : 1;
             lastLeftOut = job;
         }
@@ -157,6 +157,6 @@ final class JobScan {
         if (holds(machine, run.name(), run.token())) {
             return new Lookup(machine.lock(run.name(), 1, 0), Optional.empty());
         }
-        return new Lookup(Optional.empty(), machine.record(DerivedNames.onceRecord(run.name(), run.key())));
+        return new Lookup(Optional.empty(), machine.record(JobAndPoolNames.onceRecord(run.name(), run.key())));
     }
 }

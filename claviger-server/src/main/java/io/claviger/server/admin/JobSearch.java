@@ -2,7 +2,7 @@ package io.claviger.server.admin;
 
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.RecordView;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.once.JobRun;
 import java.util.ArrayList;
@@ -97,8 +97,8 @@ final class JobSearch {
     }
 
     private Jobs run() {
-        String start = DerivedNames.ONCE_PREFIX + inBothOrders(afterName);
-        boolean isAtEnd = records.visit(DerivedNames.ONCE_PREFIX + prefix, start, record -> {
+        String start = JobAndPoolNames.ONCE_PREFIX + inBothOrders(afterName);
+        boolean isAtEnd = records.visit(JobAndPoolNames.ONCE_PREFIX + prefix, start, record -> {
             lastKey = record.key();
             return visit(record) && !isBehindPage();
         });
@@ -120,7 +120,7 @@ final class JobSearch {
             return false;
         }
         String last = inBothOrders(jobs.lastKey());
-        String bound = DerivedNames.ONCE_PREFIX + last;
+        String bound = JobAndPoolNames.ONCE_PREFIX + last;
         return lastKey.compareTo(bound) > 0 && (last.equals(jobs.lastKey()) || !lastKey.startsWith(bound));
     }
 
@@ -131,7 +131,7 @@ final class JobSearch {
                 records.visitJob(
                         name,
                         lastKey,
-                        record -> !DerivedNames.ownerOfRecord(record.key()).equals(Optional.of(name)) || visit(record));
+                        record -> !JobAndPoolNames.ownerOfRecord(record.key()).equals(Optional.of(name)) || visit(record));
             }
         }
     }
@@ -180,7 +180,7 @@ final class JobSearch {
         return found.running()
                 && !JobScan.holds(machine, name, found.token())
                 && machine
-                        .records(DerivedNames.onceRecord(name, found.run().key()), "", 1, RecordScan.STEP_BYTES)
+                        .records(JobAndPoolNames.onceRecord(name, found.run().key()), "", 1, RecordScan.STEP_BYTES)
                         .stream()
                         .anyMatch(record -> record.version() == found.version());
     }

@@ -4,7 +4,7 @@ import io.claviger.engine.KeyFilter;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.PageSearch.Page;
 import io.claviger.engine.RecordView;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import io.claviger.server.access.Caller;
@@ -55,8 +55,8 @@ record RecordScan(Engine engine, Caller caller, long maxBytes) {
 
     /** Visits the records of a job like the other method, with the further arguments of {@link #visit}. */
     void visitJob(String name, String after, Predicate<RecordView> visitor) {
-        String prefix = DerivedNames.onceRecord(name, "");
-        String derived = DerivedNames.ONCE_PREFIX + DerivedNames.itemLock(name, "");
+        String prefix = JobAndPoolNames.onceRecord(name, "");
+        String derived = JobAndPoolNames.ONCE_PREFIX + JobAndPoolNames.itemLock(name, "");
         Predicate<String> isOwn = key -> key.indexOf('/', prefix.length()) < 0 || key.startsWith(derived);
         visit(
                 prefix,

@@ -5,7 +5,7 @@ import io.claviger.engine.IncrementalLockCopy;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
-import io.claviger.internal.Candidates;
+import io.claviger.internal.CandidateActorNames;
 import io.claviger.once.JobStatus;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -63,6 +63,6 @@ final class StandBys {
     }
 
     private static boolean isCandidate(LockView.ClaimView claim) {
-        return Candidates.nameIn(ActorNameQualifier.unqualify(claim.actor())).isPresent();
+        return CandidateActorNames.nameIn(ActorNameQualifier.unqualify(claim.actor())).isPresent();
     }
 }

@@ -7,7 +7,7 @@ import io.claviger.engine.RecordView;
 import io.claviger.engine.SessionClaim;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
-import io.claviger.internal.SessionIds;
+import io.claviger.internal.SessionIdFormat;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Permission;
 import io.claviger.server.access.Role;
@@ -129,7 +129,7 @@ final class Views {
         /** Describes a claim of a client that also holds other locks, for which others wait. */
         static Claim of(Labels labels, ClaimView claim, List<String> alsoHolds) {
             return new Claim(
-                    SessionIds.text(claim.session()),
+                    SessionIdFormat.format(claim.session()),
                     labels.client(claim.label()),
                     claim.permits(),
                     claim.token(),
@@ -161,7 +161,7 @@ final class Views {
             List<String> waitsFor) {
         static Session of(Labels labels, SessionView session, List<SessionClaim> claims) {
             return new Session(
-                    SessionIds.text(session.id()),
+                    SessionIdFormat.format(session.id()),
                     labels.client(session.label()),
                     session.kind() == SessionKind.TIMED ? "native" : "connection",
                     session.ageNanos() / NANOS_PER_SECOND,

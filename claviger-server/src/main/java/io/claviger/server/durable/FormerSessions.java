@@ -7,7 +7,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.SessionClaim;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
-import io.claviger.internal.BoundSessions;
+import io.claviger.internal.BoundSessionTimeouts;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * its restart. Their clients may still rely on their grants, because a frozen or vanished server closes no connection.
  *
  * <p>Waiters end at once. A grant with a lease ends with its lease (S17), and one without
- * {@link BoundSessions#KEPT_AFTER_TAKEOVER} after a failover (S18), or at once after a restart. A session ends after its last grant. Nothing of this is stored, so
+ * {@link BoundSessionTimeouts#KEPT_AFTER_TAKEOVER} after a failover (S18), or at once after a restart. A session ends after its last grant. Nothing of this is stored, so
  * the next server starts from the beginning. Confined to the engine's thread.
  */
 final class FormerSessions {
@@ -63,7 +63,7 @@ final class FormerSessions {
             }
         }
         if (isFailover) {
-            later(this::endGrantsWithoutLease, BoundSessions.KEPT_AFTER_TAKEOVER.toNanos());
+            later(this::endGrantsWithoutLease, BoundSessionTimeouts.KEPT_AFTER_TAKEOVER.toNanos());
         } else {
             endGrantsWithoutLease();
         }

@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
 import io.claviger.engine.WatchSelection;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Permission;
 import io.claviger.server.access.Role;
@@ -40,8 +40,8 @@ enum Coverage {
         String name = permission.isPrefix() ? permission.stem() + "x" : permission.stem();
         return Stream.of(
                 name,
-                DerivedNames.itemLock(name, "x"),
-                DerivedNames.poolRecord(name),
-                DerivedNames.onceRecord(name, "x"));
+                JobAndPoolNames.itemLock(name, "x"),
+                JobAndPoolNames.poolRecord(name),
+                JobAndPoolNames.onceRecord(name, "x"));
     }
 }

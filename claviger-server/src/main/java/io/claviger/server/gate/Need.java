@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
 import io.claviger.engine.WatchSelection;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Role;
 import java.nio.charset.StandardCharsets;
@@ -58,8 +58,8 @@ public enum Need {
             return sentence(caller, name, role.word() + " for '*'");
         }
         Optional<String> owner = switch (this) {
-            case READ_RECORD, WRITE_RECORD -> DerivedNames.ownerOfRecord(name);
-            default -> DerivedNames.ofItemLock(name).map(DerivedNames.Parts::name);
+            case READ_RECORD, WRITE_RECORD -> JobAndPoolNames.ownerOfRecord(name);
+            default -> JobAndPoolNames.ofItemLock(name).map(JobAndPoolNames.ParsedName::name);
         };
         boolean lockIsEnough = this == SEE_LOCK || (this == READ_RECORD && owner.isPresent());
         return sentence(

@@ -2,7 +2,7 @@ package io.claviger.server.gate;
 
 import io.claviger.engine.RecordUsage;
 import io.claviger.engine.ClientHoldingsView;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
@@ -79,6 +79,6 @@ final class OwnData {
 
     private String nestedAround(String lock) {
         return nestedLocks.around(
-                DerivedNames.ofItemLock(lock).map(DerivedNames.Parts::name).orElse(lock));
+                JobAndPoolNames.ofItemLock(lock).map(JobAndPoolNames.ParsedName::name).orElse(lock));
     }
 }

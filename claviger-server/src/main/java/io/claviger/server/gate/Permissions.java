@@ -4,7 +4,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.ClientHoldingsView;
 import io.claviger.engine.OwnerKey;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Role;
 import java.util.Optional;
@@ -94,7 +94,7 @@ final class Permissions {
     /** Returns whether a record belongs to the job or the pool whose lock guards the write. */
     static boolean isUnderItsOwner(String key, Optional<RecordWriteGuard> guard) {
         return guard.isPresent()
-                && DerivedNames.ownerOfRecord(key)
+                && JobAndPoolNames.ownerOfRecord(key)
                         .filter(guard.get().name()::equals)
                         .isPresent();
     }

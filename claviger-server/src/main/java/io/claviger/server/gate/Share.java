@@ -5,7 +5,7 @@ import io.claviger.engine.AuxiliarySessionMarker;
 import io.claviger.engine.Command;
 import io.claviger.engine.ClientHoldingsView;
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Reserve;
 import io.claviger.server.sequencer.CommandBytes;
@@ -92,7 +92,7 @@ final class Share {
             // The server is full for all identities, and says so itself.
             return null;
         }
-        int part = DerivedNames.ownerOfRecord(key).isPresent() ? PART_FOR_JOBS : 1;
+        int part = JobAndPoolNames.ownerOfRecord(key).isPresent() ? PART_FOR_JOBS : 1;
         RecordUsage more = pending.plus(growth);
         RecordUsage free = room.minus(more);
         long freeBytes = holdings.freeBytes() - holdings.bytesWithoutSession() - more.bytes();

@@ -2,7 +2,7 @@ package io.claviger.server.gate;
 
 import io.claviger.engine.RecordUsage;
 import io.claviger.engine.ClientHoldingsView;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
 import io.claviger.server.access.Role;
@@ -31,8 +31,8 @@ record WritableRecords(List<String> prefixes, List<String> keys) {
                 (isPrefix ? prefixes : keys).add(name);
             }
             if (permission.gives(Role.WRITE) || permission.gives(Role.LOCK)) {
-                prefixes.add(isPrefix ? DerivedNames.ONCE_PREFIX + name : DerivedNames.onceRecord(name, ""));
-                (isPrefix ? prefixes : keys).add(DerivedNames.poolRecord(name));
+                prefixes.add(isPrefix ? JobAndPoolNames.ONCE_PREFIX + name : JobAndPoolNames.onceRecord(name, ""));
+                (isPrefix ? prefixes : keys).add(JobAndPoolNames.poolRecord(name));
             }
         }
         List<String> shortest = NestedPrefixes.outermost(prefixes.stream());

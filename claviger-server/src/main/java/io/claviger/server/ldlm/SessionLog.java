@@ -1,7 +1,7 @@
 package io.claviger.server.ldlm;
 
 import io.claviger.engine.Event;
-import io.claviger.internal.SessionIds;
+import io.claviger.internal.SessionIdFormat;
 import io.claviger.protocol.ldlm.Error;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.UnlockResponse;
@@ -109,7 +109,7 @@ final class SessionLog {
             return event;
         }
         String who = ProtocolTexts.addressInLdlmLabel(label).orElse(label);
-        event = event.addKeyValue("session_id", SessionIds.text(session)).addKeyValue("remote_address", who);
+        event = event.addKeyValue("session_id", SessionIdFormat.format(session)).addKeyValue("remote_address", who);
         return caller.isNamed() ? event.addKeyValue("identity", caller.name()) : event;
     }
 }

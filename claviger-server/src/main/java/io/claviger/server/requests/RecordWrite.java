@@ -4,7 +4,7 @@ import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -27,7 +27,7 @@ public record RecordWrite(String key, Optional<Bytes> value, long ttlNanos, long
     boolean isDueAtALimit() {
         return value.isEmpty()
                 || guard.map(RecordWriteGuard::name)
-                        .filter(lock -> DerivedNames.ownerOfRecord(key).equals(Optional.of(lock)))
+                        .filter(lock -> JobAndPoolNames.ownerOfRecord(key).equals(Optional.of(lock)))
                         .isPresent();
     }
 

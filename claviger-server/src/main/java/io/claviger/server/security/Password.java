@@ -1,7 +1,7 @@
 package io.claviger.server.security;
 
-import io.claviger.internal.Passwords;
-import io.claviger.internal.TextFiles;
+import io.claviger.internal.PasswordParser;
+import io.claviger.internal.TextFileDecoder;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.SmallFile;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +15,7 @@ import java.util.List;
  * password.
  */
 final class Password {
-    /** The digests of {@link Passwords#readings}. */
+    /** The digests of {@link PasswordParser#acceptedForms}. */
     private final List<byte[]> digests;
 
     private Password(List<String> readings) {
@@ -30,7 +30,7 @@ final class Password {
      * @throws IllegalArgumentException if the text is not a valid password; the message does not contain the text
      */
     static Password of(String text) {
-        return new Password(Passwords.readings(text));
+        return new Password(PasswordParser.acceptedForms(text));
     }
 
     /** Reads a password from a file. */
@@ -38,7 +38,7 @@ final class Password {
         String what = "password";
         byte[] bytes = SmallFile.read(what, file);
         try {
-            return of(TextFiles.decode(bytes));
+            return of(TextFileDecoder.decode(bytes));
         } catch (IllegalArgumentException bad) {
             throw new BadSecurityFileException(what, file, String.valueOf(bad.getMessage()));
         }

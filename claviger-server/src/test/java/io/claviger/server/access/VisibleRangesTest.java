@@ -4,7 +4,7 @@ import static io.claviger.server.AccessServer.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.KeyFilter;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that a listing leaps over no name that its caller may see. */
 class VisibleRangesTest {
     private static final List<String> NAMES = Stream.of("a", "a-1", "a/b", "ab", "b", "b/", "c", ".claviger/x")
-            .flatMap(name -> Stream.of(name, DerivedNames.itemLock(name, "x/y"), name + "/.item/x/y"))
-            .flatMap(name -> Stream.of(name, DerivedNames.poolRecord(name), DerivedNames.onceRecord(name, "k")))
+            .flatMap(name -> Stream.of(name, JobAndPoolNames.itemLock(name, "x/y"), name + "/.item/x/y"))
+            .flatMap(name -> Stream.of(name, JobAndPoolNames.poolRecord(name), JobAndPoolNames.onceRecord(name, "k")))
             .sorted()
             .toList();
 

@@ -10,8 +10,8 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.internal.Candidates;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.CandidateActorNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.metrics.JobGauges;
 import io.claviger.metrics.JobMetric;
 import io.claviger.server.access.Caller;
@@ -79,7 +79,7 @@ class JobListingsTest {
     }
 
     private void putRun(String name, String state, long start, long gap) {
-        put(DerivedNames.onceRecord(name, "" + start), run(state, 1, start) + occurrence(start, gap));
+        put(JobAndPoolNames.onceRecord(name, "" + start), run(state, 1, start) + occurrence(start, gap));
     }
 
     private void putRun(String name, String state) {
@@ -87,7 +87,7 @@ class JobListingsTest {
     }
 
     private void mute(String name) {
-        put(DerivedNames.onceMute(name), "format=1&until_ms=" + (now + DAY));
+        put(JobAndPoolNames.onceMute(name), "format=1&until_ms=" + (now + DAY));
     }
 
     /** Lets the first actor hold a lock and the others wait, and returns the token. */
@@ -167,12 +167,12 @@ class JobListingsTest {
 
     @Test
     void O14_jobsWithTheNamesOfAnotherJobsNotesGiveItNoSecondSeries() {
-        put(DerivedNames.onceRecord("a", "!"), run("failed", 1, now) + occurrence(now, DAY));
+        put(JobAndPoolNames.onceRecord("a", "!"), run("failed", 1, now) + occurrence(now, DAY));
         putRun("a/.item", "failed");
         putRun("b/.item", "failed");
         putRun("b", "failed");
         for (String name : List.of("a", "b")) {
-            put(DerivedNames.onceStartNote(name), "format=1&key=k&host=web1&started_ms=" + now + occurrence(now, DAY));
+            put(JobAndPoolNames.onceStartNote(name), "format=1&key=k&host=web1&started_ms=" + now + occurrence(now, DAY));
         }
         assertThat(listed()).containsExactlyInAnyOrder("a", "a/.item", "b", "b/.item");
     }
@@ -202,7 +202,7 @@ class JobListingsTest {
     @Test
     void O15_aJobThatCouldNotStartHasItsReason_andNoRun() {
         put(
-                DerivedNames.onceStart("report"),
+                JobAndPoolNames.onceStart("report"),
                 "format=1&key=k&host=web1&error=not+found&status=127&started_ms=" + now + occurrence(now, DAY));
         JobStates.Job job = page(1).jobs().get(0);
         assertThat(job.failure()).contains("web1", "not found", "127");
@@ -216,7 +216,7 @@ class JobListingsTest {
             String state, String more, int daysAgo, int standBys) {
         long start = now - daysAgo * DAY;
         long token = queue("backup", "", "", "");
-        put(DerivedNames.onceRecord("backup", "k"), run(state, token, start) + occurrence(start, DAY) + more);
+        put(JobAndPoolNames.onceRecord("backup", "k"), run(state, token, start) + occurrence(start, DAY) + more);
         assertThat(figures().standBys()).isEqualTo(standBys);
         assertThat(listed()).hasSize(more.isEmpty() ? 1 : 0);
         mute("backup");
@@ -228,10 +228,10 @@ class JobListingsTest {
         queue("plain", "", "");
         queue("taken by hand", "", "");
         putRun("taken by hand", "succeeded");
-        put(DerivedNames.onceRecord("migrate", "v42"), run("running", queue("migrate", "", ""), now));
-        queue("no leader", "worker", Candidates.newActor("web1"));
+        put(JobAndPoolNames.onceRecord("migrate", "v42"), run("running", queue("migrate", "", ""), now));
+        queue("no leader", "worker", CandidateActorNames.newActor("web1"));
         assertThat(figures().standBys()).isZero();
-        queue("scheduler", "web1 #00000000000000a1", Candidates.newActor("web2"), "admin", Candidates.newActor("web3"));
+        queue("scheduler", "web1 #00000000000000a1", CandidateActorNames.newActor("web2"), "admin", CandidateActorNames.newActor("web3"));
         assertThat(figures().standBys()).isEqualTo(2);
     }
 
@@ -285,7 +285,7 @@ class JobListingsTest {
                             .collect(joining()));
         }
         for (String name : names) {
-            List.of("!", "k").forEach(key -> put(DerivedNames.onceRecord(name, key), run("succeeded", 1, now)));
+            List.of("!", "k").forEach(key -> put(JobAndPoolNames.onceRecord(name, key), run("succeeded", 1, now)));
         }
         assertThat(jobsWithRuns())
                 .allMatch(job -> job.runs().size() == 2)
@@ -317,7 +317,7 @@ class JobListingsTest {
     void O27_longFieldsAndKeysDoNotMakeAPageLong() {
         for (int run = 0; run < 30; run++) {
             put(
-                    DerivedNames.onceRecord("odd", run + "k".repeat(900)),
+                    JobAndPoolNames.onceRecord("odd", run + "k".repeat(900)),
                     run("failed", 1, now).replace("web1", "h".repeat(20_000)) + occurrence(now, DAY));
         }
         JobStates.Listing page = page(1);

@@ -14,7 +14,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.engine.Event;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.OwnerKey;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.AccessServer;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
@@ -70,7 +70,7 @@ class ChangedRolesTest {
                     Optional.of(new RecordWriteGuard("t/1", ((Event.Granted) team.apply(acquire("t/1", key))).token()));
             server.change(REDUCED, OPS);
             assertThat(team.apply(renew(key))).isInstanceOf(Event.Renewed.class);
-            assertThat(team.apply(put(DerivedNames.onceRecord("t/1", "v"), "done", guard)))
+            assertThat(team.apply(put(JobAndPoolNames.onceRecord("t/1", "v"), "done", guard)))
                     .isInstanceOf(Event.RecordPut.class);
             assertThat(team.apply(put("t/1", "x", guard))).isInstanceOf(Event.Rejected.class);
             assertThat(team.apply(release(key))).isInstanceOf(Event.Released.class);

@@ -17,7 +17,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
 import io.claviger.server.security.Security;
@@ -122,7 +122,7 @@ class LimitsTest {
                     .map(LimitsTest::isAtLimit)
                     .containsExactly(false, false, true);
             // The records of jobs count too, and so do those that another identity has written.
-            ops.apply(put(DerivedNames.onceRecord("t/job", "v"), large));
+            ops.apply(put(JobAndPoolNames.onceRecord("t/job", "v"), large));
             assertThat(together(team, 4, put("t/3", ""), put("t/1", large), put("t/1", "less"), delete("t/2")))
                     .map(LimitsTest::isAtLimit)
                     .containsExactly(true, false, false, false);
@@ -135,7 +135,7 @@ class LimitsTest {
         try (AccessServer server = start(false, "record-bytes: 1KiB");
                 TestConnection team = server.open("team")) {
             Optional<RecordWriteGuard> guard = Optional.of(new RecordWriteGuard("t/1", ((Event.Granted) team.apply(acquire("t/1"))).token()));
-            String record = DerivedNames.onceRecord("t/1", "v");
+            String record = JobAndPoolNames.onceRecord("t/1", "v");
             assertThat(team.apply(put(record, "running", guard))).isInstanceOf(Event.RecordPut.class);
             assertThat(team.apply(put(record, "x".repeat(2_000), guard))).isInstanceOf(Event.RecordPut.class);
             assertThat(team.apply(put(record + "2", "running", guard))).matches(LimitsTest::isAtLimit);

@@ -19,7 +19,7 @@ import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.LockView;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordView;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
 import io.claviger.wire.HistoryEvent;
@@ -79,8 +79,8 @@ class SecrecyTest {
                 assertThat(secret.next()).asString().contains("Lost");
                 keys.add(key());
                 secret.apply(acquire(name, keys.get(keys.size() - 1), "secret-actor"));
-                secret.apply(acquire(DerivedNames.itemLock(name, "a")));
-                for (String record : List.of(name, DerivedNames.onceRecord(name, "a"), DerivedNames.poolRecord(name))) {
+                secret.apply(acquire(JobAndPoolNames.itemLock(name, "a")));
+                for (String record : List.of(name, JobAndPoolNames.onceRecord(name, "a"), JobAndPoolNames.poolRecord(name))) {
                     secret.apply(put(record, "secret-value"));
                 }
             }

@@ -13,7 +13,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.AccessServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.TestConnection;
@@ -97,14 +97,14 @@ class SharesTest {
             Event granted = client.apply(lasting(job, key));
             assertThat(granted).isInstanceOf(Event.Granted.class);
             Optional<RecordWriteGuard> guard = Optional.of(new RecordWriteGuard(job, ((Event.Granted) granted).token()));
-            assertThat(client.apply(put(DerivedNames.onceRecord(job, "day"), "running", guard)))
+            assertThat(client.apply(put(JobAndPoolNames.onceRecord(job, "day"), "running", guard)))
                     .isInstanceOf(Event.RecordPut.class);
             assertThat(client.apply(handOff(key, key()))).isInstanceOf(Event.HandedOff.class);
         }
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"billing/", DerivedNames.ONCE_PREFIX + "billing/job/"})
+    @ValueSource(strings = {"billing/", JobAndPoolNames.ONCE_PREFIX + "billing/job/"})
     void A6_recordsLeaveAReserve_alsoAfterARestart(String prefix) {
         try (AccessServer server = start(true)) {
             assertThat(fillRecords(server, prefix))

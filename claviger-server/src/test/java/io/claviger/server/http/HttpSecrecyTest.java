@@ -9,7 +9,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Command.Waiting;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
 import io.claviger.server.admin.Console;
@@ -95,8 +95,8 @@ class HttpSecrecyTest {
             String name = prefix + i;
             acquire(holder, name);
             acquire(waiter, name);
-            acquire(holder, DerivedNames.itemLock(name, prefix + "item"));
-            for (String key : List.of(name, DerivedNames.poolRecord(name), DerivedNames.onceRecord(name, "day"))) {
+            acquire(holder, JobAndPoolNames.itemLock(name, prefix + "item"));
+            for (String key : List.of(name, JobAndPoolNames.poolRecord(name), JobAndPoolNames.onceRecord(name, "day"))) {
                 assertThat(http.send("PUT", "/api/v1/record?ttl=9000&key=" + key, RUN.replace("HOST", name))
                                 .statusCode())
                         .isEqualTo(204);

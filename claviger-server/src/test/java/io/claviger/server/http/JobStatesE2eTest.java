@@ -6,7 +6,7 @@ import com.google.gson.JsonArray;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Origin;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.TestConnection;
 import io.claviger.wire.Request;
@@ -47,7 +47,7 @@ class JobStatesE2eTest {
             for (String name : names) {
                 client.apply(new Command.PutRecord(
                         Origin.NONE,
-                        DerivedNames.onceRecord(name, "" + start),
+                        JobAndPoolNames.onceRecord(name, "" + start),
                         Bytes.copyOf(run.getBytes(StandardCharsets.UTF_8)),
                         Duration.ofDays(1).toNanos(),
                         Command.ANY_VERSION,

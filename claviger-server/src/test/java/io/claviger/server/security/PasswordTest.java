@@ -3,7 +3,7 @@ package io.claviger.server.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.claviger.internal.Passwords;
+import io.claviger.internal.PasswordParser;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -87,7 +87,7 @@ class PasswordTest {
         assertThatThrownBy(() -> Password.read(binary)).hasMessageEndingWith("is not UTF-8");
         Path zero = Path.of("/dev/zero");
         assertThatThrownBy(() -> Password.read(zero)).hasMessageEndingWith("is not a regular file");
-        Path large = Files.writeString(folder.resolve("l"), "x".repeat(Passwords.MAX_BYTES + 1));
+        Path large = Files.writeString(folder.resolve("l"), "x".repeat(PasswordParser.MAX_BYTES + 1));
         assertThatThrownBy(() -> Password.read(large)).hasMessageContaining("longer than 4096 bytes");
     }
 }

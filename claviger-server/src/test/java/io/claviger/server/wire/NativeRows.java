@@ -17,7 +17,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.WatchSelection;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.TestConnection;
 import io.claviger.server.gate.Commands;
 import io.claviger.server.gate.PermissionTable;
@@ -82,7 +82,7 @@ public final class NativeRows implements PermissionTable.Protocol {
                         "Acquire, item of a pool",
                         LOCK,
                         Event.Granted.class,
-                        s -> Commands.acquire(DerivedNames.itemLock(s.name(), "a"))),
+                        s -> Commands.acquire(JobAndPoolNames.itemLock(s.name(), "a"))),
                 command("Withdraw", ANYONE, Event.Withdrawn.class, s -> new Command.Withdraw(Origin.NONE, s.key())),
                 command("Release", LOCK, Event.Released.class, s -> Commands.release(s.key())),
                 command("Renew", LOCK, Event.Renewed.class, s -> Commands.renew(s.key())),
@@ -113,7 +113,7 @@ public final class NativeRows implements PermissionTable.Protocol {
                         "PutRecord, of a pool under its lock",
                         LOCK,
                         Event.RecordPut.class,
-                        s -> Commands.put(DerivedNames.poolRecord(s.name()), "after", Optional.of(s.guard()))),
+                        s -> Commands.put(JobAndPoolNames.poolRecord(s.name()), "after", Optional.of(s.guard()))),
                 command("PutRecord, of a job", WRITE, Event.RecordPut.class, s -> Commands.put(job(s), "after")),
                 command("DeleteRecord", WRITE, Event.RecordDeleted.class, s -> Commands.delete(s.name())),
                 command(
@@ -127,7 +127,7 @@ public final class NativeRows implements PermissionTable.Protocol {
                 listing("ListRecords", READ, s -> new Request.ListRecords(1, s.name(), "", 10)),
                 listing("ListRecords, of jobs", LOCK_OR_READ, s -> {
                     s.owner().apply(Commands.put(job(s), "done"));
-                    return new Request.ListRecords(1, DerivedNames.ONCE_PREFIX + s.name(), "", 10);
+                    return new Request.ListRecords(1, JobAndPoolNames.ONCE_PREFIX + s.name(), "", 10);
                 }));
     }
 
@@ -168,7 +168,7 @@ public final class NativeRows implements PermissionTable.Protocol {
     }
 
     private static String job(Scene scene) {
-        return DerivedNames.onceRecord(scene.name(), "v1");
+        return JobAndPoolNames.onceRecord(scene.name(), "v1");
     }
 
     private static Row opening(String type, Allowed allowed, Function<Scene, Request> request) {

@@ -1,7 +1,7 @@
 package io.claviger.server.cluster.port;
 
 import io.claviger.ServerAddress;
-import io.claviger.internal.SystemError;
+import io.claviger.internal.OsErrorCode;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.limits.RareMessage;
 import io.claviger.server.log.ExplainedException;
@@ -234,7 +234,7 @@ final class NodeChannels {
         if (cause != null) {
             return reason(cause);
         }
-        return SystemError.wordsOfSocket(failure);
+        return OsErrorCode.socketMessage(failure);
     }
 
     /** Closes a connection that has failed. */

@@ -3,7 +3,7 @@ package io.claviger.server.cluster.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.alipay.sofa.jraft.entity.LogId;
-import io.claviger.internal.FormFields;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.NodeQueries;
 import io.claviger.server.cluster.port.NodeQuery;
@@ -33,9 +33,9 @@ final class DigestExchange {
     private static final int FORMAT = 1;
     private static final int PREPARE_SECONDS = 5;
     private static final int DIGEST_SECONDS = 120;
-    private static final Codec<FormFields> FIELDS =
-            new Codec<>(FormFields::encoded, text -> FormFields.read(text.getBytes(UTF_8), FORMAT));
-    private static final NodeQuery<FormFields, FormFields> QUERY =
+    private static final Codec<UrlEncodedFields> FIELDS =
+            new Codec<>(UrlEncodedFields::encoded, text -> UrlEncodedFields.read(text.getBytes(UTF_8), FORMAT));
+    private static final NodeQuery<UrlEncodedFields, UrlEncodedFields> QUERY =
             new NodeQuery<>("digest ", DIGEST_SECONDS, FIELDS, FIELDS);
     private static final String OTHER_VERSION = "its version of Claviger cannot compute this digest";
     private static final String STEP = "step";
@@ -84,7 +84,7 @@ final class DigestExchange {
 
     private Prepared prepare(Member member) {
         try {
-            FormFields answer = ask(member, fields().add(STEP, PREPARE), PREPARE_SECONDS);
+            UrlEncodedFields answer = ask(member, fields().add(STEP, PREPARE), PREPARE_SECONDS);
             return new Prepared(member, entryOf(answer), "");
         } catch (IOException | IllegalArgumentException unable) {
             return new Prepared(member, new LogId(0, 0), reason(unable));
@@ -96,7 +96,7 @@ final class DigestExchange {
             return new Answer(node.member, "", node.refusal);
         }
         try {
-            FormFields answer = ask(node.member, fieldsOf(last).add(STEP, DIGEST), DIGEST_SECONDS);
+            UrlEncodedFields answer = ask(node.member, fieldsOf(last).add(STEP, DIGEST), DIGEST_SECONDS);
             return new Answer(node.member, answer.text(DIGEST), "");
         } catch (IOException | IllegalArgumentException unable) {
             return new Answer(node.member, "", reason(unable));
@@ -104,8 +104,8 @@ final class DigestExchange {
     }
 
     /** Asks a member. The leader asks itself through its port too, so that its own disk cannot block it for ever. */
-    private FormFields ask(Member member, FormFields question, int seconds) throws IOException {
-        FormFields answer;
+    private UrlEncodedFields ask(Member member, UrlEncodedFields question, int seconds) throws IOException {
+        UrlEncodedFields answer;
         try {
             answer = entries.queries().ask(member.address(), QUERY.within(seconds), question.add(PEER, member.peer()));
         } catch (NodeQueries.OtherVersionException unknown) {
@@ -120,7 +120,7 @@ final class DigestExchange {
         return answer;
     }
 
-    private FormFields answerOrRefuse(FormFields question) {
+    private UrlEncodedFields answerOrRefuse(UrlEncodedFields question) {
         try {
             requireSameVersion(question);
             return answer(question);
@@ -129,7 +129,7 @@ final class DigestExchange {
         }
     }
 
-    private FormFields answer(FormFields question) throws IOException, InterruptedException {
+    private UrlEncodedFields answer(UrlEncodedFields question) throws IOException, InterruptedException {
         if (!question.text(PEER).equals(self)) {
             throw new IOException("it does not have the data directory of this member");
         }
@@ -142,21 +142,21 @@ final class DigestExchange {
         return Objects.requireNonNullElse(unable.getMessage(), unable.toString());
     }
 
-    private static FormFields fields() {
-        return FormFields.ofFormat(FORMAT).add(VERSION, StateCopy.DIGEST_VERSION);
+    private static UrlEncodedFields fields() {
+        return UrlEncodedFields.ofFormat(FORMAT).add(VERSION, StateCopy.DIGEST_VERSION);
     }
 
-    private static void requireSameVersion(FormFields fields) throws IOException {
+    private static void requireSameVersion(UrlEncodedFields fields) throws IOException {
         if (!fields.text(VERSION).equals(StateCopy.DIGEST_VERSION)) {
             throw new IOException(OTHER_VERSION);
         }
     }
 
-    private static FormFields fieldsOf(LogId entry) {
+    private static UrlEncodedFields fieldsOf(LogId entry) {
         return fields().add(INDEX, entry.getIndex()).add(TERM, entry.getTerm());
     }
 
-    private static LogId entryOf(FormFields fields) {
+    private static LogId entryOf(UrlEncodedFields fields) {
         return new LogId(fields.number(INDEX), fields.number(TERM));
     }
 }

@@ -2,7 +2,7 @@ package io.claviger.server.cluster.raft;
 
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.internal.SystemError;
+import io.claviger.internal.OsErrorCode;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -86,7 +86,7 @@ final class KeptSnapshot {
         if (cause instanceof NoSuchFileException missing) {
             return new CorruptDataException(directory + " is damaged: " + missing.getFile() + " is missing");
         }
-        if (SystemError.of(cause) == SystemError.DAMAGED_STORAGE) {
+        if (OsErrorCode.of(cause) == OsErrorCode.DAMAGED_STORAGE) {
             return new CorruptDataException(directory + " is damaged: " + cause);
         }
         throw cause;

@@ -2,7 +2,7 @@ package io.claviger.server.cluster.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.claviger.internal.FormFields;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.NodeQuery;
 import io.claviger.server.cluster.port.NodeQuery.Codec;
@@ -79,12 +79,12 @@ public final class StateChecks {
     /** Tells the member {@code to} whose states differ after an entry. */
     private record Alarms(String to, long index, Set<String> peers) {
         static Alarms decode(String text) {
-            FormFields fields = FormFields.read(text.getBytes(UTF_8), FORMAT);
+            UrlEncodedFields fields = UrlEncodedFields.read(text.getBytes(UTF_8), FORMAT);
             return new Alarms(fields.text(TO), fields.number(INDEX), Set.copyOf(fields.all(PEER)));
         }
 
         String encode() {
-            FormFields fields = FormFields.ofFormat(FORMAT).add(TO, to).add(INDEX, index);
+            UrlEncodedFields fields = UrlEncodedFields.ofFormat(FORMAT).add(TO, to).add(INDEX, index);
             peers.forEach(peer -> fields.add(PEER, peer));
             return fields.encoded();
         }

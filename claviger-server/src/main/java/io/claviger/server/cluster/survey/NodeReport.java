@@ -1,6 +1,6 @@
 package io.claviger.server.cluster.survey;
 
-import io.claviger.internal.FormFields;
+import io.claviger.internal.UrlEncodedFields;
 import io.claviger.server.admin.ClusterControl.Vitals;
 import io.claviger.server.cluster.port.NodeQuery;
 import io.claviger.server.cluster.port.NodeQuery.Codec;
@@ -34,7 +34,7 @@ record NodeReport(Card card, String leader, Vitals vitals, Optional<Details> det
      * @param obstacle why it serves no client despite a leader, as words that follow its name; empty if it serves them
      */
     record Details(List<String> members, long stored, boolean diskHangs, boolean snapshotDamaged, String obstacle) {
-        private void addTo(FormFields fields) {
+        private void addTo(UrlEncodedFields fields) {
             members.forEach(peer -> fields.add("member", peer));
             fields.add("stored", stored)
                     .add("hangs", diskHangs)
@@ -42,7 +42,7 @@ record NodeReport(Card card, String leader, Vitals vitals, Optional<Details> det
                     .add("obstacle", obstacle);
         }
 
-        private static Details of(FormFields fields) {
+        private static Details of(UrlEncodedFields fields) {
             return new Details(
                     fields.all("member"),
                     fields.number("stored"),
@@ -53,7 +53,7 @@ record NodeReport(Card card, String leader, Vitals vitals, Optional<Details> det
     }
 
     String encode() {
-        FormFields fields = FormFields.ofFormat(FORMAT)
+        UrlEncodedFields fields = UrlEncodedFields.ofFormat(FORMAT)
                 .add("report", encodeFirstForm())
                 .add("version", vitals.version())
                 .add("commit", vitals.commit());
@@ -72,7 +72,7 @@ record NodeReport(Card card, String leader, Vitals vitals, Optional<Details> det
      * @throws IllegalArgumentException if the text has another form
      */
     static NodeReport decode(String text) {
-        FormFields fields = FormFields.read(text.getBytes(StandardCharsets.UTF_8), FORMAT);
+        UrlEncodedFields fields = UrlEncodedFields.read(text.getBytes(StandardCharsets.UTF_8), FORMAT);
         return decode(
                 fields.text("report"),
                 fields.text("version"),

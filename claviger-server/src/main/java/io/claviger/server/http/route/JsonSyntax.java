@@ -1,6 +1,6 @@
 package io.claviger.server.http.route;
 
-import io.claviger.internal.JsonPosition;
+import io.claviger.internal.JsonErrorPosition;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -48,6 +48,6 @@ public final class JsonSyntax {
     /** Returns the message for a client whose body gson has refused. */
     public static String describe(Exception broken) {
 
-        return "the body is not valid JSON" + JsonPosition.suffix(broken);
+        return "the body is not valid JSON" + JsonErrorPosition.suffix(broken);
     }
 }

@@ -7,7 +7,7 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.ColorScheme;
 import io.claviger.LockClient;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import io.claviger.once.JobRuns;
@@ -45,7 +45,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
             if (kind != '-') {
                 client.keyValues()
                         .put(
-                                DerivedNames.onceRecord(name, day.key()),
+                                JobAndPoolNames.onceRecord(name, day.key()),
                                 Value.text(run),
                                 PutOptions.timeToLive(day.retention()));
             }
@@ -107,7 +107,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
                 + "&scheduled_ms=" + day.start().toEpochMilli() + "&next_ms="
                 + day.next().toEpochMilli()
                 + "&due_ms=" + day.due().toEpochMilli();
-        client.keyValues().put(DerivedNames.onceStart(name), Value.text(start), PutOptions.timeToLive(day.retention()));
+        client.keyValues().put(JobAndPoolNames.onceStart(name), Value.text(start), PutOptions.timeToLive(day.retention()));
 
         visit("jobs");
         assertShows(page.locator("tbody tr"), "failed to start");

@@ -5,7 +5,7 @@ import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.lab.Arguments;
 import io.claviger.lab.Load;
 import io.claviger.lab.Result;
@@ -84,7 +84,7 @@ public final class JobsRun {
     private static Command earlierRun(int job, Instant start) {
         Occurrence time = Occurrence.at(start, start.plus(GAP));
         return put(
-                DerivedNames.onceRecord("job-" + job, time.key()),
+                JobAndPoolNames.onceRecord("job-" + job, time.key()),
                 "format=1&state=succeeded&attempts=1&host=web1&token=1797947778179001&duration_ms=725&max_attempts=3"
                         + "&schedule=&zone=&started_ms=" + start.toEpochMilli() + "&scheduled_ms="
                         + time.start().toEpochMilli()

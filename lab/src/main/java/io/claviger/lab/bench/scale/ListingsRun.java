@@ -8,7 +8,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.internal.DerivedNames;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.lab.Result;
 import java.io.IOException;
 import java.io.InputStream;
@@ -94,7 +94,7 @@ final class ListingsRun {
                 "format=1&state=succeeded&attempts=1&host=web1&token=1&started_ms=" + System.currentTimeMillis();
         return new Command.PutRecord(
                 Origin.NONE,
-                DerivedNames.onceRecord(JOB + job, "v1"),
+                JobAndPoolNames.onceRecord(JOB + job, "v1"),
                 Bytes.copyOf(fields.getBytes(StandardCharsets.UTF_8)),
                 0,
                 Command.ANY_VERSION,

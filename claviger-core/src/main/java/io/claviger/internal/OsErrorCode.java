@@ -6,8 +6,11 @@ import java.net.UnknownHostException;
 import java.util.Locale;
 import java.util.Optional;
 
-/** An error of the operating system that the JDK tells only by the message of an exception, which is read here alone. */
-public enum SystemError {
+/**
+ * An error of the operating system that the JDK reports only in the message of an exception. Only this class parses
+ * that message.
+ */
+public enum OsErrorCode {
     /** {@code ECONNREFUSED}: no program listens at the address. */
     CONNECTION_REFUSED,
     /** {@code EADDRNOTAVAIL}: the address is not one of this host. */
@@ -22,7 +25,7 @@ public enum SystemError {
     OTHER;
 
     /** Returns the error behind an exception of a socket, a file, a stream or the start of a process. */
-    public static SystemError of(IOException failure) {
+    public static OsErrorCode of(IOException failure) {
         String text = String.valueOf(failure.getMessage());
         if (text.matches("(?s).*(Input/output error|I/O error|Bad message|Structure needs cleaning)")) {
             return DAMAGED_STORAGE;
@@ -40,21 +43,21 @@ public enum SystemError {
         return text.contains("Broken pipe") ? BROKEN_PIPE : OTHER;
     }
 
-    /** Returns the system's words for a failed start of a process, without the JDK's error number. For display. */
-    public static String wordsOfStart(IOException failure) {
+    /** Returns the system's message for a failed start of a process, without the JDK's error number. For display. */
+    public static String processStartMessage(IOException failure) {
         String text = String.valueOf((failure.getCause() == null ? failure : failure.getCause()).getMessage());
         return text.replaceFirst(".*error[=:] ?\\d+,? \\(?([^)]*).*", "$1");
     }
 
-    /** Returns the resolver's words, without the host name; empty if the JDK has left them out. For display. */
-    public static Optional<String> wordsOfResolver(UnknownHostException failure) {
+    /** Returns the resolver's message, without the host name; empty if the JDK has left it out. For display. */
+    public static Optional<String> resolverMessage(UnknownHostException failure) {
         String text = String.valueOf(failure.getMessage());
         int colon = text.lastIndexOf(": ");
         return colon < 0 ? Optional.empty() : Optional.of(text.substring(colon + 2));
     }
 
-    /** Returns the system's words for a failure of a socket, without Netty's name of the system call. For display. */
-    public static String wordsOfSocket(Throwable failure) {
+    /** Returns the system's message for a failure of a socket, without Netty's name of the system call. For display. */
+    public static String socketMessage(Throwable failure) {
         return String.valueOf(failure.getMessage()).replaceFirst("^\\w+\\(.*\\) failed( with error\\(-\\d+\\))?: ", "");
     }
 }

@@ -4,9 +4,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/** Decodes the files that users write. */
-public final class TextFiles {
-    private TextFiles() {}
+/** Decodes the text files that users write. */
+public final class TextFileDecoder {
+    private TextFileDecoder() {}
 
     /**
      * Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes. The mark of UTF-8 stays in the

@@ -4,10 +4,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Finds the position of a syntax error in an exception of gson, which has it only in its message. */
-public final class JsonPosition {
+public final class JsonErrorPosition {
     private static final Pattern POSITION = Pattern.compile("line \\d+ column \\d+");
 
-    private JsonPosition() {}
+    private JsonErrorPosition() {}
 
     /**
      * Returns the end of a sentence, such as {@code " at line 1 column 7"}; empty if the position is unknown. The rest of

@@ -3,12 +3,12 @@ package io.claviger.internal;
 import java.util.Optional;
 
 /**
- * The keys of the records and the names of the locks that run-once jobs and pools derive from their name.
+ * Builds and parses the record keys and lock names that run-once jobs and pools derive from their name.
  *
  * <p>The last part of each has no slash, so the name can be read back even if it has slashes itself. These forms are
  * stored data, and clients in other languages build them too.
  */
-public final class DerivedNames {
+public final class JobAndPoolNames {
     /** The prefix of the records of run-once jobs: {@code .claviger/once/NAME/KEY}. */
     public static final String ONCE_PREFIX = ".claviger/once/";
 
@@ -21,14 +21,14 @@ public final class DerivedNames {
     private static final String NOTES = "check";
 
     /**
-     * A derived name, taken apart.
+     * The components of a derived name.
      *
      * @param name the name of the job or the pool
      * @param part the key of the job, or the item
      */
-    public record Parts(String name, String part) {}
+    public record ParsedName(String name, String part) {}
 
-    private DerivedNames() {}
+    private JobAndPoolNames() {}
 
     /** Returns the key of the record of a job's run. With an empty key, it is the prefix of all runs of the job. */
     public static String onceRecord(String name, String key) {
@@ -75,7 +75,7 @@ public final class DerivedNames {
     public static Optional<String> jobOfRecord(String recordKey) {
         return ofOnceRecord(recordKey)
                 .map(parts -> ofItemLock(parts.name())
-                        .map(Parts::name)
+                        .map(ParsedName::name)
                         .filter(job -> recordKey.equals(onceStartNote(job))
                                 || recordKey.equals(onceMute(job))
                                 || recordKey.equals(onceKeyedStart(job)))
@@ -83,7 +83,7 @@ public final class DerivedNames {
     }
 
     /** Returns the name and the key of the job that a record belongs to; empty for any other record. */
-    public static Optional<Parts> ofOnceRecord(String recordKey) {
+    public static Optional<ParsedName> ofOnceRecord(String recordKey) {
         return recordKey.startsWith(ONCE_PREFIX)
                 ? split(recordKey.substring(ONCE_PREFIX.length()), "/")
                 : Optional.empty();
@@ -100,7 +100,7 @@ public final class DerivedNames {
     }
 
     /** Returns the pool and the item that a lock stands for; empty for any other lock. */
-    public static Optional<Parts> ofItemLock(String lockName) {
+    public static Optional<ParsedName> ofItemLock(String lockName) {
         return split(lockName, ITEM_MARK);
     }
 
@@ -109,10 +109,10 @@ public final class DerivedNames {
         if (recordKey.startsWith(POOL_PREFIX) && recordKey.length() > POOL_PREFIX.length()) {
             return Optional.of(recordKey.substring(POOL_PREFIX.length()));
         }
-        return ofOnceRecord(recordKey).map(Parts::name);
+        return ofOnceRecord(recordKey).map(ParsedName::name);
     }
 
-    private static Optional<Parts> split(String text, String mark) {
+    private static Optional<ParsedName> split(String text, String mark) {
         int at = text.lastIndexOf(mark);
         if (at <= 0) {
             return Optional.empty();
@@ -120,7 +120,7 @@ public final class DerivedNames {
         String written = text.substring(at + mark.length());
         String part = written.replace("%2F", "/").replace("%25", "%");
         return !part.isEmpty() && escaped(part).equals(written)
-                ? Optional.of(new Parts(text.substring(0, at), part))
+                ? Optional.of(new ParsedName(text.substring(0, at), part))
                 : Optional.empty();
     }
 

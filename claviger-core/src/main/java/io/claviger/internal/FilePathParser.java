@@ -12,31 +12,31 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads the names of files and directories. A leading {@code ~}, {@code $HOME} or <code>${HOME}</code> stands for the
- * home directory. Any other placeholder is refused, unless a file really has that name.
+ * Parses the paths of files and directories that users type. A leading {@code ~}, {@code $HOME} or <code>${HOME}</code>
+ * stands for the home directory. Any other placeholder is refused, unless a file really has that name.
  */
-public final class FileNames {
-    /** The folder of names that start from the working directory. They stay relative. */
+public final class FilePathParser {
+    /** The base of names that are relative to the working directory. They stay relative. */
     public static final Path WORKING_DIRECTORY = Path.of("");
 
-    private static final List<String> HOME_WORDS = List.of("~", "$HOME", "${HOME}");
+    private static final List<String> HOME_PREFIXES = List.of("~", "$HOME", "${HOME}");
     private static final int MAX_CHARACTERS = 4_096;
 
     private final String homeVariable;
-    private final String homeOfAccount;
+    private final String accountHome;
 
-    /** Creates a reader that takes the home directory from {@code HOME}, or else from the user's account. */
-    public FileNames(Map<String, String> environment) {
+    /** Creates a parser that takes the home directory from {@code HOME}, or else from the user's account. */
+    public FilePathParser(Map<String, String> environment) {
         this(environment.getOrDefault("HOME", ""), System.getProperty("user.home", ""));
     }
 
-    FileNames(String homeVariable, String homeOfAccount) {
+    FilePathParser(String homeVariable, String accountHome) {
         this.homeVariable = homeVariable;
-        this.homeOfAccount = homeOfAccount;
+        this.accountHome = accountHome;
     }
 
     /**
-     * Reads the name of a file that starts from the working directory.
+     * Parses the name of a file that is relative to the working directory.
      *
      * @throws IllegalArgumentException if the text is not a file name, or has a placeholder
      */
@@ -45,46 +45,46 @@ public final class FileNames {
     }
 
     /**
-     * Reads the name of a file. Removes stray characters, unless only the file with exactly the given name exists.
+     * Parses the name of a file. Removes stray characters, unless only the file with exactly the given name exists.
      *
-     * @param folder the start of a relative name
+     * @param base the directory against which a relative name is resolved
      * @throws IllegalArgumentException if the text is not a file name, or has a placeholder
      */
-    public Path file(String text, Path folder) {
-        Path literal = resolve(folder, text, text);
+    public Path file(String text, Path base) {
+        Path literal = resolve(base, text, text);
         String name = StrayCharacters.remove(text);
-        if (name.equals(text) && homeWord(name).isEmpty()) {
-            refusePlaceholders(name, folder);
+        if (name.equals(text) && homePrefix(name).isEmpty()) {
+            refusePlaceholders(name, base);
             return literal;
         }
         if (exists(literal) && !name.equals(text)) {
             return literal;
         }
         String expanded = expand(name);
-        refusePlaceholders(expanded, folder);
-        Path file = resolve(folder, expanded, text);
+        refusePlaceholders(expanded, base);
+        Path file = resolve(base, expanded, text);
         return exists(literal) && !exists(file) ? literal : file;
     }
 
     /**
-     * Reads the name of a server's data directory. A server in another directory would grant the locks of this one a
+     * Parses the name of a server's data directory. A server in another directory would grant the locks of this one a
      * second time. So stray characters are refused, and so is a home directory whose literal name holds data.
      *
-     * @param folder the start of a relative name
-     * @throws IllegalArgumentException if the text does not name one directory beyond doubt
+     * @param base the directory against which a relative name is resolved
+     * @throws IllegalArgumentException if the text does not name one directory unambiguously
      */
-    public Path dataDirectory(String text, Path folder) {
-        Path literal = resolve(folder, text, text);
-        refuseStrayCharacters(text, folder);
+    public Path dataDirectory(String text, Path base) {
+        Path literal = resolve(base, text, text);
+        refuseStrayCharacters(text, base);
         String expanded = expand(text);
-        Optional<String> first = Placeholders.find(expanded.substring(0, endOfPart(expanded, 0)), true);
+        Optional<String> first = PlaceholderDetector.find(expanded.substring(0, endOfPart(expanded, 0)), true);
         if (first.isPresent()) {
             throw placeholder(text, first.get(), holdsData(literal) ? ". There is data in " + shown(literal) : "");
         }
-        refusePlaceholders(expanded, folder);
-        Path directory = resolve(folder, expanded, text);
+        refusePlaceholders(expanded, base);
+        Path directory = resolve(base, expanded, text);
         if (!expanded.equals(text)) {
-            refuseStrayCharacters(expanded, folder);
+            refuseStrayCharacters(expanded, base);
             refuseData(text, literal, directory);
             refuseData(text, Path.of(text), directory);
         }
@@ -95,13 +95,13 @@ public final class FileNames {
      * Returns a default data directory.
      *
      * @param below its path in the home directory, beginning with a slash
-     * @throws IllegalArgumentException if the home directory is missing or in doubt
+     * @throws IllegalArgumentException if the home directory is missing or ambiguous
      */
     public Path defaultInHome(String below) {
         try {
             return dataDirectory(expand("~" + below), WORKING_DIRECTORY);
         } catch (IllegalArgumentException wrong) {
-            Path literal = Path.of(homeOfAccount + below);
+            Path literal = Path.of(accountHome + below);
             throw !literal.isAbsolute() && holdsData(literal)
                     ? new IllegalArgumentException(wrong.getMessage() + ". There is data in " + shown(literal), wrong)
                     : wrong;
@@ -121,7 +121,7 @@ public final class FileNames {
     }
 
     private String expand(String name) {
-        String word = homeWord(name);
+        String word = homePrefix(name);
         if (word.isEmpty()) {
             return name;
         }
@@ -131,7 +131,7 @@ public final class FileNames {
                     + stray.get() + ". Correct HOME, or write an absolute path");
         }
         // Java's home directory is "?" for a user without an account.
-        String home = new File(homeVariable).isAbsolute() ? homeVariable : homeOfAccount;
+        String home = new File(homeVariable).isAbsolute() ? homeVariable : accountHome;
         if (!new File(home).isAbsolute()) {
             throw new IllegalArgumentException(StrayCharacters.quoted(name)
                     + " needs a home directory, but this user has none. Set HOME, or write an absolute path");
@@ -140,32 +140,32 @@ public final class FileNames {
     }
 
     /** Returns the first part of a name if it stands for the home directory; otherwise an empty text. */
-    private static String homeWord(String name) {
+    private static String homePrefix(String name) {
         String first = name.substring(0, endOfPart(name, 0));
-        return HOME_WORDS.contains(first) ? first : "";
+        return HOME_PREFIXES.contains(first) ? first : "";
     }
 
-    private static void refusePlaceholders(String name, Path folder) {
+    private static void refusePlaceholders(String name, Path base) {
         for (int start = 0; start < name.length(); start = endOfPart(name, start) + 1) {
             int end = endOfPart(name, start);
-            Optional<String> found = Placeholders.find(name.substring(start, end), start == 0);
-            if (found.isPresent() && !exists(resolve(folder, name.substring(0, end), name))) {
+            Optional<String> found = PlaceholderDetector.find(name.substring(start, end), start == 0);
+            if (found.isPresent() && !exists(resolve(base, name.substring(0, end), name))) {
                 throw placeholder(name, found.get(), "");
             }
         }
     }
 
-    private static void refuseStrayCharacters(String name, Path folder) {
+    private static void refuseStrayCharacters(String name, Path base) {
         Optional<String> stray = describeStray(name);
         for (int start = 0; stray.isEmpty() && start < name.length(); start = endOfPart(name, start) + 1) {
             int end = endOfPart(name, start);
-            Optional<String> ofPart = describeStray(name.substring(start, end));
-            if (ofPart.isPresent() && !exists(resolve(folder, name.substring(0, end), name))) {
-                stray = Optional.of("has a part that " + ofPart.get());
+            Optional<String> strayInPart = describeStray(name.substring(start, end));
+            if (strayInPart.isPresent() && !exists(resolve(base, name.substring(0, end), name))) {
+                stray = Optional.of("has a part that " + strayInPart.get());
             }
         }
         if (stray.isPresent()) {
-            Path literal = resolve(folder, name, name);
+            Path literal = resolve(base, name, name);
             throw new IllegalArgumentException(StrayCharacters.quoted(name) + " " + stray.get() + ". Correct the name"
                     + (holdsData(literal) ? ", and move the data that is in " + shown(literal) : ""));
         }
@@ -205,13 +205,13 @@ public final class FileNames {
         return Files.exists(file, LinkOption.NOFOLLOW_LINKS);
     }
 
-    private static Path resolve(Path folder, String name, String given) {
+    private static Path resolve(Path base, String name, String given) {
         String wrong = " is not a file name";
         if (name.isEmpty() || name.length() > MAX_CHARACTERS) {
             throw new IllegalArgumentException(StrayCharacters.quoted(given) + wrong);
         }
         try {
-            return folder.resolve(name);
+            return base.resolve(name);
         } catch (InvalidPathException invalid) {
             throw new IllegalArgumentException(StrayCharacters.quoted(given) + wrong, invalid);
         }

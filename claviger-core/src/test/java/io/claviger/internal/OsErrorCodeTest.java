@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the translation with the messages of the JDK that runs the tests. */
-class SystemErrorTest {
+class OsErrorCodeTest {
     @TempDir
     Path directory;
 
@@ -24,9 +24,9 @@ class SystemErrorTest {
         UnixDomainSocketAddress address = UnixDomainSocketAddress.of(directory.resolve("socket"));
         ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(address).close();
 
-        assertThat(SystemError.of(
+        assertThat(OsErrorCode.of(
                         catchIOException(() -> SocketChannel.open(address).close())))
-                .isEqualTo(SystemError.CONNECTION_REFUSED);
+                .isEqualTo(OsErrorCode.CONNECTION_REFUSED);
     }
 
     @Test
@@ -34,8 +34,8 @@ class SystemErrorTest {
         Pipe pipe = Pipe.open();
         pipe.source().close();
         try (Pipe.SinkChannel sink = pipe.sink()) {
-            assertThat(SystemError.of(catchIOException(() -> sink.write(ByteBuffer.allocate(1)))))
-                    .isEqualTo(SystemError.BROKEN_PIPE);
+            assertThat(OsErrorCode.of(catchIOException(() -> sink.write(ByteBuffer.allocate(1)))))
+                    .isEqualTo(OsErrorCode.BROKEN_PIPE);
         }
     }
 
@@ -43,13 +43,13 @@ class SystemErrorTest {
     void aMissingProgram() {
         ProcessBuilder missing = new ProcessBuilder(directory.resolve("none").toString());
 
-        assertThat(SystemError.of(catchIOException(missing::start))).isEqualTo(SystemError.NO_SUCH_PROGRAM);
+        assertThat(OsErrorCode.of(catchIOException(missing::start))).isEqualTo(OsErrorCode.NO_SUCH_PROGRAM);
     }
 
     @Test
     void anAddressOfAnotherHostDiffersFromOneInUse() {
-        assertThat(SystemError.of(new BindException("Cannot assign requested address")))
-                .isEqualTo(SystemError.ADDRESS_NOT_AVAILABLE);
-        assertThat(SystemError.of(new BindException("Address already in use"))).isEqualTo(SystemError.OTHER);
+        assertThat(OsErrorCode.of(new BindException("Cannot assign requested address")))
+                .isEqualTo(OsErrorCode.ADDRESS_NOT_AVAILABLE);
+        assertThat(OsErrorCode.of(new BindException("Address already in use"))).isEqualTo(OsErrorCode.OTHER);
     }
 }

@@ -4,14 +4,14 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Reads booleans, in any letter case: {@code true}, {@code yes}, {@code on}, {@code 1}, {@code t}, {@code y}, and their
- * opposites. These are the words of YAML 1.1, Go and Spring together.
+ * Parses booleans, in any letter case: {@code true}, {@code yes}, {@code on}, {@code 1}, {@code t}, {@code y}, and
+ * their opposites. These are the words of YAML 1.1, Go and Spring together.
  */
-public final class Booleans {
-    private Booleans() {}
+public final class BooleanParser {
+    private BooleanParser() {}
 
     /**
-     * Reads a boolean.
+     * Parses a boolean.
      *
      * @throws IllegalArgumentException if the text is not a boolean
      */
@@ -23,7 +23,7 @@ public final class Booleans {
         return value.get();
     }
 
-    /** Reads a boolean. Returns empty if the text is not a boolean. */
+    /** Parses a boolean. Returns empty if the text is not a boolean. */
     public static Optional<Boolean> find(String text) {
         return switch (StrayCharacters.remove(text).toLowerCase(Locale.ROOT)) {
             case "true", "yes", "on", "1", "t", "y" -> Optional.of(true);

@@ -3,16 +3,16 @@ package io.claviger.internal;
 import java.util.HexFormat;
 import java.util.OptionalLong;
 
-/** Spells the id of a session for people and for JSON, whose numbers are exact up to 53 bits only. */
-public final class SessionIds {
-    private SessionIds() {}
+/** Formats and parses the id of a session for people and for JSON, whose numbers are exact up to 53 bits only. */
+public final class SessionIdFormat {
+    private SessionIdFormat() {}
 
     /** Returns 16 hexadecimal digits. */
-    public static String text(long session) {
+    public static String format(long session) {
         return HexFormat.of().toHexDigits(session);
     }
 
-    /** Reads an id, also without its leading zeros; empty if the text is none. */
+    /** Parses an id, also without its leading zeros; empty if the text is not an id. */
     public static OptionalLong parse(String text) {
         String digits = text.strip();
         return digits.matches("\\p{XDigit}{1,16}")

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class FileNamesTest {
-    private final FileNames names = new FileNames("/ada", "/account");
+class FilePathParserTest {
+    private final FilePathParser names = new FilePathParser("/ada", "/account");
 
     @TempDir
     private Path folder;
@@ -32,16 +32,16 @@ class FileNamesTest {
 
     @Test
     void theHomeOfTheAccountComesSecond_ifThereIsOne() {
-        assertThat(new FileNames("", "/account").file("~/a")).hasToString("/account/a");
-        assertThat(new FileNames("$HOME", "/account").defaultInHome("/a")).hasToString("/account/a");
+        assertThat(new FilePathParser("", "/account").file("~/a")).hasToString("/account/a");
+        assertThat(new FilePathParser("$HOME", "/account").defaultInHome("/a")).hasToString("/account/a");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new FileNames("", "?").defaultInHome("/a"))
+                .isThrownBy(() -> new FilePathParser("", "?").defaultInHome("/a"))
                 .withMessageContaining("this user has none. Set HOME");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new FileNames("/ada\r", "/account").defaultInHome("/a"))
+                .isThrownBy(() -> new FilePathParser("/ada\r", "/account").defaultInHome("/a"))
                 .withMessageContaining("HOME, which ends with a carriage return");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new FileNames("/home/$USER", "/account").defaultInHome("/a"))
+                .isThrownBy(() -> new FilePathParser("/home/$USER", "/account").defaultInHome("/a"))
                 .withMessageContaining("placeholder '$USER'");
     }
 

@@ -5,31 +5,31 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /** Finds the word that a user probably meant. */
-public final class Typos {
+public final class TypoSuggester {
     /** A word is suggested only if it differs in at most this many letters. */
-    private static final int MOST = 2;
+    private static final int MAX_DISTANCE = 2;
 
-    /** A word up to this length may differ in one letter only: {@code ttl} is no typo for {@code tls}. */
-    private static final int SHORT = 4;
+    /** A word up to this length may differ in one letter only: {@code ttl} is not a typo for {@code tls}. */
+    private static final int SHORT_WORD_LENGTH = 4;
 
-    private Typos() {}
+    private TypoSuggester() {}
 
     /** Returns the known word that is most like the typed one; empty if none is similar. */
     public static Optional<String> nearest(Collection<String> known, String typed) {
         return known.stream()
                 .filter(word ->
-                        distance(word, typed) <= Math.min(typed.length() <= SHORT ? 1 : MOST, typed.length() - 1))
+                        distance(word, typed) <= Math.min(typed.length() <= SHORT_WORD_LENGTH ? 1 : MAX_DISTANCE, typed.length() - 1))
                 .min(Comparator.comparingInt(word -> distance(word, typed)));
     }
 
     /** Returns a question to follow a sentence, such as {@code " Did you mean lock?"}; empty if no word is similar. */
-    public static String question(Collection<String> known, String typed) {
+    public static String didYouMean(Collection<String> known, String typed) {
         return nearest(known, typed).map(word -> " Did you mean " + word + "?").orElse("");
     }
 
     /** Returns the number of letters to insert, remove, replace or swap with a neighbour to turn one text into the other. */
     private static int distance(String from, String to) {
-        if (Math.abs(from.length() - to.length()) > MOST) {
+        if (Math.abs(from.length() - to.length()) > MAX_DISTANCE) {
             return Integer.MAX_VALUE;
         }
         int[][] steps = new int[from.length() + 1][to.length() + 1];

@@ -5,12 +5,15 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 
-/** The actors of the candidates in an election. Observers read the leader's name from them, and a server tells its stand-bys. */
-public final class Candidates {
+/**
+ * Builds and parses the actor names of the candidates in an election. Observers read the leader's name from them, and a
+ * server recognizes stand-bys by them.
+ */
+public final class CandidateActorNames {
     private static final Pattern SUFFIX = Pattern.compile(" #[0-9a-f]{16}");
     private static final int SUFFIX_LENGTH = 18;
 
-    private Candidates() {}
+    private CandidateActorNames() {}
 
     /** Returns the actor for one campaign. A random 64-bit number makes each campaign a different actor. */
     public static String newActor(String candidate) {

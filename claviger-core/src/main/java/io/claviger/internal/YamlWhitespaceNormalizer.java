@@ -7,13 +7,13 @@ import java.util.regex.Pattern;
  * Replaces the blanks that separate the parts of a line, but that the YAML library refuses: tabs, and the no-break spaces in text
  * from a web page.
  */
-public final class YamlBlanks {
+public final class YamlWhitespaceNormalizer {
     private static final Pattern QUOTED_OR_BLANKS = Pattern.compile("\"[^\"\\n]*+\"|'[^'\\n]*+'|([ \\t]++)");
 
     private static final Pattern NO_BREAK_AFTER_KEY =
             Pattern.compile("(?m)^(\uFEFF? *+(?:[\\w.-]++|\"[^\"\\n]*+\"):)\u00a0");
 
-    private YamlBlanks() {}
+    private YamlWhitespaceNormalizer() {}
 
     /** Returns a text of the same length. The tabs in indentation and within values stay. */
     public static String toSpaces(String text) {

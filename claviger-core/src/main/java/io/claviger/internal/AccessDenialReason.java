@@ -1,7 +1,7 @@
 package io.claviger.internal;
 
 /** The reason why a server or a table has refused a request because of the client's identity. See {@link Reasons}. */
-public enum Denial {
+public enum AccessDenialReason {
     /** The identity lacks a role. */
     ROLE,
     /** The identity has reached one of its limits. */

@@ -3,14 +3,17 @@ package io.claviger.internal;
 import java.time.Duration;
 
 /**
- * The times that protect a grant without a lease in a session that is bound to a connection (S18). A frozen server
+ * The timeouts that protect a grant without a lease in a session that is bound to a connection (S18). A frozen server
  * closes no connection. So the holder probes the server, and gives up before the next server ends the grant.
  */
-public final class BoundSessions {
-    /** How often a holder checks that its server still answers: every 2 s. */
+public final class BoundSessionTimeouts {
+    /** How often a holder checks that its server still responds: every 2 s. */
     public static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
 
-    /** How long a holder relies on its grant after it sent the last answered request: 13 s. A pause of 10 s fits into it. */
+    /**
+     * How long a holder relies on its grant after it sent the last acknowledged request: 13 s. A pause of 10 s fits
+     * into it.
+     */
     public static final Duration SILENCE_LIMIT = Duration.ofSeconds(13);
 
     /**
@@ -19,5 +22,5 @@ public final class BoundSessions {
      */
     public static final Duration KEPT_AFTER_TAKEOVER = Duration.ofSeconds(20);
 
-    private BoundSessions() {}
+    private BoundSessionTimeouts() {}
 }

@@ -5,13 +5,13 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Writes commands that a user can copy into bash, zsh or fish. Other clients choose names, so a name must arrive as one
- * unchanged argument in each of these shells. The console's {@code text.js} has the same rules.
+ * Quotes the arguments of commands that a user can copy into bash, zsh or fish. Other clients choose names, so a name
+ * must arrive as one unchanged argument in each of these shells. The console's {@code text.js} has the same rules.
  *
  * <p>In fish, a backslash escapes even between apostrophes, and {@code $'…'} does not exist. So apostrophes and
  * backslashes stand outside the quotes, and {@code printf} writes the characters that cannot be shown.
  */
-public final class ShellWords {
+public final class ShellQuoter {
     /** Matches a word without special characters. zsh expands {@code =ls}, and fish expands {@code %self}. */
     private static final Pattern PLAIN = Pattern.compile("[\\w./:@+,-]+");
 
@@ -20,7 +20,7 @@ public final class ShellWords {
 
     private static final Pattern QUOTED_OR_ESCAPED = Pattern.compile("([^'\\\\]+)|['\\\\]");
 
-    private ShellWords() {}
+    private ShellQuoter() {}
 
     /** Returns a text as one word of a command. The text must not contain NUL or end with a line feed. */
     public static String word(String text) {

@@ -3,11 +3,11 @@ package io.claviger.internal;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads lists of servers, such as {@code lock1, lock2:7000} and {@code a=lock1,b=lock2}. */
-public final class ServerLists {
+/** Parses lists of servers, such as {@code lock1, lock2:7000} and {@code a=lock1,b=lock2}. */
+public final class ServerListParser {
     private static final String SCHEME = "claviger://";
 
-    private ServerLists() {}
+    private ServerListParser() {}
 
     /**
      * Returns the entries of a list. An entry may have stray characters, {@code claviger://} before it and a slash after
@@ -30,22 +30,22 @@ public final class ServerLists {
     private static void check(String entry) {
         for (int at = 0; at < entry.length(); at++) {
             char c = entry.charAt(at);
-            if (Placeholders.isVariable(entry, at)) {
-                throw wrong(entry, "a placeholder, which Claviger does not expand. Write the name of the host");
+            if (PlaceholderDetector.isVariable(entry, at)) {
+                throw invalid(entry, "a placeholder, which Claviger does not expand. Write the name of the host");
             }
             if (c == '/') {
-                throw wrong(entry, "a path. Write HOST or HOST:PORT");
+                throw invalid(entry, "a path. Write HOST or HOST:PORT");
             }
             if (StrayCharacters.isQuotationMark(c)) {
-                throw wrong(entry, "a stray quotation mark. Remove it");
+                throw invalid(entry, "a stray quotation mark. Remove it");
             }
             if (c != ' ' && StrayCharacters.isInvisible(c)) {
-                throw wrong(entry, "an invisible character. Separate servers with commas");
+                throw invalid(entry, "an invisible character. Separate servers with commas");
             }
         }
     }
 
-    private static IllegalArgumentException wrong(String entry, String problem) {
+    private static IllegalArgumentException invalid(String entry, String problem) {
         return new IllegalArgumentException(
                 StrayCharacters.quoted(entry) + " is no host name or address: it has " + problem);
     }

@@ -9,21 +9,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class PasswordsTest {
+class PasswordParserTest {
     @ParameterizedTest
     @ValueSource(strings = {"%s", "%s\r", "%s\r\n\r\n", "\n%s\n \n", "\uFEFF%s\n", " %s \t", "\"%s\"\r", "'\"%s\"'"})
     void strayCharactersDoNotBelongToIt(String form) {
         String text = form.replace("%s", "open sesame");
-        assertThat(Passwords.parse(text)).isEqualTo("open sesame");
-        assertThat(Passwords.ofClientFile(text.getBytes(UTF_8))).isEqualTo("open sesame");
-        assertThat(Passwords.ofClientFile(("\uFEFF" + text).getBytes(UTF_16LE))).isEqualTo("open sesame");
+        assertThat(PasswordParser.parse(text)).isEqualTo("open sesame");
+        assertThat(PasswordParser.ofClientFile(text.getBytes(UTF_8))).isEqualTo("open sesame");
+        assertThat(PasswordParser.ofClientFile(("\uFEFF" + text).getBytes(UTF_16LE))).isEqualTo("open sesame");
     }
 
     @Test
     void onlyAClientIgnoresFurtherLines() {
-        assertThat(Passwords.ofClientFile("sesame\nnote\n".getBytes(UTF_8))).isEqualTo("sesame");
+        assertThat(PasswordParser.ofClientFile("sesame\nnote\n".getBytes(UTF_8))).isEqualTo("sesame");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> Passwords.readings("# note\nsesame\n"))
+                .isThrownBy(() -> PasswordParser.acceptedForms("# note\nsesame\n"))
                 .withMessageContaining("a line break")
                 .withMessageNotContaining("sesame");
     }
@@ -31,6 +31,6 @@ class PasswordsTest {
     @ParameterizedTest
     @ValueSource(strings = {"  ", "\"\"", "' '"})
     void aPasswordNeverBecomesEmpty(String text) {
-        assertThat(Passwords.readings(text + "\n")).containsOnly(text);
+        assertThat(PasswordParser.acceptedForms(text + "\n")).containsOnly(text);
     }
 }

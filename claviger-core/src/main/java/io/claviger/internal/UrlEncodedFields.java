@@ -12,18 +12,18 @@ import java.util.StringJoiner;
 
 /**
  * The fields of a record that Claviger's own clients write, as {@code application/x-www-form-urlencoded} text. Every
- * language has a reader for that. The first field is the number of the format.
+ * language has a parser for that. The first field is the number of the format.
  */
-public final class FormFields {
+public final class UrlEncodedFields {
     private static final String FORMAT = "format";
 
     private final Map<String, List<String>> fields = new LinkedHashMap<>();
 
-    private FormFields() {}
+    private UrlEncodedFields() {}
 
     /** Returns fields that have only the number of their format so far. */
-    public static FormFields ofFormat(int format) {
-        return new FormFields().add(FORMAT, format);
+    public static UrlEncodedFields ofFormat(int format) {
+        return new UrlEncodedFields().add(FORMAT, format);
     }
 
     /**
@@ -31,8 +31,8 @@ public final class FormFields {
      *
      * @throws IllegalArgumentException if the bytes are malformed or have another format
      */
-    public static FormFields read(byte[] bytes, int format) {
-        FormFields read = new FormFields();
+    public static UrlEncodedFields read(byte[] bytes, int format) {
+        UrlEncodedFields read = new UrlEncodedFields();
         for (String field : new String(bytes, StandardCharsets.UTF_8).split("&", -1)) {
             int equals = field.indexOf('=');
             if (equals < 0) {
@@ -48,7 +48,7 @@ public final class FormFields {
     }
 
     /** Adds a value. A field can have several. */
-    public FormFields add(String name, Object value) {
+    public UrlEncodedFields add(String name, Object value) {
         fields.computeIfAbsent(name, first -> new ArrayList<>()).add(value.toString());
         return this;
     }
@@ -75,7 +75,7 @@ public final class FormFields {
     /**
      * Returns the first value of a field as a number.
      *
-     * @throws IllegalArgumentException if the field is missing or is no number
+     * @throws IllegalArgumentException if the field is missing or is not a number
      */
     public long number(String name) {
         return Long.parseLong(text(name));

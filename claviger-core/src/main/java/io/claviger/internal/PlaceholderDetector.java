@@ -4,14 +4,14 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Finds the placeholders that a shell, systemd, Windows, Spring or a template should have replaced. */
-public final class Placeholders {
+public final class PlaceholderDetector {
     private static final Pattern WHOLE =
             Pattern.compile("\\$\\{.+}|\\$\\(.+\\)|\\{\\{.+}}|\\$[A-Z_][A-Z0-9_]*|%[A-Z_][A-Z0-9_]{2,}%");
 
     /** The shortest name between two percent signs. Two letters may be an escape of a URL. */
-    private static final int SHORTEST_WINDOWS_NAME = 3;
+    private static final int MIN_WINDOWS_NAME_LENGTH = 3;
 
-    private Placeholders() {}
+    private PlaceholderDetector() {}
 
     /** Returns whether a text is one placeholder and nothing else. A secret may well contain their characters. */
     public static boolean isWhole(String text) {
@@ -53,7 +53,7 @@ public final class Placeholders {
         int end = at + 1 + letters;
         return letters == 1
                 ? end == text.length() || !Character.isDigit(text.charAt(end))
-                : letters >= SHORTEST_WINDOWS_NAME && text.startsWith("%", end);
+                : letters >= MIN_WINDOWS_NAME_LENGTH && text.startsWith("%", end);
     }
 
     private static int lettersAfter(String text, int at) {

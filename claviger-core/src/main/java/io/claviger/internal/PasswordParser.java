@@ -4,16 +4,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Reads passwords. A password is one line. Line ends, byte order marks, blanks and quotation marks around it do not
+ * Parses passwords. A password is one line. Line ends, byte order marks, blanks and quotation marks around it do not
  * belong to it. No message contains the text.
  */
-public final class Passwords {
+public final class PasswordParser {
     /** The longest password, in bytes of UTF-8. */
     public static final int MAX_BYTES = 4 * 1024;
 
     private static final String BYTE_ORDER_MARK = "\uFEFF";
 
-    private Passwords() {}
+    private PasswordParser() {}
 
     /**
      * Reads the password of an option or a variable.
@@ -21,7 +21,7 @@ public final class Passwords {
      * @throws IllegalArgumentException if the text is empty, too long, or has a control character within the password
      */
     public static String parse(String text) {
-        return readings(text).get(0);
+        return acceptedForms(text).get(0);
     }
 
     /**
@@ -30,7 +30,7 @@ public final class Passwords {
      * @throws IllegalArgumentException if the file is not text, or its first line is not a password
      */
     public static String ofClientFile(byte[] content) {
-        List<String> lines = lines(TextFiles.decode(content));
+        List<String> lines = lines(TextFileDecoder.decode(content));
         return parse(lines.isEmpty() ? "" : lines.get(0));
     }
 
@@ -40,7 +40,7 @@ public final class Passwords {
      *
      * @throws IllegalArgumentException if the text is empty, too long, or has a control character within the password
      */
-    public static List<String> readings(String text) {
+    public static List<String> acceptedForms(String text) {
         List<String> lines = lines(text);
         if (lines.isEmpty()) {
             throw new IllegalArgumentException(
@@ -58,18 +58,18 @@ public final class Passwords {
         return List.of(password, line);
     }
 
-    /** Returns the lines that show something. If there are none, a line of blanks is the password. */
+    /** Returns the lines that have visible characters. If there are none, a line of blanks is the password. */
     private static List<String> lines(String text) {
-        List<String> shown = text.lines()
+        List<String> visible = text.lines()
                 .filter(line -> !StrayCharacters.trim(line).isEmpty())
                 .limit(2)
                 .toList();
-        return shown.isEmpty()
+        return visible.isEmpty()
                 ? text.lines()
                         .filter(line -> !line.replace(BYTE_ORDER_MARK, "").isEmpty())
                         .limit(1)
                         .toList()
-                : shown;
+                : visible;
     }
 
     /** Removes all pairs of quotation marks, so that a client and a server agree however many each of them has. */
