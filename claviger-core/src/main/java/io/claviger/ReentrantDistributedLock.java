@@ -60,7 +60,7 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
             super(shared);
             this.shared = shared;
             this.requested = requested;
-            this.expires = expires && shared.part().expires();
+            this.expires = expires && shared.target().expires();
         }
 
         void begin() {
@@ -72,7 +72,7 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
         boolean end() {
             remove();
             countExpiring(-1);
-            return shared.leave();
+            return shared.releaseShare();
         }
 
         private void countExpiring(int change) {
@@ -221,8 +221,8 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
         // Among views, the lease and the options of the first lock() apply.
         ViewHold first = outer.get(0);
         first.lease().checkpoint();
-        if (!first.shared.part().serves(target)) {
-            throw first.shared.part().tooWeakFor(target);
+        if (!first.shared.target().serves(target)) {
+            throw first.shared.target().tooWeakFor(target);
         }
         first.shared.share();
         new ViewHold(first.shared, target, first.expires).begin();

@@ -102,8 +102,8 @@ final class LeaseTurns {
             return Optional.empty();
         }
         for (SharedLease shared : List.copyOf(idle)) {
-            shared.part().checkNested(waiter.part);
-            if (shared.part().serves(waiter.part) && shared.share()) {
+            shared.target().checkNested(waiter.part);
+            if (shared.target().serves(waiter.part) && shared.share()) {
                 idle.remove(shared);
                 waiters.remove(waiter);
                 return Optional.of(shared);

@@ -40,7 +40,7 @@ final class MethodHold extends ThreadHold {
     @Nullable
     Object run(Callable<@Nullable Object> method) throws Exception {
         if (!ThreadHolds.find(
-                        shared.part(), MethodHold.class, outer -> outer.interruptsOnLoss && outer.shared.equals(shared))
+                        shared.target(), MethodHold.class, outer -> outer.interruptsOnLoss && outer.shared.equals(shared))
                 .isEmpty()) {
             return method.call();
         }

@@ -163,7 +163,7 @@ final class RegistryHold extends ThreadHold {
         try {
             if (!left.compareAndSet(false, true)) {
                 throwIfEnded();
-            } else if (shared.leave()) {
+            } else if (shared.releaseShare()) {
                 lease().release();
             } else {
                 LeaseLossCheck.throwIfLost(lease());

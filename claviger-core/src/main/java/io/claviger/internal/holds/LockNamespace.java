@@ -6,8 +6,8 @@ import io.claviger.spi.TimeSource;
 import java.util.Optional;
 
 /**
- * The space in which a name means one lock: two requests can share a grant only if their namespaces are equal. It is
- * normally a backend. If an implementation of the API hides its backend, it is that client or that single lock.
+ * The scope in which a name identifies one lock: two requests can share a grant only if their namespaces are equal. It
+ * is normally a backend. If an implementation of the API hides its backend, it is that client or that single lock.
  */
 public interface LockNamespace {
     /** Returns the namespace of all locks of a backend. */

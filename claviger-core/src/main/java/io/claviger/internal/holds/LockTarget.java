@@ -10,7 +10,7 @@ import java.util.Optional;
 /**
  * The permits of a name that a lock takes. Decides what a grant means for a nested request (SPEC R3, R4).
  *
- * @param pool the pool that hands out an item for each permit. Its grants serve no other lock
+ * @param pool the pool that hands out an item for each permit. Its grants are not shared with any other lock
  */
 public record LockTarget(
         LockNamespace namespace,
@@ -24,22 +24,25 @@ public record LockTarget(
         this(namespace, name, permits, capacity, options, Optional.empty());
     }
 
-    /** Returns this part as that of a pool. */
+    /** Returns this target as the target of a pool. */
     public LockTarget inPool(LockNamespace owner) {
         return new LockTarget(namespace, name, permits, capacity, options, Optional.of(owner));
     }
 
-    /** Returns the part that a grant has. A client that hides its backend may have changed the name. */
+    /** Returns the target of a grant. A client that hides its backend may have changed the name. */
     LockTarget grantedAs(Lease lease) {
         return new LockTarget(namespace, namespace.grantedName(name, lease), permits, capacity, options, pool);
     }
 
-    /** Returns whether both are parts of one lock, so that they may share a grant. */
+    /** Returns whether both are targets of the same lock, so that they may share a grant. */
     public boolean isOfSameLock(LockTarget other) {
         return hasSameName(other) && pool.equals(other.pool);
     }
 
-    /** Returns whether both take their permits from one supply. A backend refuses a request with another capacity. */
+    /**
+     * Returns whether both take their permits from the same name with the same capacity. A backend refuses a request
+     * with another capacity.
+     */
     boolean competesWith(LockTarget other) {
         return capacity == other.capacity && hasSameName(other);
     }
@@ -48,29 +51,29 @@ public record LockTarget(
         return Objects.equals(name, other.name) && namespace.equals(other.namespace);
     }
 
-    /** Returns whether a grant of this part is enough for a nested request for the same lock. */
-    public boolean serves(LockTarget wanted) {
-        return capacity == wanted.capacity ? permits >= wanted.permits : permits == capacity && !wanted.isReadWrite();
+    /** Returns whether a grant of this target is enough for a nested request for the same lock. */
+    public boolean serves(LockTarget requested) {
+        return capacity == requested.capacity ? permits >= requested.permits : permits == capacity && !requested.isReadWrite();
     }
 
     /**
      * Checks a call that is nested among Spring's forms, whatever its timeout. A call for a whole semaphore passes: it
-     * may be a try that asks whether the semaphore is unused.
+     * may be a try that tests whether the semaphore is unused.
      *
-     * @throws IllegalStateException if it has another mode, or needs more permits than this part has or leaves
+     * @throws IllegalStateException if it has another mode, or needs more permits than this target has or leaves
      */
-    public void checkNested(LockTarget wanted) {
+    public void checkNested(LockTarget requested) {
         boolean lacksRoom =
-                capacity == wanted.capacity && wanted.permits > capacity - permits && wanted.permits < capacity;
-        if (!serves(wanted) && (lacksRoom || isReadWrite() || wanted.isReadWrite())) {
-            throw tooWeakFor(wanted);
+                capacity == requested.capacity && requested.permits > capacity - permits && requested.permits < capacity;
+        if (!serves(requested) && (lacksRoom || isReadWrite() || requested.isReadWrite())) {
+            throw tooWeakFor(requested);
         }
     }
 
-    /** Returns the refusal of a nested request that needs more than this part. */
-    public IllegalStateException tooWeakFor(LockTarget wanted) {
+    /** Returns the exception for a nested request that needs more than this target. */
+    public IllegalStateException tooWeakFor(LockTarget requested) {
         return new IllegalStateException("the caller holds '" + name + "' " + kind() + ", so its request "
-                + wanted.kind() + " would wait forever for itself. Unlock first, or begin with the stronger lock");
+                + requested.kind() + " would wait forever for itself. Unlock first, or begin with the stronger lock");
     }
 
     private String kind() {

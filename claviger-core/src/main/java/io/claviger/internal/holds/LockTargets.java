@@ -10,7 +10,7 @@ public final class LockTargets {
     /**
      * Returns the target of a lock. It comes from the reentrant view, so that a wrapper counts as the lock behind it.
      *
-     * @return empty for a lock of another implementation, such as a mock, that does not pass that view on
+     * @return empty for a lock of another implementation, such as a mock, that does not forward that view
      */
     public static Optional<LockTarget> of(DistributedLock lock) {
         try {

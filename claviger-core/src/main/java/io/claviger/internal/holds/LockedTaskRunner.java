@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 /** Runs one task under one lease, and interrupts the task if the lease is lost. */
 public final class LockedTaskRunner {
     /** The timeout for the listeners of a lost lease: one of them may wait for this thread. */
-    private static final int LISTENERS_SECONDS = 1;
+    private static final int LISTENER_TIMEOUT_SECONDS = 1;
 
     private final Lease lease;
     private final Consumer<Consumer<LossReason>> onLost;
@@ -130,7 +130,7 @@ public final class LockedTaskRunner {
         CountDownLatch returned = new CountDownLatch(1);
         lease.onLost((LeaseLossListeners.FinalListener) reason -> returned.countDown());
         try {
-            returned.await(LISTENERS_SECONDS, TimeUnit.SECONDS);
+            returned.await(LISTENER_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -150,7 +150,7 @@ public final class LockedTaskRunner {
     }
 
     /**
-     * Throws a {@link LeaseLostException} in place of the interrupt that the loss caused. Otherwise it would look as if
+     * Throws a {@link LeaseLostException} instead of the interrupt that the loss caused. Otherwise it would seem as if
      * another thread had interrupted the caller. Any other failure may come from that interrupt too, as in a connection
      * pool, so its stack trace shows the loss.
      */

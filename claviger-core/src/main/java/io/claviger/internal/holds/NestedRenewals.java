@@ -5,15 +5,15 @@ import io.claviger.spi.TimeSource;
 import java.util.function.IntSupplier;
 
 /**
- * Renews a shared manual lease while a nested call uses it that has not asked for an expiry (SPEC R5). Such a call would
- * not notice the end. Thread-safe.
+ * Renews a shared manual lease while it is used by a nested call that has not requested an expiry (SPEC R5). Such a
+ * call would not notice that the lease has expired. Thread-safe.
  */
 public final class NestedRenewals {
     private static final int RENEWALS_PER_VALIDITY = 3;
-    private static final long SHORTEST_PAUSE_NANOS = 1_000_000;
+    private static final long MIN_INTERVAL_NANOS = 1_000_000;
 
     private final Lease lease;
-    private final LockTarget part;
+    private final LockTarget target;
     private final IntSupplier shares;
 
     /** Guarded by this, like the field below. */
@@ -22,9 +22,9 @@ public final class NestedRenewals {
     private boolean running;
     private volatile TimeSource.Timer timer = () -> {};
 
-    NestedRenewals(Lease lease, LockTarget part, IntSupplier shares) {
+    NestedRenewals(Lease lease, LockTarget target, IntSupplier shares) {
         this.lease = lease;
-        this.part = part;
+        this.target = target;
         this.shares = shares;
     }
 
@@ -33,17 +33,17 @@ public final class NestedRenewals {
         expiringShares += change;
     }
 
-    /** Lets the lease last for a share that was just taken. It blocks and fails like {@link Lease#renew()}. */
-    void cover(LockTarget wanted, Runnable beforeRenewals) {
-        if (wanted.expires()) {
-            wanted.options()
+    /** Extends the lease to cover a share that was just taken. It blocks and fails like {@link Lease#renew()}. */
+    void cover(LockTarget requested, Runnable beforeRenewals) {
+        if (requested.expires()) {
+            requested.options()
                     .lease()
                     .filter(length -> length.compareTo(lease.validity()) > 0)
                     .ifPresent(lease::renew);
         } else if (start()) {
             try {
                 beforeRenewals.run();
-                // The rest may be too short for a renewal in the background.
+                // The remaining validity may be too short for a renewal in the background.
                 lease.renew();
             } finally {
                 schedule();
@@ -67,13 +67,13 @@ public final class NestedRenewals {
     }
 
     private void schedule() {
-        long pause = Math.max(SHORTEST_PAUSE_NANOS, lease.validity().toNanos() / RENEWALS_PER_VALIDITY);
-        timer = part.namespace().time().schedule(this::renew, pause);
+        long interval = Math.max(MIN_INTERVAL_NANOS, lease.validity().toNanos() / RENEWALS_PER_VALIDITY);
+        timer = target.namespace().time().schedule(this::renew, interval);
     }
 
     private void renew() {
         if (continues() && lease.isValid()) {
-            // After a failure, the next turn tries again. The lease reports its own loss.
+            // After a failure, the next scheduled renewal is the retry. The lease reports its own loss.
             lease.renewAsync();
             schedule();
         }

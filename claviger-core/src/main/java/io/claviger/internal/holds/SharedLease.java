@@ -14,12 +14,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease that nested calls, their results and their transactions share. Each has one share, and the last one to leave
- * releases the lock. Thread-safe.
+ * A lease that nested calls, their results and their transactions share. Each has one share, and the lock is released
+ * with the last share. Thread-safe.
  */
 public final class SharedLease {
     private final Lease lease;
-    private final LockTarget part;
+    private final LockTarget target;
     private final Optional<NestedRenewals> renewals;
     private final AtomicInteger shares = new AtomicInteger(1);
     private final Set<Consumer<LossReason>> listeners = ConcurrentHashMap.newKeySet();
@@ -28,18 +28,18 @@ public final class SharedLease {
     private volatile @Nullable LossReason loss;
 
     /** Wraps a new grant. The caller has its first share. */
-    public SharedLease(Lease lease, LockTarget part) {
+    public SharedLease(Lease lease, LockTarget target) {
         this.lease = lease;
-        this.part = part.grantedAs(lease);
-        this.renewals = part.expires() ? Optional.of(new NestedRenewals(lease, part, shares::get)) : Optional.empty();
+        this.target = target.grantedAs(lease);
+        this.renewals = target.expires() ? Optional.of(new NestedRenewals(lease, target, shares::get)) : Optional.empty();
     }
 
     public Lease lease() {
         return lease;
     }
 
-    public LockTarget part() {
-        return part;
+    public LockTarget target() {
+        return target;
     }
 
     /** Returns the renewals for nested calls; empty unless the lease is manual. */
@@ -60,13 +60,13 @@ public final class SharedLease {
     public Runnable onLost(Consumer<LossReason> listener) {
         listeners.add(listener);
         if (listening.compareAndSet(false, true)) {
-            lease.onLost(this::tell);
+            lease.onLost(this::notifyListeners);
         }
-        Optional.ofNullable(loss).ifPresent(this::tell);
+        Optional.ofNullable(loss).ifPresent(this::notifyListeners);
         return () -> listeners.remove(listener);
     }
 
-    private void tell(LossReason reason) {
+    private void notifyListeners(LossReason reason) {
         loss = reason;
         for (Consumer<LossReason> listener : Set.copyOf(listeners)) {
             if (listeners.remove(listener)) {
@@ -83,13 +83,13 @@ public final class SharedLease {
         return shares.get() == 1;
     }
 
-    /** Takes another share. Returns false if the last one has left. */
+    /** Takes another share. Returns false if the last one has been released. */
     public boolean share() {
         return shares.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
     }
 
-    /** Gives up a share. Returns whether it was the last one; the caller must then release the lease. */
-    public boolean leave() {
+    /** Releases a share. Returns whether it was the last one; the caller must then release the lease. */
+    public boolean releaseShare() {
         boolean isLast = shares.decrementAndGet() == 0;
         if (isLast) {
             renewals.ifPresent(NestedRenewals::stop);
@@ -97,21 +97,21 @@ public final class SharedLease {
         return isLast;
     }
 
-    /** Gives up a share. The last one blocks until the lock is released. */
+    /** Releases a share. The last one blocks until the lock is released. */
     public void close() {
-        if (leave()) {
+        if (releaseShare()) {
             lease.close();
         }
     }
 
     /** Like {@link #close}, without blocking. The future never fails. */
     public CompletableFuture<Void> closeAsync() {
-        return leave() ? lease.releaseAsync().exceptionally(quiet -> null) : CompletableFuture.completedFuture(null);
+        return releaseShare() ? lease.releaseAsync().exceptionally(quiet -> null) : CompletableFuture.completedFuture(null);
     }
 
     /** Like {@link #close}, for a share under which no work was done. */
     public void closeUnused() {
-        if (leave()) {
+        if (releaseShare()) {
             lease.closeUnused();
         }
     }

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of {@link ThreadHolds}: one reason why a thread holds a lease. A form of locking keeps its own state in a
- * subclass.
+ * An entry of {@link ThreadHolds}: one reason why a thread holds a lease. Each form of locking, such as a reentrant
+ * view, keeps its own state in a subclass.
  */
 public class ThreadHold {
     private static final AtomicLong CREATED = new AtomicLong();
@@ -22,23 +22,23 @@ public class ThreadHold {
     private final Lease lease;
 
     /** Null if the lock of the lease is unknown. */
-    final @Nullable LockTarget part;
+    final @Nullable LockTarget target;
 
     /** Null if the form is not reentrant. */
-    final @Nullable SharedLease offered;
+    final @Nullable SharedLease sharedLease;
 
     /** Creates an entry of this thread for a reentrant form. The caller keeps a share while the entry counts. */
     public ThreadHold(SharedLease shared) {
         this.lease = shared.lease();
-        this.part = shared.part();
-        this.offered = shared;
+        this.target = shared.target();
+        this.sharedLease = shared;
     }
 
     /** Creates an entry of this thread for a lease that nested calls cannot share. */
-    public ThreadHold(Lease lease, Optional<LockTarget> part) {
+    public ThreadHold(Lease lease, Optional<LockTarget> target) {
         this.lease = lease;
-        this.part = part.orElse(null);
-        this.offered = null;
+        this.target = target.orElse(null);
+        this.sharedLease = null;
     }
 
     /** Adds this entry to the table of its thread. */
@@ -56,7 +56,7 @@ public class ThreadHold {
     }
 
     private String name() {
-        return part == null ? "" : part.name();
+        return target == null ? "" : target.name();
     }
 
     public final Lease lease() {
@@ -85,9 +85,9 @@ public class ThreadHold {
     protected void beforeRenewals() {}
 
     /** Applies {@link LockTarget#checkNested} to a request for the lock of this entry. */
-    public final void checkNested(LockTarget wanted) {
-        if (part != null && part.isOfSameLock(wanted) && lease.isValid()) {
-            part.checkNested(wanted);
+    public final void checkNested(LockTarget requested) {
+        if (target != null && target.isOfSameLock(requested) && lease.isValid()) {
+            target.checkNested(requested);
         }
     }
 }

@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 public final class ThreadHolds {
     /**
      * The entries by the names of their locks. Each map is guarded by itself. Readers work on a copy, because a lease
-     * that finds its end calls listeners.
+     * calls its listeners when it detects that it has ended.
      */
     private static final ThreadLocal<Map<String, List<ThreadHold>>> TABLE = ThreadLocal.withInitial(LinkedHashMap::new);
 
@@ -73,10 +73,10 @@ public final class ThreadHolds {
      * @return empty if the caller must request the lock
      * @throws LeaseLostException if the thread has lost the lock
      */
-    public static Optional<SharedLease> share(LockTarget wanted) {
-        for (ThreadHold hold : named(wanted)) {
-            SharedLease shared = hold.offered;
-            if (shared == null || !shared.part().isOfSameLock(wanted) || hold.hasExpired()) {
+    public static Optional<SharedLease> share(LockTarget requested) {
+        for (ThreadHold hold : named(requested)) {
+            SharedLease shared = hold.sharedLease;
+            if (shared == null || !shared.target().isOfSameLock(requested) || hold.hasExpired()) {
                 continue;
             }
             hold.beforeSharing();
@@ -84,19 +84,19 @@ public final class ThreadHolds {
                 LeaseLossCheck.throwIfLost(hold.lease());
             }
             if (hold.lease().isValid()
-                    && shared.part().serves(wanted)
+                    && shared.target().serves(requested)
                     && shared.share()
-                    && outlasts(hold, shared, wanted)) {
+                    && outlasts(hold, shared, requested)) {
                 return Optional.of(shared);
             }
         }
         return Optional.empty();
     }
 
-    /** Lets a lease last as long as a new share needs it. If that fails, it gives the share up. */
-    private static boolean outlasts(ThreadHold hold, SharedLease shared, LockTarget wanted) {
+    /** Extends the lease to cover a nested call. If that fails, it releases the call's share. */
+    private static boolean outlasts(ThreadHold hold, SharedLease shared, LockTarget requested) {
         try {
-            shared.renewals().ifPresent(renewals -> renewals.cover(wanted, hold::beforeRenewals));
+            shared.renewals().ifPresent(renewals -> renewals.cover(requested, hold::beforeRenewals));
             return true;
         } catch (LeaseLostException justExpired) {
             shared.closeAsync();
@@ -113,26 +113,26 @@ public final class ThreadHolds {
     }
 
     /** Throws an {@link IllegalStateException} if a request needs permits that only this thread can release. */
-    static void checkWait(LockTarget wanted) {
+    static void checkWait(LockTarget requested) {
         IdentityHashMap<Lease, LockTarget> own = new IdentityHashMap<>();
         boolean isReentrant = true;
-        for (ThreadHold hold : named(wanted)) {
-            LockTarget part = hold.part;
-            if (part != null
-                    && part.competesWith(wanted)
-                    && (hold.offered != null || !part.expires())
+        for (ThreadHold hold : named(requested)) {
+            LockTarget target = hold.target;
+            if (target != null
+                    && target.competesWith(requested)
+                    && (hold.sharedLease != null || !target.expires())
                     && staysTaken(hold)) {
-                own.put(hold.lease(), part);
-                isReentrant &= hold.offered != null;
+                own.put(hold.lease(), target);
+                isReentrant &= hold.sharedLease != null;
             }
         }
         long taken = own.values().stream().mapToLong(LockTarget::permits).sum();
-        if (taken + wanted.permits() > wanted.capacity()
-                && !own.values().stream().allMatch(wanted::isOfSameActor)) {
-            if (own.values().stream().noneMatch(part -> part.serves(wanted))) {
-                throw own.values().iterator().next().tooWeakFor(wanted);
+        if (taken + requested.permits() > requested.capacity()
+                && !own.values().stream().allMatch(requested::isOfSameActor)) {
+            if (own.values().stream().noneMatch(target -> target.serves(requested))) {
+                throw own.values().iterator().next().tooWeakFor(requested);
             }
-            throw new IllegalStateException("this thread already holds '" + wanted.name() + "' through "
+            throw new IllegalStateException("this thread already holds '" + requested.name() + "' through "
                     + (isReentrant
                             ? "asReentrantLock(), @Locked or the lock registry, and this call is not reentrant"
                             : "runLocked or a run-once job, which is not reentrant")
