@@ -20,10 +20,10 @@ import java.util.function.Consumer;
  * too. {@link #atomicPut} and {@link #atomicDelete} therefore take an expected version and do nothing if the record has
  * another one (K2).
  *
- * <p><b>Failures.</b> The type of the exception says whether the write took effect. After a {@link RejectedException}
- * or an {@link UnavailableException} it did not, and after an {@link IndeterminateException} it may have. If a response
- * is lost, the client sends the write again, and the write still takes effect only once (K4). The write becomes
- * indeterminate only if the client's session ends before a response arrives.
+ * <p><b>Failures.</b> The type of the exception indicates whether the write took effect. After a
+ * {@link RejectedException} or an {@link UnavailableException} it did not, and after an {@link IndeterminateException}
+ * it may have. If a response is lost, the client sends the write again, and the write still takes effect only once
+ * (K4). The write becomes indeterminate only if the client's session ends before a response arrives.
  *
  * <p>Thread-safe. The store can be used until its client is closed. Closing the client deletes no records, except in
  * {@code local:}, where the records end with the last client. Example:

@@ -1,6 +1,6 @@
 package io.claviger.kv;
 
-/** Says how recent the result of a read from a {@link KeyValueStore} must be. */
+/** Specifies how recent the result of a read from a {@link KeyValueStore} must be. */
 public enum ReadConsistency {
     /** The read sees every write that was confirmed before it (SPEC K6). */
     CONSISTENT,

@@ -6,7 +6,7 @@ import java.util.List;
 /** An event of a {@link Watch} of records. Immutable. */
 public sealed interface RecordChange {
     /**
-     * All watched records. It replaces everything that earlier events have said.
+     * All watched records. It replaces the state from all earlier events.
      *
      * @param entries the records, in the order of the code points of their keys
      */
