@@ -16,8 +16,8 @@ public record HolderOptions(String at, String name, long leaseMillis) {
      *
      * @throws IllegalArgumentException if an argument is unknown, missing or invalid
      */
-    static HolderOptions parse(String... words) {
-        Arguments given = new Arguments(words);
+    static HolderOptions parse(String... args) {
+        NameValueArguments given = new NameValueArguments(args);
         HolderOptions options =
                 new HolderOptions(given.text("at"), given.text("name"), given.number("lease", 0, 0, 3_600_000));
         given.finish();
@@ -25,12 +25,12 @@ public record HolderOptions(String at, String name, long leaseMillis) {
     }
 
     /** Returns the arguments that {@link #parse} reads. */
-    String[] words() {
+    String[] args() {
         return new String[] {"at=" + at, "name=" + name, "lease=" + leaseMillis};
     }
 
     /** Returns the command that starts a {@link MortalHolder} with these options. */
     public List<String> command() {
-        return Load.command(MortalHolder.class, words());
+        return Load.command(MortalHolder.class, args());
     }
 }

@@ -12,18 +12,18 @@ public final class Load {
     private Load() {}
 
     /** The body of a lab program. */
-    public interface Body {
+    public interface ProgramBody {
         /** Returns whether the measured service worked correctly. */
         boolean run() throws IOException, InterruptedException, ExecutionException, TimeoutException;
     }
 
     /** Reads the arguments of a program. */
-    public interface Reader {
-        Body read();
+    public interface ArgumentReader {
+        ProgramBody read();
     }
 
-    public static void main(String program, String usage, Reader reader) {
-        Body body;
+    public static void main(String program, String usage, ArgumentReader reader) {
+        ProgramBody body;
         try {
             body = reader.read();
         } catch (IllegalArgumentException wrong) {
@@ -37,7 +37,7 @@ public final class Load {
     }
 
     /** Returns the command that starts a lab program in a small JVM. */
-    public static List<String> command(Class<?> program, String... words) {
+    public static List<String> command(Class<?> program, String... args) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx128m",
@@ -48,11 +48,11 @@ public final class Load {
                 "-cp",
                 System.getProperty("java.class.path"),
                 program.getName()));
-        command.addAll(List.of(words));
+        command.addAll(List.of(args));
         return command;
     }
 
-    private static int status(String program, Body body) {
+    private static int status(String program, ProgramBody body) {
         try {
             return body.run() ? 0 : 1;
         } catch (IOException | ExecutionException | TimeoutException | RuntimeException failed) {

@@ -22,14 +22,14 @@ public final class MortalHolder {
     public static final String LOST = "lost";
 
     private static final long STEP_MILLIS = 1;
-    private static final long LISTENER_PATIENCE_SECONDS = 10;
+    private static final long LISTENER_TIMEOUT_SECONDS = 10;
 
     private MortalHolder() {}
 
     /** Holds the lock. Ends by itself only if the lease was lost. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("MortalHolder", HolderOptions.USAGE, () -> {
-            HolderOptions options = HolderOptions.parse(words);
+            HolderOptions options = HolderOptions.parse(args);
             return () -> {
                 try (LockClient client = LockClient.connect(options.at())) {
                     return hold(client, options);
@@ -39,20 +39,20 @@ public final class MortalHolder {
     }
 
     private static boolean hold(LockClient client, HolderOptions options) throws InterruptedException {
-        LockOptions how = options.leaseMillis() == 0
+        LockOptions lockOptions = options.leaseMillis() == 0
                 ? LockOptions.DEFAULT
                 : LockOptions.lease(Duration.ofMillis(options.leaseMillis()));
-        Lease lease = client.lock(options.name(), how).acquire();
-        CountDownLatch told = new CountDownLatch(1);
+        Lease lease = client.lock(options.name(), lockOptions).acquire();
+        CountDownLatch notified = new CountDownLatch(1);
         AtomicReference<String> reason = new AtomicReference<>("none");
         lease.onLost(why -> {
             reason.set(why.name());
-            told.countDown();
+            notified.countDown();
         });
         System.out.println(HELD + " token=" + lease.token().value());
         long returned = returnsAfterAPause(lease, options.leaseMillis());
-        boolean before = told.getCount() == 0;
-        boolean seen = told.await(LISTENER_PATIENCE_SECONDS, TimeUnit.SECONDS);
+        boolean before = notified.getCount() == 0;
+        boolean seen = notified.await(LISTENER_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         System.out.println(LOST + " returned_after_pause=" + returned + " told_before=" + before + " told=" + seen
                 + " reason=" + reason.get());
         return returned == 0 && seen;

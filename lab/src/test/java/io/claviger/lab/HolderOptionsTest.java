@@ -9,7 +9,7 @@ class HolderOptionsTest {
     @Test
     void whatAHolderIsToldIsWhatItReads() {
         HolderOptions options = new HolderOptions("claviger://127.0.0.1:1?session-ttl=0s", "mortal", 2_000);
-        assertThat(HolderOptions.parse(options.words())).isEqualTo(options);
+        assertThat(HolderOptions.parse(options.args())).isEqualTo(options);
     }
 
     @Test

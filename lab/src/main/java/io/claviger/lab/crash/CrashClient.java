@@ -1,9 +1,9 @@
 package io.claviger.lab.crash;
 
 import io.claviger.Lease;
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
-import io.claviger.lab.Signals;
+import io.claviger.lab.SignalSender;
 import io.claviger.testkit.HistoryChecker.Grant;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -66,12 +66,12 @@ final class CrashClient implements AutoCloseable {
     }
 
     void pause() throws IOException, InterruptedException {
-        Signals.send("STOP", process);
+        SignalSender.send("STOP", process);
         held = new CountDownLatch(1);
     }
 
     void resume() throws IOException, InterruptedException {
-        Signals.send("CONT", process);
+        SignalSender.send("CONT", process);
     }
 
     /** Kills the process. */
@@ -111,7 +111,7 @@ final class CrashClient implements AutoCloseable {
     /** Runs the client until it is killed, or its input ends. */
     public static void main(String[] words) {
         Load.main("CrashClient", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             String uri = given.text("at");
             String name = given.text("name");
             long seed = given.number("seed", 0, 0, Long.MAX_VALUE);

@@ -1,7 +1,7 @@
 package io.claviger.lab.crash;
 
 import io.claviger.ClavigerException;
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
 import io.claviger.ldlm.LdlmException;
 import java.io.IOException;
@@ -60,7 +60,7 @@ public final class CrashRun {
     private long grants;
     private long writes;
 
-    private CrashRun(Arguments given) {
+    private CrashRun(NameValueArguments given) {
         setup = Setup.of(given);
         rounds = Rounds.of(given);
         only = given.text("only", "");
@@ -72,7 +72,7 @@ public final class CrashRun {
 
     /** Runs the rounds. The exit status is 1 if a rule was broken, and 2 for wrong options. */
     public static void main(String[] words) {
-        Load.main("CrashRun", USAGE, () -> new CrashRun(new Arguments(words))::run);
+        Load.main("CrashRun", USAGE, () -> new CrashRun(new NameValueArguments(words))::run);
     }
 
     private boolean run() throws IOException, InterruptedException {

@@ -5,7 +5,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
 import io.claviger.postgresql.PostgresConfig;
 import io.claviger.testkit.FaultProxy;
@@ -88,7 +88,7 @@ public final class DatabaseRun {
     /** Runs the rounds. The exit status is 1 if a rule was broken, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("DatabaseRun", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             Path folder = Path.of(given.text("folder"));
             Rounds rounds = Rounds.of(given);
             long pause = given.number("pause", SESSION_SECONDS, 0, MAX_PAUSE_SECONDS);

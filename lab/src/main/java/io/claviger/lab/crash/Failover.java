@@ -2,7 +2,7 @@ package io.claviger.lab.crash;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
 import java.io.IOException;
 import java.time.Duration;
@@ -46,7 +46,7 @@ public final class Failover {
     /** Runs the rounds. The exit status is 1 if the rule was broken, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("Failover", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             Setup setup = Setup.of(given);
             long rounds = given.number("rounds", 3, 1, 1_000_000);
             given.finish();

@@ -1,6 +1,6 @@
 package io.claviger.lab.crash;
 
-import io.claviger.lab.Signals;
+import io.claviger.lab.SignalSender;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -192,11 +192,11 @@ final class Node {
     }
 
     void freeze() throws IOException, InterruptedException {
-        Signals.send("STOP", running());
+        SignalSender.send("STOP", running());
     }
 
     void thaw() throws IOException, InterruptedException {
-        Signals.send("CONT", running());
+        SignalSender.send("CONT", running());
     }
 
     private Process running() {

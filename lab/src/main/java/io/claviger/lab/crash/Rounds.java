@@ -1,6 +1,6 @@
 package io.claviger.lab.crash;
 
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -14,7 +14,7 @@ record Rounds(long count, long minutes, long seed) {
     /** Maximum number of violations to print, because all clients may report the same defect again and again. */
     private static final int MAX_SHOWN = 20;
 
-    static Rounds of(Arguments given) {
+    static Rounds of(NameValueArguments given) {
         return new Rounds(
                 given.number("rounds", 0, 0, 1_000_000),
                 given.number("minutes", 0, 0, 100_000),

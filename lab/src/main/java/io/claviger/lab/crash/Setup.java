@@ -1,6 +1,6 @@
 package io.claviger.lab.crash;
 
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -27,7 +27,7 @@ record Setup(
 
     static final int MAX_NODES = 7;
 
-    static Setup of(Arguments given) {
+    static Setup of(NameValueArguments given) {
         return new Setup(
                 Path.of(given.text("program")),
                 Path.of(given.text("folder")),
@@ -39,7 +39,7 @@ record Setup(
     }
 
     /** Reads an optional path. */
-    static Optional<Path> path(Arguments given, String name) {
+    static Optional<Path> path(NameValueArguments given, String name) {
         return Optional.of(given.text(name, "")).filter(text -> !text.isEmpty()).map(Path::of);
     }
 

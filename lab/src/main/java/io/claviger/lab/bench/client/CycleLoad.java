@@ -1,10 +1,10 @@
 package io.claviger.lab.bench.client;
 
-import io.claviger.lab.Arguments;
-import io.claviger.lab.CpuUse;
-import io.claviger.lab.CycleWindow;
+import io.claviger.lab.NameValueArguments;
+import io.claviger.lab.CpuUsage;
+import io.claviger.lab.MeasurementWindow;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import io.claviger.lab.bench.client.CycleTurn.Names;
 import io.claviger.lab.bench.client.LockService.ThreadLock;
 import java.io.BufferedReader;
@@ -51,7 +51,7 @@ public final class CycleLoad {
     /** Runs the measurements. The exit status is 1 if a thread failed or two threads held a lock at once, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("CycleLoad", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             String name = given.text("service");
             String address = given.text("at");
             List<Long> serverPids = Stream.of(given.text("server-pid", "0").split(",", -1))
@@ -76,7 +76,7 @@ public final class CycleLoad {
         return true;
     }
 
-    Result measure(CycleTurn turn) throws IOException, InterruptedException {
+    BenchmarkResult measure(CycleTurn turn) throws IOException, InterruptedException {
         Baton baton = turn.names() == Names.ONE ? new Baton() : null;
         LockService service = connections.at(turn.distanceMillis());
         List<ThreadLock> locks = new ArrayList<>();
@@ -91,21 +91,21 @@ public final class CycleLoad {
         }
     }
 
-    private Result measure(List<ThreadLock> locks, @Nullable Baton baton, CycleTurn turn)
+    private BenchmarkResult measure(List<ThreadLock> locks, @Nullable Baton baton, CycleTurn turn)
             throws IOException, InterruptedException {
         List<CycleThread> threads = new ArrayList<>();
         for (ThreadLock lock : locks) {
             threads.add(new CycleThread(threads.size(), lock, baton, turn.workMillis()));
         }
-        CycleWindow window = CycleWindow.after(turn.settleMillis(), turn.measureMillis());
+        MeasurementWindow window = MeasurementWindow.after(turn.settleMillis(), turn.measureMillis());
         CountDownLatch ended = new CountDownLatch(threads.size());
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         threads.forEach(thread -> start(thread, window, ended, failure));
 
         sleepUntil(window.fromNanos());
-        CpuUse before = CpuUse.now(serverPids);
+        CpuUsage before = CpuUsage.now(serverPids);
         sleepUntil(window.toNanos());
-        CpuUse used = CpuUse.now(serverPids).since(before);
+        CpuUsage used = CpuUsage.now(serverPids).since(before);
         if (!ended.await(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
             throw new IllegalStateException(ended.getCount() + " threads hang in acquire or release");
         }
@@ -121,7 +121,7 @@ public final class CycleLoad {
 
     private static void start(
             CycleThread thread,
-            CycleWindow window,
+            MeasurementWindow window,
             CountDownLatch ended,
             AtomicReference<@Nullable Throwable> failure) {
         Thread runner = new Thread(() -> {
@@ -137,9 +137,9 @@ public final class CycleLoad {
         runner.start();
     }
 
-    private Result describe(List<CycleThread> threads, CycleWindow window, @Nullable Baton baton, CpuUse used) {
+    private BenchmarkResult describe(List<CycleThread> threads, MeasurementWindow window, @Nullable Baton baton, CpuUsage used) {
         CycleTally tally = CycleTally.of(threads);
-        Result line = new Result()
+        BenchmarkResult line = new BenchmarkResult()
                 .put("service", serviceName)
                 .put("names", baton == null ? "own" : "one")
                 .put("threads", threads.size());

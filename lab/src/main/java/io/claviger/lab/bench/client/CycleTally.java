@@ -1,6 +1,6 @@
 package io.claviger.lab.bench.client;
 
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import java.util.Collection;
 import org.HdrHistogram.Histogram;
 
@@ -31,7 +31,7 @@ final class CycleTally {
     }
 
     /** Adds the rates and times to a result. */
-    void describe(Result line, double seconds) {
+    void describe(BenchmarkResult line, double seconds) {
         line.put("cycles_per_s", cycles() / seconds).put("acquire", acquires).put("release", releases);
     }
 
@@ -39,7 +39,7 @@ final class CycleTally {
      * Adds the results that exist only if all threads use the same lock. Fairness is the largest number of cycles of any thread, divided by
      * the smallest.
      */
-    void describeHandOffs(Result line, double seconds, Baton baton) {
+    void describeHandOffs(BenchmarkResult line, double seconds, Baton baton) {
         line.put("handoffs_per_s", handOffs.getTotalCount() / seconds)
                 .put("handoff", handOffs)
                 .put("least_cycles", least)

@@ -1,6 +1,6 @@
 package io.claviger.lab.bench.client;
 
-import io.claviger.lab.CycleWindow;
+import io.claviger.lab.MeasurementWindow;
 import io.claviger.lab.bench.client.LockService.ThreadLock;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +26,9 @@ final class CycleThread {
         return releases.getTotalCount();
     }
 
-    void run(CycleWindow window) throws InterruptedException {
+    void run(MeasurementWindow window) throws InterruptedException {
         long end = System.nanoTime();
-        while (!window.isOver(end)) {
+        while (!window.hasEnded(end)) {
             long asked = System.nanoTime();
             lock.acquire();
             long got = System.nanoTime();

@@ -1,6 +1,6 @@
 package io.claviger.lab.bench.client;
 
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 
 /**
  * One measurement of {@link CycleLoad}.
@@ -29,7 +29,7 @@ record CycleTurn(
      * @throws IllegalArgumentException if a setting is unknown, missing or invalid
      */
     static CycleTurn parse(String line) {
-        Arguments given = new Arguments(line.strip().split(" +", -1));
+        NameValueArguments given = new NameValueArguments(line.strip().split(" +", -1));
         CycleTurn turn = new CycleTurn(
                 names(given.text("names")),
                 (int) given.number("threads", 16, 1, 10_000),

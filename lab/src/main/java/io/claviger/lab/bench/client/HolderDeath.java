@@ -2,12 +2,12 @@ package io.claviger.lab.bench.client;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.HolderOptions;
 import io.claviger.lab.Load;
 import io.claviger.lab.MortalHolder;
-import io.claviger.lab.Result;
-import io.claviger.lab.Signals;
+import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.SignalSender;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -49,7 +49,7 @@ public final class HolderDeath {
     /** Runs the experiments. The exit status is 1 if a resumed holder believed that it still held the lock, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("HolderDeath", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             String how = how(given.text("how"));
             String at = given.text("at");
             HolderOptions holder =
@@ -96,7 +96,7 @@ public final class HolderDeath {
             long from = System.nanoTime();
             signal(process);
             Lease lease = waiting.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-            Result line = new Result()
+            BenchmarkResult line = new BenchmarkResult()
                     .put("how", how)
                     .put("lease_ms", holder.leaseMillis())
                     .put("granted_after_ms", (System.nanoTime() - from) / 1e6);
@@ -110,9 +110,9 @@ public final class HolderDeath {
     }
 
     /** Resumes the stopped process, which has lost the lock by now, and reads its report. */
-    private static boolean resume(Process process, BufferedReader says, Result line)
+    private static boolean resume(Process process, BufferedReader says, BenchmarkResult line)
             throws IOException, InterruptedException {
-        Signals.send("CONT", process);
+        SignalSender.send("CONT", process);
         Matcher verdict = VERDICT.matcher(expect(says, MortalHolder.LOST));
         if (!verdict.matches()) {
             throw new IOException("the holder's last line is not understood");
@@ -128,7 +128,7 @@ public final class HolderDeath {
         if (how.equals("kill")) {
             process.destroyForcibly();
         } else {
-            Signals.send("STOP", process);
+            SignalSender.send("STOP", process);
         }
     }
 

@@ -3,11 +3,11 @@ package io.claviger.lab.bench.client;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
-import io.claviger.lab.Arguments;
-import io.claviger.lab.CpuUse;
-import io.claviger.lab.LiveHeap;
+import io.claviger.lab.NameValueArguments;
+import io.claviger.lab.CpuUsage;
+import io.claviger.lab.LiveHeapMeter;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ public final class ManyLocks {
     /** Runs the load. The exit status is 1 if a lock was lost, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("ManyLocks", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             String at = given.text("at");
             int locks = (int) given.number("locks", 100_000, 1, 10_000_000);
             long lease = given.number("lease", 0, 0, 3_600_000);
@@ -68,18 +68,18 @@ public final class ManyLocks {
             for (Lease lease : take(client, "warm-", Math.max(1, locks / WARM_UP_SHARE))) {
                 lease.release();
             }
-            long serverBefore = LiveHeap.of(serverPid);
-            long heapBefore = LiveHeap.own();
+            long serverBefore = LiveHeapMeter.of(serverPid);
+            long heapBefore = LiveHeapMeter.own();
             long from = System.nanoTime();
             List<Lease> held = take(client, "many-", locks);
             long nanos = System.nanoTime() - from;
-            Result line = new Result()
+            BenchmarkResult line = new BenchmarkResult()
                     .put("locks", locks)
                     .put("lease_ms", options.lease().map(Duration::toMillis).orElse(0L))
                     .put("relayed", relayed ? "yes" : "no")
                     .put("locks_per_s", locks * 1e9 / nanos)
-                    .put("client_bytes_per_lock", (LiveHeap.own() - heapBefore) / (double) locks)
-                    .put("server_bytes_per_lock", (LiveHeap.of(serverPid) - serverBefore) / (double) locks);
+                    .put("client_bytes_per_lock", (LiveHeapMeter.own() - heapBefore) / (double) locks)
+                    .put("server_bytes_per_lock", (LiveHeapMeter.of(serverPid) - serverBefore) / (double) locks);
             watch(line, relay, watchMillis, serverPid);
             long lost = held.stream().filter(lease -> !lease.isValid()).count() + granted(other);
             line.put("lost", lost).print(out);
@@ -106,12 +106,12 @@ public final class ManyLocks {
     }
 
     /** Holds the locks for a while, and reports the messages and the processor time that this takes. */
-    private static void watch(Result line, @Nullable CountingRelay relay, long millis, long serverPid)
+    private static void watch(BenchmarkResult line, @Nullable CountingRelay relay, long millis, long serverPid)
             throws IOException, InterruptedException {
         if (millis == 0) {
             return;
         }
-        CpuUse before = CpuUse.now(serverPid);
+        CpuUsage before = CpuUsage.now(serverPid);
         long messages = relay == null ? 0 : relay.messages();
         long bytes = relay == null ? 0 : relay.bytes();
         TimeUnit.MILLISECONDS.sleep(millis);
@@ -120,7 +120,7 @@ public final class ManyLocks {
             line.put("sent_messages_per_s", (relay.messages() - messages) / seconds)
                     .put("sent_bytes_per_s", (relay.bytes() - bytes) / seconds);
         }
-        CpuUse used = CpuUse.now(serverPid).since(before);
+        CpuUsage used = CpuUsage.now(serverPid).since(before);
         line.put("client_cpu_while_held", used.clientNanos() / 1e9 / seconds)
                 .put("server_cpu_while_held", used.serverNanos() / 1e9 / seconds);
     }

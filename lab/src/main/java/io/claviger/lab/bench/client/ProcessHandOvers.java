@@ -1,9 +1,9 @@
 package io.claviger.lab.bench.client;
 
-import io.claviger.lab.Arguments;
-import io.claviger.lab.CycleWindow;
+import io.claviger.lab.NameValueArguments;
+import io.claviger.lab.MeasurementWindow;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import io.claviger.lab.bench.client.LockService.ThreadLock;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -30,7 +30,7 @@ public final class ProcessHandOvers {
     /** Runs the turns. The exit status is 1 if two processes held the lock at once, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("ProcessHandOvers", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             String name = given.text("service");
             String address = given.text("at");
             String file = given.text("file");
@@ -46,7 +46,7 @@ public final class ProcessHandOvers {
             ByteBuffer holder = shared.getChannel().map(MapMode.READ_WRITE, 0, Long.BYTES);
             BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             for (String line = input.readLine(); line != null; line = input.readLine()) {
-                CycleWindow window = CycleWindow.after(SETTLE_MILLIS, Long.parseLong(line));
+                MeasurementWindow window = MeasurementWindow.after(SETTLE_MILLIS, Long.parseLong(line));
                 System.out.println(measure(lock, holder, window).put("service", name));
             }
         }
@@ -54,11 +54,11 @@ public final class ProcessHandOvers {
     }
 
     /** The file has the id of the process that holds the lock, or the negated id of the last holder. */
-    private static Result measure(ThreadLock lock, ByteBuffer holder, CycleWindow window) throws InterruptedException {
+    private static BenchmarkResult measure(ThreadLock lock, ByteBuffer holder, MeasurementWindow window) throws InterruptedException {
         long me = ProcessHandle.current().pid();
         long cycles = 0;
         long handOvers = 0;
-        while (!window.isOver(System.nanoTime())) {
+        while (!window.hasEnded(System.nanoTime())) {
             lock.acquire();
             long before = (long) LONGS.getAndSet(holder, 0, me);
             if (window.contains(System.nanoTime())) {
@@ -70,7 +70,7 @@ public final class ProcessHandOvers {
             }
             lock.release();
         }
-        return new Result()
+        return new BenchmarkResult()
                 .put("cycles_per_s", cycles / window.seconds())
                 .put("hand_overs_per_s", handOvers / window.seconds());
     }

@@ -2,10 +2,10 @@ package io.claviger.lab.bench.client;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.lab.Arguments;
-import io.claviger.lab.LiveHeap;
+import io.claviger.lab.NameValueArguments;
+import io.claviger.lab.LiveHeapMeter;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -42,7 +42,7 @@ public final class WaiterLoad {
     /** Runs the load. The exit status is 1 if a lock had two holders at once, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("WaiterLoad", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             String at = given.text("at");
             int waiters = (int) given.number("waiters", 10_000, 1, 10_000_000);
             int names = (int) given.number("names", 100, 1, 1_000_000);
@@ -67,15 +67,15 @@ public final class WaiterLoad {
         return violations.get() == 0;
     }
 
-    private Result round(long serverPid)
+    private BenchmarkResult round(long serverPid)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         List<Lease> held = new ArrayList<>();
         for (String name : names) {
             held.add(client.lock(name).acquire());
         }
         List<CompletableFuture<Lease>> waiting = new ArrayList<>(waiters);
-        long serverBefore = LiveHeap.of(serverPid);
-        long heapBefore = LiveHeap.own();
+        long serverBefore = LiveHeapMeter.of(serverPid);
+        long heapBefore = LiveHeapMeter.own();
         int threadsBefore = THREADS.getThreadCount();
         THREADS.resetPeakThreadCount();
         for (int i = 0; i < waiters; i++) {
@@ -83,11 +83,11 @@ public final class WaiterLoad {
         }
         awaitQueued(waiting);
         int threadsWaiting = THREADS.getPeakThreadCount();
-        long heapPerWaiter = (LiveHeap.own() - heapBefore) / waiters;
-        long serverPerWaiter = (LiveHeap.of(serverPid) - serverBefore) / waiters;
+        long heapPerWaiter = (LiveHeapMeter.own() - heapBefore) / waiters;
+        long serverPerWaiter = (LiveHeapMeter.of(serverPid) - serverBefore) / waiters;
 
         long nanos = releaseAndAwaitAll(held, waiting);
-        return new Result()
+        return new BenchmarkResult()
                 .put("waiters", waiters)
                 .put("names", names.size())
                 .put("client_bytes_per_waiter", heapPerWaiter)

@@ -1,10 +1,10 @@
 package io.claviger.lab.bench.client;
 
 import com.google.gson.JsonParser;
-import io.claviger.lab.Arguments;
-import io.claviger.lab.LiveHeap;
+import io.claviger.lab.NameValueArguments;
+import io.claviger.lab.LiveHeapMeter;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class WaitingCalls {
     /** Runs the measurement. The exit status is 1 if a call did not wait, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("WaitingCalls", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             int port = Integer.parseInt(given.text("port"));
             long serverPid = Long.parseLong(given.text("server-pid"));
             int count = (int) given.number("calls", 10_000, 1, 100_000);
@@ -50,7 +50,7 @@ public final class WaitingCalls {
         try (JsonConnection holder = new JsonConnection(port)) {
             String held = HttpService.newRequest();
             holder.call("PUT", held, HttpService.terms(NAME)).expect(200);
-            long emptyBytes = LiveHeap.of(serverPid);
+            long emptyBytes = LiveHeapMeter.of(serverPid);
             long began = System.nanoTime();
             for (int i = 0; i < count; i++) {
                 connections.add(new JsonConnection(port));
@@ -58,9 +58,9 @@ public final class WaitingCalls {
             }
             Map<String, Integer> answered = awaitQueue(holder, began);
             double seconds = (System.nanoTime() - began) / 1e9;
-            long waitingBytes = LiveHeap.of(serverPid);
+            long waitingBytes = LiveHeapMeter.of(serverPid);
             holder.call("POST", held + "/renew", "").expect(200);
-            System.out.println(new Result()
+            System.out.println(new BenchmarkResult()
                     .put("calls", count)
                     .put("waiting", connections.size())
                     .put("queued_after_s", seconds)

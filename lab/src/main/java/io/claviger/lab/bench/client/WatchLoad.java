@@ -1,8 +1,8 @@
 package io.claviger.lab.bench.client;
 
 import io.claviger.LockClient;
-import io.claviger.lab.Arguments;
-import io.claviger.lab.LiveHeap;
+import io.claviger.lab.NameValueArguments;
+import io.claviger.lab.LiveHeapMeter;
 import io.claviger.lab.Load;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ public final class WatchLoad {
     private final long turnMillis;
     private final long warmupMillis;
 
-    private WatchLoad(Arguments given) {
+    private WatchLoad(NameValueArguments given) {
         String uri = given.text("claviger");
         int port = Integer.parseInt(given.text("etcd"));
         claviger = () -> new WatchService.OfClaviger(LockClient.connect(uri));
@@ -48,7 +48,7 @@ public final class WatchLoad {
         Load.main(
                 "WatchLoad",
                 "WatchLoad claviger=URI etcd=PORT [server-pid=N] [rounds=10] [measure=MILLIS] [warmup=SECONDS]",
-                () -> new WatchLoad(new Arguments(words))::run);
+                () -> new WatchLoad(new NameValueArguments(words))::run);
     }
 
     private boolean run() throws IOException, InterruptedException {
@@ -97,13 +97,13 @@ public final class WatchLoad {
     private void measureIdle() throws IOException, InterruptedException {
         List<WatchService> clients =
                 Stream.generate(claviger).limit(IDLE_CONNECTIONS).toList();
-        long before = LiveHeap.of(serverPid);
+        long before = LiveHeapMeter.of(serverPid);
         Semaphore begun = new Semaphore(0);
         for (int i = 0; i < IDLE_WATCHERS; i++) {
             clients.get(i % IDLE_CONNECTIONS).watch("idle/" + i, begun::release, () -> {});
         }
         await(begun, IDLE_WATCHERS);
-        long after = LiveHeap.of(serverPid);
+        long after = LiveHeapMeter.of(serverPid);
         System.out.printf(
                 Locale.ROOT,
                 "%d more idle watchers on %d connections: %d bytes each, %d MiB of live heap in all%n",

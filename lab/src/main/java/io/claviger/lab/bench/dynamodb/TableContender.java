@@ -1,6 +1,6 @@
 package io.claviger.lab.bench.dynamodb;
 
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
 import java.io.IOException;
 import java.util.Random;
@@ -29,7 +29,7 @@ public final class TableContender {
     /** Runs for the given time. The exit status is 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("TableContender", "TableContender at=URI table=NAME as=KIND seconds=N seed=N", () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             TableUnderTest under = TableUnderTest.read(given);
             long seconds = given.number("seconds", 20, 1, 3_600);
             long seed = given.number("seed", 1, 0, Long.MAX_VALUE);

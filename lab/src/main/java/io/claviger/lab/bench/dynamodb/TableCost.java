@@ -1,8 +1,8 @@
 package io.claviger.lab.bench.dynamodb;
 
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import java.io.IOException;
 
 /** Measures the cost of acquiring and releasing a lock without rivals on a DynamoDB table: requests, capacity units and time. */
@@ -14,7 +14,7 @@ public final class TableCost {
     /** Runs the measurement. The exit status is 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("TableCost", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             TableUnderTest under = TableUnderTest.read(given);
             long cycles = given.number("cycles", 500, 1, 1_000_000);
             long warmup = given.number("warmup", 200, 0, 1_000_000);
@@ -34,7 +34,7 @@ public final class TableCost {
             cycle(locks, cycles);
             double micros = (System.nanoTime() - began) / 1e3 / cycles;
             TableMeter.Reading cost = locks.meter().read().since(before);
-            new Result()
+            new BenchmarkResult()
                     .put("as", under.kind().word)
                     .put("cycles", cycles)
                     .put("requests", (double) cost.requests() / cycles)

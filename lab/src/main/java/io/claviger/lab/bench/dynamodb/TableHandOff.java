@@ -1,8 +1,8 @@
 package io.claviger.lab.bench.dynamodb;
 
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -29,7 +29,7 @@ public final class TableHandOff {
     /** Runs the measurement. The exit status is 1 if both processes held the lock at once, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("TableHandOff", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             TableUnderTest under = TableUnderTest.read(given);
             long seconds = given.number("seconds", 20, 1, 3_600);
             String out = given.text("out", "");
@@ -65,7 +65,7 @@ public final class TableHandOff {
         }
         Histogram latencies = new Histogram(3);
         long violations = pair(all, latencies);
-        new Result()
+        new BenchmarkResult()
                 .put("as", under.kind().word)
                 .put("hand_offs", latencies.getTotalCount())
                 .put("p50_ms", latencies.getValueAtPercentile(50) / 1e6)

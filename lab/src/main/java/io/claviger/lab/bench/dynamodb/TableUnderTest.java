@@ -4,7 +4,7 @@ import io.claviger.dynamodb.DynamoConfig;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
 import io.claviger.dynamodb.TableOptions;
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import java.net.URI;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
@@ -20,7 +20,7 @@ record TableUnderTest(URI endpoint, String table, TableLocks.Kind kind) {
     private static final Region REGION = Region.EU_WEST_1;
 
     /** Reads {@code at=URI}, {@code table=NAME} and {@code as=KIND}. */
-    static TableUnderTest read(Arguments given) {
+    static TableUnderTest read(NameValueArguments given) {
         return new TableUnderTest(
                 URI.create(given.text("at")), given.text("table"), TableLocks.Kind.of(given.text("as")));
     }

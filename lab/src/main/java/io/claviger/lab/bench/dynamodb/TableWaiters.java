@@ -1,8 +1,8 @@
 package io.claviger.lab.bench.dynamodb;
 
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -49,7 +49,7 @@ public final class TableWaiters {
     /** Runs the measurement. The exit status is 1 if two threads held the lock at once, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("TableWaiters", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             TableWaiters waiters = new TableWaiters(
                     TableUnderTest.read(given),
                     given.number("threads", 16, 1, 1_000),
@@ -81,7 +81,7 @@ public final class TableWaiters {
                     .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
             writeNanos = (writeNanos + plainWriteNanos()) / 2;
             double ideal = 1e9 / (holdNanos + 2 * writeNanos);
-            new Result()
+            new BenchmarkResult()
                     .put("as", under.kind().word)
                     .put("threads", threads)
                     .put("plain_write_us", writeNanos / 1e3)

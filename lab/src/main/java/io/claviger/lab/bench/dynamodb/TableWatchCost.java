@@ -4,9 +4,9 @@ import io.claviger.LockChange;
 import io.claviger.LockClient;
 import io.claviger.Watch;
 import io.claviger.dynamodb.DynamoConfig;
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +21,7 @@ public final class TableWatchCost {
     /** Runs the measurement. The exit status is 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("TableWatchCost", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             TableUnderTest under = TableUnderTest.read(given);
             long names = given.number("names", 10_000, 1, 1_000_000);
             String out = given.text("out", "");
@@ -47,7 +47,7 @@ public final class TableWatchCost {
                 CompletableFuture.anyOf(snapshot, watch.ended()).join();
             }
             TableMeter.Reading poll = meter.read().since(before);
-            new Result()
+            new BenchmarkResult()
                     .put("as", under.kind().word)
                     .put("names", names)
                     .put("requests_per_poll", poll.requests())

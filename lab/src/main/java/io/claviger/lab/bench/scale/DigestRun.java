@@ -7,9 +7,9 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
@@ -24,7 +24,7 @@ public final class DigestRun {
     /** Runs the measurement. The exit status is 1 if the nodes were not equal or a lock was lost, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("DigestRun", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             int port = (int) given.number("port", 0, 1, 65_535);
             int size = (int) given.number("size", 1_000_000, 1_000, 1_000_000);
             given.finish();
@@ -47,7 +47,7 @@ public final class DigestRun {
                         other.during(() -> verdict.set(admin.compareStates().verdict()));
                 Bystander.Times idle = other.during(() -> Thread.sleep((long) (check.seconds() * 1_000)));
                 boolean isEqual = verdict.get() == Verdict.EQUAL;
-                new Result()
+                new BenchmarkResult()
                         .put("size", size)
                         .put("check_s", check.seconds())
                         .put("check_wait_s", check.longestWaitSeconds())

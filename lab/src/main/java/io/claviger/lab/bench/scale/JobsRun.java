@@ -6,9 +6,9 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import io.claviger.once.Occurrence;
 import java.io.IOException;
 import java.io.InputStream;
@@ -35,7 +35,7 @@ public final class JobsRun {
     private final int others;
     private final int rounds;
 
-    private JobsRun(Arguments given) {
+    private JobsRun(NameValueArguments given) {
         program = given.text("program", "claviger");
         pid = given.number("pid", 0, 1, Integer.MAX_VALUE);
         port = (int) given.number("port", 0, 1, 65_535);
@@ -48,7 +48,7 @@ public final class JobsRun {
 
     /** Runs the measurement. It fails if an answer lacks a job, or the other client has lost its lock. */
     public static void main(String[] words) {
-        Load.main("JobsRun", USAGE, () -> new JobsRun(new Arguments(words))::measure);
+        Load.main("JobsRun", USAGE, () -> new JobsRun(new NameValueArguments(words))::measure);
     }
 
     private boolean measure() throws IOException, InterruptedException {
@@ -114,7 +114,7 @@ public final class JobsRun {
             elapsed[round] = times.seconds();
             wait = Math.max(wait, times.longestWaitSeconds());
         }
-        new Result()
+        new BenchmarkResult()
                 .put("runs", runs)
                 .put("what", what)
                 .put("first_server_cpu_s", cpu[0])

@@ -9,7 +9,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -35,13 +35,13 @@ final class ListingsRun {
     /** With names of this length, a scan of the jobs keeps a few thousand. */
     private static final String JOB = "job-" + "x".repeat(200) + "-";
 
-    private final Result figures;
+    private final BenchmarkResult figures;
     private final int http;
     private final int locks;
     private final int jobs;
     private final SplittableRandom keys = new SplittableRandom(1);
 
-    ListingsRun(Result figures, int http, int size) {
+    ListingsRun(BenchmarkResult figures, int http, int size) {
         this.figures = figures;
         this.http = http;
         this.locks = size / 5 * 2;

@@ -6,10 +6,10 @@ import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.lab.Arguments;
-import io.claviger.lab.LiveHeap;
+import io.claviger.lab.NameValueArguments;
+import io.claviger.lab.LiveHeapMeter;
 import io.claviger.lab.Load;
-import io.claviger.lab.Result;
+import io.claviger.lab.BenchmarkResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,9 +39,9 @@ public final class ScaleRun {
     private final int http;
     private final int size;
     private final SplittableRandom keys = new SplittableRandom(1);
-    private final Result figures = new Result();
+    private final BenchmarkResult figures = new BenchmarkResult();
 
-    private ScaleRun(Arguments given) {
+    private ScaleRun(NameValueArguments given) {
         program = given.text("program");
         folder = Path.of(given.text("folder"));
         port = (int) given.number("port", 0, 1, 65_535);
@@ -52,7 +52,7 @@ public final class ScaleRun {
     /** Runs the measurement. The exit status is 1 if the other client lost its lock, and 2 for wrong options. */
     public static void main(String[] words) {
         Load.main("ScaleRun", USAGE, () -> {
-            Arguments given = new Arguments(words);
+            NameValueArguments given = new NameValueArguments(words);
             ScaleRun run = new ScaleRun(given);
             String out = given.text("out", "");
             given.finish();
@@ -80,9 +80,9 @@ public final class ScaleRun {
             try (Bystander other = new Bystander(server.url());
                     BulkSession bulk = new BulkSession(port)) {
                 warmUp(other);
-                long emptyBytes = LiveHeap.of(server.pid());
+                long emptyBytes = LiveHeapMeter.of(server.pid());
                 put("growth", other.during(() -> bulk.apply(size, this::acquire, Event.Granted.class)));
-                figures.put("heap_bytes_per_lock", (LiveHeap.of(server.pid()) - emptyBytes) / (double) size);
+                figures.put("heap_bytes_per_lock", (LiveHeapMeter.of(server.pid()) - emptyBytes) / (double) size);
                 putStart("restart", server.restart(), emptySeconds);
                 bulk.reconnect(2);
                 warmUp(other);

@@ -1,6 +1,6 @@
 package io.claviger.lab.bench.text;
 
-import io.claviger.lab.Arguments;
+import io.claviger.lab.NameValueArguments;
 import java.net.InetSocketAddress;
 
 /**
@@ -44,7 +44,7 @@ record LoadOptions(
      * @throws IllegalArgumentException if an argument is unknown, missing or invalid
      */
     static LoadOptions parse(String... arguments) {
-        Arguments given = new Arguments(arguments);
+        NameValueArguments given = new NameValueArguments(arguments);
         LoadOptions options = new LoadOptions(
                 mode(given.text("mode", "")),
                 new InetSocketAddress(given.text("host", "127.0.0.1"), (int) given.number("port", -1, 0, 65_535)),

@@ -1,6 +1,6 @@
 package io.claviger.lab.bench.text;
 
-import io.claviger.lab.CpuUse;
+import io.claviger.lab.CpuUsage;
 import io.claviger.lab.bench.text.LoadOptions.Mode;
 import java.io.IOException;
 
@@ -32,9 +32,9 @@ public final class TextLoad {
             SessionLoad.settle(options);
         }
         LoadTally tally = new LoadTally();
-        CpuUse before = CpuUse.now(options.serverPid());
+        CpuUsage before = CpuUsage.now(options.serverPid());
         long nanos = runOnce(options, options.requests(), tally);
-        CpuUse used = CpuUse.now(options.serverPid()).since(before);
+        CpuUsage used = CpuUsage.now(options.serverPid()).since(before);
         String unit = options.mode() == Mode.ONESHOT ? "cycle" : "op";
         System.out.println(tally.report(unit, options.requests(), nanos, used.clientNanos(), used.serverNanos()));
         return tally.unexpected() + warmup.unexpected();

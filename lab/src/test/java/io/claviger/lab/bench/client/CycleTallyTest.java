@@ -2,8 +2,8 @@ package io.claviger.lab.bench.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.lab.CycleWindow;
-import io.claviger.lab.Result;
+import io.claviger.lab.MeasurementWindow;
+import io.claviger.lab.BenchmarkResult;
 import io.claviger.lab.bench.client.LockService.ThreadLock;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -13,14 +13,14 @@ import org.junit.jupiter.api.Test;
 class CycleTallyTest {
     @Test
     void onlyWhatEndsInTheWindowCounts() {
-        CycleWindow window = new CycleWindow(Long.MAX_VALUE - 5, Long.MAX_VALUE + 5);
+        MeasurementWindow window = new MeasurementWindow(Long.MAX_VALUE - 5, Long.MAX_VALUE + 5);
         assertThat(window.contains(Long.MAX_VALUE - 6)).isFalse();
         assertThat(window.contains(Long.MAX_VALUE - 5)).isTrue();
         assertThat(window.contains(Long.MAX_VALUE + 4)).isTrue();
         assertThat(window.contains(Long.MAX_VALUE + 5)).isFalse();
-        assertThat(window.isOver(Long.MAX_VALUE + 4)).isFalse();
-        assertThat(window.isOver(Long.MAX_VALUE + 5)).isTrue();
-        assertThat(new CycleWindow(0, 1_500_000_000).seconds()).isEqualTo(1.5);
+        assertThat(window.hasEnded(Long.MAX_VALUE + 4)).isFalse();
+        assertThat(window.hasEnded(Long.MAX_VALUE + 5)).isTrue();
+        assertThat(new MeasurementWindow(0, 1_500_000_000).seconds()).isEqualTo(1.5);
     }
 
     @Test
@@ -50,7 +50,7 @@ class CycleTallyTest {
         AtomicInteger held = new AtomicInteger();
         AtomicInteger cycles = new AtomicInteger();
         CycleThread thread = new CycleThread(0, new CountedLock(held, cycles), new Baton(), 0);
-        thread.run(CycleWindow.after(0, 500));
+        thread.run(MeasurementWindow.after(0, 500));
         assertThat(held).hasValue(0);
         assertThat(thread.cycles()).isPositive().isLessThanOrEqualTo(cycles.get());
         assertThat(thread.handOffs.getTotalCount()).isZero();
@@ -63,12 +63,12 @@ class CycleTallyTest {
         slow.releases.recordValueWithCount(1_000, 10);
         fast.releases.recordValueWithCount(2_000, 15);
         CycleTally tally = CycleTally.of(List.of(slow, fast));
-        Result line = new Result();
+        BenchmarkResult line = new BenchmarkResult();
         tally.describeHandOffs(line, 0.5, new Baton());
         assertThat(tally.cycles()).isEqualTo(25);
         assertThat(line.toString())
                 .contains("\"least_cycles\": 10, \"most_cycles\": 15, \"fairness\": 1.500, \"violations\": 0");
-        Result rates = new Result();
+        BenchmarkResult rates = new BenchmarkResult();
         tally.describe(rates, 0.5);
         assertThat(rates.toString()).startsWith("{\"cycles_per_s\": 50.000, ").contains("\"release_max_us\": 2.000");
     }
@@ -78,7 +78,7 @@ class CycleTallyTest {
         CycleThread starved = new CycleThread(0, new CountedLock(), null, 0);
         CycleThread fed = new CycleThread(1, new CountedLock(), null, 0);
         fed.releases.recordValue(1);
-        Result line = new Result();
+        BenchmarkResult line = new BenchmarkResult();
         CycleTally.of(List.of(starved, fed)).describeHandOffs(line, 1, new Baton());
         assertThat(line.toString()).contains("\"fairness\": null");
     }

@@ -13,7 +13,7 @@ import java.nio.file.StandardOpenOption;
 import org.HdrHistogram.Histogram;
 
 /** The figures of one measurement, in the order of the calls. Gson writes them as one line of JSON. */
-public final class Result {
+public final class BenchmarkResult {
     /** The scripts in {@code lab/bench} expect a space after each colon and comma. */
     private static final Gson GSON = new GsonBuilder()
             .setFormattingStyle(FormattingStyle.COMPACT.withSpaceAfterSeparators(true))
@@ -22,25 +22,25 @@ public final class Result {
 
     private final JsonObject figures = new JsonObject();
 
-    public Result put(String name, String value) {
+    public BenchmarkResult put(String name, String value) {
         figures.addProperty(name, value);
         return this;
     }
 
-    public Result put(String name, long value) {
+    public BenchmarkResult put(String name, long value) {
         figures.addProperty(name, value);
         return this;
     }
 
     /** Adds a number, rounded to three decimals. Values that JSON cannot express, such as infinity, become null. */
-    public Result put(String name, double value) {
+    public BenchmarkResult put(String name, double value) {
         figures.addProperty(
                 name, Double.isFinite(value) ? BigDecimal.valueOf(value).setScale(3, RoundingMode.HALF_UP) : null);
         return this;
     }
 
     /** Adds the median, the 99th percentile and the maximum, in microseconds. */
-    public Result put(String name, Histogram latencies) {
+    public BenchmarkResult put(String name, Histogram latencies) {
         return put(name + "_p50_us", latencies.getValueAtPercentile(50) / 1e3)
                 .put(name + "_p99_us", latencies.getValueAtPercentile(99) / 1e3)
                 .put(name + "_max_us", latencies.getMaxValue() / 1e3);

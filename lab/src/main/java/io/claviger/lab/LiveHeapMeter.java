@@ -7,10 +7,10 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /** Measures the heap that is in use after a garbage collection. */
-public final class LiveHeap {
+public final class LiveHeapMeter {
     private static final int COLLECTIONS = 3;
 
-    private LiveHeap() {}
+    private LiveHeapMeter() {}
 
     /** Returns the heap in use by this JVM. Needs the serial collector, which frees all garbage on request. */
     public static long own() {

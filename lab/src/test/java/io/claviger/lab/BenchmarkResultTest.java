@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-class ResultTest {
+class BenchmarkResultTest {
     @Test
     void isOneLineInTheFormThatTheScriptsRead() {
-        Result result = new Result()
+        BenchmarkResult result = new BenchmarkResult()
                 .put("name", "a\"b\n")
                 .put("count", 3)
                 .put("small", 1e-9)

@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Reads the processor time of processes with all their threads, and of the machine. Linux only. */
-final class ProcessCpu {
-    /** The kernel reports processor time to programs in hundredths of a second, independent of its internal clock. */
+/** Reads the CPU time of processes with all their threads, and of the machine. Linux only. */
+final class CpuTimeReader {
+    /** The kernel reports CPU time to programs in hundredths of a second, independent of its internal clock. */
     private static final long NANOS_PER_TICK = 10_000_000;
 
     /**
@@ -21,15 +21,15 @@ final class ProcessCpu {
     /** Columns of the first line of {@code /proc/stat} that count work. The columns between them count idle time. */
     private static final int[] BUSY = {1, 2, 3, 6, 7, 8};
 
-    private ProcessCpu() {}
+    private CpuTimeReader() {}
 
-    /** Returns the processor time of a process without its children, in steps of 10 ms. Returns 0 if it has ended. */
+    /** Returns the CPU time of a process without its children, in steps of 10 ms. Returns 0 if it has ended. */
     static long of(ProcessHandle process) {
         return process.info().totalCpuDuration().map(Duration::toNanos).orElse(0L);
     }
 
     /**
-     * Returns the processor time of a process and its children, running and ended. Returns 0 for the process id 0.
+     * Returns the CPU time of a process and its children, running and ended. Returns 0 for the process id 0.
      *
      * @throws IOException if there is no such process
      */
@@ -42,7 +42,7 @@ final class ProcessCpu {
         // A child that ends just now counts as 0. The next call finds its time in its parent's.
         return of(process)
                 + endedChildrenNanosOf(stat)
-                + process.children().mapToLong(ProcessCpu::of).sum();
+                + process.children().mapToLong(CpuTimeReader::of).sum();
     }
 
     static long endedChildrenNanosOf(String statLine) {
@@ -52,7 +52,7 @@ final class ProcessCpu {
                 * NANOS_PER_TICK;
     }
 
-    /** Returns the processor time of all programs together. */
+    /** Returns the CPU time of all programs together. */
     static long machine() throws IOException {
         return machineNanosOf(Files.readAllLines(Path.of("/proc/stat")).get(0));
     }

@@ -3,8 +3,8 @@ package io.claviger.lab;
 import java.io.IOException;
 
 /** Sends signals to processes. */
-public final class Signals {
-    private Signals() {}
+public final class SignalSender {
+    private SignalSender() {}
 
     /** Sends a signal, such as {@code STOP}. */
     public static void send(String signal, Process process) throws IOException, InterruptedException {

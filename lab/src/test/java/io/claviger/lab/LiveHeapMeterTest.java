@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-class LiveHeapTest {
+class LiveHeapMeterTest {
     @Test
     void theTotalOfAHistogramIsItsBytes() throws IOException {
         String histogram = """
@@ -17,12 +17,12 @@ class LiveHeapTest {
                    2:           100           2400  com.example.Total
                 Total         46438        4457504
                 """;
-        assertThat(LiveHeap.totalOf(histogram)).isEqualTo(4_457_504);
+        assertThat(LiveHeapMeter.totalOf(histogram)).isEqualTo(4_457_504);
     }
 
     @Test
     void aHistogramWithoutTotalIsRefused() {
-        assertThatThrownBy(() -> LiveHeap.totalOf("Unable to attach"))
+        assertThatThrownBy(() -> LiveHeapMeter.totalOf("Unable to attach"))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("Unable to attach");
     }
@@ -30,10 +30,10 @@ class LiveHeapTest {
     @Test
     void whatIsNotInUseDoesNotCount() {
         byte[] garbage = new byte[64 << 20];
-        long withIt = LiveHeap.own();
+        long withIt = LiveHeapMeter.own();
         assertThat(garbage).hasSize(64 << 20);
         garbage = new byte[0];
-        assertThat(withIt - LiveHeap.own()).isGreaterThan(32 << 20);
+        assertThat(withIt - LiveHeapMeter.own()).isGreaterThan(32 << 20);
         assertThat(garbage).isEmpty();
     }
 }

@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** The {@code name=value} arguments of a program. Each is read once. Arguments that are never read are an error. */
-public final class Arguments {
+public final class NameValueArguments {
     private final Map<String, String> given = new HashMap<>();
 
     /**
@@ -12,7 +12,7 @@ public final class Arguments {
      *
      * @throws IllegalArgumentException if an argument does not have the form {@code name=value}
      */
-    public Arguments(String... words) {
+    public NameValueArguments(String... words) {
         for (String word : words) {
             int equals = word.indexOf('=');
             if (equals < 1) {
@@ -22,9 +22,9 @@ public final class Arguments {
         }
     }
 
-    public String text(String name, String absent) {
+    public String text(String name, String defaultValue) {
         String value = given.remove(name);
-        return value == null ? absent : value;
+        return value == null ? defaultValue : value;
     }
 
     /**
@@ -45,9 +45,9 @@ public final class Arguments {
      *
      * @throws IllegalArgumentException if it is not a number or out of range
      */
-    public long number(String name, long absent, long min, long max) {
+    public long number(String name, long defaultValue, long min, long max) {
         String value = given.remove(name);
-        return value == null ? absent : parse(name, value, min, max);
+        return value == null ? defaultValue : parse(name, value, min, max);
     }
 
     /**
