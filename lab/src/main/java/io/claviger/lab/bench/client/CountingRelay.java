@@ -30,9 +30,9 @@ final class CountingRelay implements AutoCloseable {
 
     private final AtomicLong messages = new AtomicLong();
     private final AtomicLong bytes = new AtomicLong();
-    private final AtomicLong answers = new AtomicLong();
+    private final AtomicLong responses = new AtomicLong();
     private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
-    private final ServerSocket door = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
+    private final ServerSocket listener = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
     private final ScheduledExecutorService timer =
             new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
     private final Matcher address;
@@ -53,7 +53,7 @@ final class CountingRelay implements AutoCloseable {
         return to(uri, Duration.ZERO);
     }
 
-    /** Opens a relay that passes each message of a client on after a delay. Messages do not wait for each other. */
+    /** Opens a relay that forwards each message of a client after a delay. Messages do not wait for each other. */
     static CountingRelay to(String uri, Duration delay) throws IOException {
         Matcher address = ADDRESS.matcher(uri);
         if (!address.matches()) {
@@ -68,7 +68,7 @@ final class CountingRelay implements AutoCloseable {
     }
 
     int port() {
-        return door.getLocalPort();
+        return listener.getLocalPort();
     }
 
     long messages() {
@@ -81,7 +81,7 @@ final class CountingRelay implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        door.close();
+        listener.close();
         timer.shutdownNow();
         for (Socket socket : sockets) {
             socket.close();
@@ -90,11 +90,11 @@ final class CountingRelay implements AutoCloseable {
 
     private void accept() throws IOException {
         while (true) {
-            Socket client = kept(door.accept());
+            Socket client = kept(listener.accept());
             Socket server = kept(new Socket());
             server.connect(new InetSocketAddress(address.group(2), Integer.parseInt(address.group(3))));
             daemon(() -> copy(client, server, delay, messages, bytes));
-            daemon(() -> copy(server, client, Duration.ZERO, answers, answers));
+            daemon(() -> copy(server, client, Duration.ZERO, responses, responses));
         }
     }
 
@@ -123,13 +123,13 @@ final class CountingRelay implements AutoCloseable {
         }
     }
 
-    private static void daemon(Copying work) {
+    private static void daemon(CopyTask work) {
         Thread thread = new Thread(untilClosed(work));
         thread.setDaemon(true);
         thread.start();
     }
 
-    private static Runnable untilClosed(Copying work) {
+    private static Runnable untilClosed(CopyTask work) {
         return () -> {
             try {
                 work.run();
@@ -139,7 +139,7 @@ final class CountingRelay implements AutoCloseable {
         };
     }
 
-    private interface Copying {
+    private interface CopyTask {
         void run() throws IOException;
     }
 }

@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 public final class HolderDeath {
     private static final String USAGE =
             "HolderDeath how=kill|stop at=URI holder-at=URI [lease=0 (ms)] [times=10] [out=FILE]";
-    private static final long PATIENCE_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
 
     /** Long enough for a few renewals, and not a multiple of their interval. */
     private static final long HOLD_MILLIS = 1_300;
@@ -47,9 +47,9 @@ public final class HolderDeath {
     }
 
     /** Runs the experiments. The exit status is 1 if a resumed holder believed that it still held the lock, and 2 for wrong options. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("HolderDeath", USAGE, () -> {
-            NameValueArguments given = new NameValueArguments(words);
+            NameValueArguments given = new NameValueArguments(args);
             String how = how(given.text("how"));
             String at = given.text("at");
             HolderOptions holder =
@@ -72,11 +72,11 @@ public final class HolderDeath {
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         try (LockClient client = LockClient.connect(at)) {
             client.lock(holder.name()).acquire().release();
-            boolean sound = true;
+            boolean passed = true;
             for (long i = 0; i < times; i++) {
-                sound &= once(client);
+                passed &= once(client);
             }
-            return sound;
+            return passed;
         }
     }
 
@@ -85,9 +85,9 @@ public final class HolderDeath {
         Process process = new ProcessBuilder(holder.command())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
-        try (BufferedReader says =
+        try (BufferedReader output =
                 new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
-            expect(says, MortalHolder.HELD);
+            expect(output, MortalHolder.HELD);
             CompletableFuture<Lease> waiting = client.lock(holder.name()).acquireAsync();
             TimeUnit.MILLISECONDS.sleep(HOLD_MILLIS);
             if (waiting.isDone()) {
@@ -95,25 +95,25 @@ public final class HolderDeath {
             }
             long from = System.nanoTime();
             signal(process);
-            Lease lease = waiting.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            Lease lease = waiting.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             BenchmarkResult line = new BenchmarkResult()
                     .put("how", how)
                     .put("lease_ms", holder.leaseMillis())
                     .put("granted_after_ms", (System.nanoTime() - from) / 1e6);
-            boolean sound = how.equals("kill") || resume(process, says, line);
+            boolean passed = how.equals("kill") || resume(process, output, line);
             lease.release();
             line.print(out);
-            return sound;
+            return passed;
         } finally {
             process.destroyForcibly().waitFor();
         }
     }
 
     /** Resumes the stopped process, which has lost the lock by now, and reads its report. */
-    private static boolean resume(Process process, BufferedReader says, BenchmarkResult line)
+    private static boolean resume(Process process, BufferedReader output, BenchmarkResult line)
             throws IOException, InterruptedException {
         SignalSender.send("CONT", process);
-        Matcher verdict = VERDICT.matcher(expect(says, MortalHolder.LOST));
+        Matcher verdict = VERDICT.matcher(expect(output, MortalHolder.LOST));
         if (!verdict.matches()) {
             throw new IOException("the holder's last line is not understood");
         }
@@ -132,8 +132,8 @@ public final class HolderDeath {
         }
     }
 
-    private static String expect(BufferedReader says, String word) throws IOException {
-        for (String line = says.readLine(); line != null; line = says.readLine()) {
+    private static String expect(BufferedReader output, String word) throws IOException {
+        for (String line = output.readLine(); line != null; line = output.readLine()) {
             if (line.startsWith(word + " ")) {
                 return line;
             }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class ManyLocks {
     private static final String USAGE = "ManyLocks at=URI [locks=100000] [lease=0 (ms, 0 = none)] [in-flight=1000]"
             + " [watch=0 (ms)] [relay=0|1] [server-pid=N] [out=FILE]";
-    private static final long PATIENCE_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
     private static final int WARM_UP_SHARE = 5;
     private static final int PROBES = 100;
 
@@ -43,9 +43,9 @@ public final class ManyLocks {
     }
 
     /** Runs the load. The exit status is 1 if a lock was lost, and 2 for wrong options. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("ManyLocks", USAGE, () -> {
-            NameValueArguments given = new NameValueArguments(words);
+            NameValueArguments given = new NameValueArguments(args);
             String at = given.text("at");
             int locks = (int) given.number("locks", 100_000, 1, 10_000_000);
             long lease = given.number("lease", 0, 0, 3_600_000);
@@ -89,23 +89,23 @@ public final class ManyLocks {
 
     private List<Lease> take(LockClient client, String prefix, int count)
             throws InterruptedException, ExecutionException, TimeoutException {
-        List<CompletableFuture<Lease>> asked = new ArrayList<>(count);
+        List<CompletableFuture<Lease>> requests = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            if (!inFlight.tryAcquire(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+            if (!inFlight.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new TimeoutException(window + " requests are not answered");
             }
             CompletableFuture<Lease> request =
                     client.lock(prefix + i, options).acquireAsync().whenComplete((lease, failed) -> inFlight.release());
-            asked.add(request);
+            requests.add(request);
         }
         List<Lease> held = new ArrayList<>(count);
-        for (CompletableFuture<Lease> request : asked) {
-            held.add(request.get(PATIENCE_SECONDS, TimeUnit.SECONDS));
+        for (CompletableFuture<Lease> request : requests) {
+            held.add(request.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
         }
         return held;
     }
 
-    /** Holds the locks for a while, and reports the messages and the processor time that this takes. */
+    /** Holds the locks for a while, and reports the messages and the CPU time that this takes. */
     private static void watch(BenchmarkResult line, @Nullable CountingRelay relay, long millis, long serverPid)
             throws IOException, InterruptedException {
         if (millis == 0) {

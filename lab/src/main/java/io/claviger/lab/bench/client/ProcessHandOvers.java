@@ -4,7 +4,7 @@ import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.MeasurementWindow;
 import io.claviger.lab.Load;
 import io.claviger.lab.BenchmarkResult;
-import io.claviger.lab.bench.client.LockService.ThreadLock;
+import io.claviger.lab.bench.client.LockServiceAdapter.ThreadLock;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -17,8 +17,9 @@ import java.nio.channels.FileChannel.MapMode;
 import java.nio.charset.StandardCharsets;
 
 /**
- * One of several processes that take the same lock without pause. A mapped file tells it who held the lock before, and whether another
- * process still holds it. Each line of the standard input has the length of a turn in ms, and is answered with a line of JSON.
+ * One of several processes that take the same lock without pause. A mapped file shows which process held the lock
+ * before, and whether another process still holds it. Each line of the standard input has the length of a measurement
+ * in ms, whose result is printed as a line of JSON.
  */
 public final class ProcessHandOvers {
     private static final String USAGE = "ProcessHandOvers service=claviger|registry at=URL file=FILE";
@@ -27,20 +28,20 @@ public final class ProcessHandOvers {
 
     private ProcessHandOvers() {}
 
-    /** Runs the turns. The exit status is 1 if two processes held the lock at once, and 2 for wrong options. */
-    public static void main(String[] words) {
+    /** Runs the measurements. The exit status is 1 if two processes held the lock at once, and 2 for wrong options. */
+    public static void main(String[] args) {
         Load.main("ProcessHandOvers", USAGE, () -> {
-            NameValueArguments given = new NameValueArguments(words);
+            NameValueArguments given = new NameValueArguments(args);
             String name = given.text("service");
             String address = given.text("at");
             String file = given.text("file");
             given.finish();
-            return () -> runTurns(name, address, file);
+            return () -> runMeasurements(name, address, file);
         });
     }
 
-    private static boolean runTurns(String name, String address, String file) throws IOException, InterruptedException {
-        try (LockService service = LockService.open(name, address);
+    private static boolean runMeasurements(String name, String address, String file) throws IOException, InterruptedException {
+        try (LockServiceAdapter service = LockServiceAdapter.open(name, address);
                 ThreadLock lock = service.open("one");
                 RandomAccessFile shared = new RandomAccessFile(file, "rw")) {
             ByteBuffer holder = shared.getChannel().map(MapMode.READ_WRITE, 0, Long.BYTES);

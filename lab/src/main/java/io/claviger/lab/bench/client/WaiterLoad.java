@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class WaiterLoad {
     private static final String USAGE = "WaiterLoad at=URI [waiters=10000] [names=100] [server-pid=N] [out=FILE]";
-    private static final long PATIENCE_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
     private final LockClient client;
@@ -40,9 +40,9 @@ public final class WaiterLoad {
     }
 
     /** Runs the load. The exit status is 1 if a lock had two holders at once, and 2 for wrong options. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("WaiterLoad", USAGE, () -> {
-            NameValueArguments given = new NameValueArguments(words);
+            NameValueArguments given = new NameValueArguments(args);
             String at = given.text("at");
             int waiters = (int) given.number("waiters", 10_000, 1, 10_000_000);
             int names = (int) given.number("names", 100, 1, 1_000_000);
@@ -101,15 +101,15 @@ public final class WaiterLoad {
     }
 
     /**
-     * Waits until all requests are queued. A client's requests are answered in order, so this tries each lock once more. Each try must
-     * fail, because the lock is held.
+     * Waits until all requests are queued. A client's requests are handled in order, so this tries each lock once more.
+     * Each try must fail, because the lock is held.
      */
     private void awaitQueued(List<CompletableFuture<Lease>> waiting)
             throws InterruptedException, ExecutionException, TimeoutException {
         for (String name : names) {
             if (client.lock(name)
                     .tryAcquireAsync()
-                    .get(PATIENCE_SECONDS, TimeUnit.SECONDS)
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .isPresent()) {
                 throw new IllegalStateException("a held name was granted: " + name);
             }
@@ -126,17 +126,17 @@ public final class WaiterLoad {
         List<CompletableFuture<Void>> done = new ArrayList<>(waiters);
         for (int i = 0; i < waiters; i++) {
             AtomicInteger holders = inside.get(i % names.size());
-            done.add(waiting.get(i).thenCompose(lease -> passOn(lease, holders)));
+            done.add(waiting.get(i).thenCompose(lease -> checkAndRelease(lease, holders)));
         }
         long from = System.nanoTime();
         for (Lease lease : held) {
             done.add(lease.releaseAsync());
         }
-        CompletableFuture.allOf(done.toArray(CompletableFuture<?>[]::new)).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        CompletableFuture.allOf(done.toArray(CompletableFuture<?>[]::new)).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         return System.nanoTime() - from;
     }
 
-    private CompletableFuture<Void> passOn(Lease lease, AtomicInteger holders) {
+    private CompletableFuture<Void> checkAndRelease(Lease lease, AtomicInteger holders) {
         if (holders.incrementAndGet() != 1) {
             violations.incrementAndGet();
         }

@@ -21,12 +21,12 @@ public final class WaitingCalls {
     private static final String NAME = "crowded";
 
     /** A call waits for 30 s at most. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(25);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(25);
 
     private final int port;
     private final long serverPid;
     private final int count;
-    private final List<JsonConnection> connections = new ArrayList<>();
+    private final List<MinimalHttpConnection> connections = new ArrayList<>();
 
     private WaitingCalls(int port, long serverPid, int count) {
         this.port = port;
@@ -35,9 +35,9 @@ public final class WaitingCalls {
     }
 
     /** Runs the measurement. The exit status is 1 if a call did not wait, and 2 for wrong options. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("WaitingCalls", USAGE, () -> {
-            NameValueArguments given = new NameValueArguments(words);
+            NameValueArguments given = new NameValueArguments(args);
             int port = Integer.parseInt(given.text("port"));
             long serverPid = Long.parseLong(given.text("server-pid"));
             int count = (int) given.number("calls", 10_000, 1, 100_000);
@@ -47,16 +47,16 @@ public final class WaitingCalls {
     }
 
     private boolean run() throws IOException, InterruptedException {
-        try (JsonConnection holder = new JsonConnection(port)) {
-            String held = HttpService.newRequest();
-            holder.call("PUT", held, HttpService.terms(NAME)).expect(200);
+        try (MinimalHttpConnection holder = new MinimalHttpConnection(port)) {
+            String held = HttpLockAdapter.newRequest();
+            holder.call("PUT", held, HttpLockAdapter.requestBody(NAME)).expect(200);
             long emptyBytes = LiveHeapMeter.of(serverPid);
             long began = System.nanoTime();
             for (int i = 0; i < count; i++) {
-                connections.add(new JsonConnection(port));
-                connections.get(i).send("PUT", HttpService.newRequest(), HttpService.terms(NAME));
+                connections.add(new MinimalHttpConnection(port));
+                connections.get(i).send("PUT", HttpLockAdapter.newRequest(), HttpLockAdapter.requestBody(NAME));
             }
-            Map<String, Integer> answered = awaitQueue(holder, began);
+            Map<String, Integer> responseCounts = awaitQueue(holder, began);
             double seconds = (System.nanoTime() - began) / 1e9;
             long waitingBytes = LiveHeapMeter.of(serverPid);
             holder.call("POST", held + "/renew", "").expect(200);
@@ -66,42 +66,42 @@ public final class WaitingCalls {
                     .put("queued_after_s", seconds)
                     .put("heap_mib", waitingBytes / (double) (1 << 20))
                     .put("bytes_per_call", (waitingBytes - emptyBytes) / count));
-            answered.forEach((answer, calls) -> System.err.println(calls + " calls got " + answer));
-            return answered.isEmpty();
+            responseCounts.forEach((description, calls) -> System.err.println(calls + " calls got " + description));
+            return responseCounts.isEmpty();
         } finally {
-            connections.forEach(JsonConnection::close);
+            connections.forEach(MinimalHttpConnection::close);
         }
     }
 
-    /** Waits until each call is in the queue or has an answer. Returns how often each answer came. */
-    private Map<String, Integer> awaitQueue(JsonConnection holder, long began)
+    /** Waits until each call is in the queue or has a response. Returns how often each response came. */
+    private Map<String, Integer> awaitQueue(MinimalHttpConnection holder, long began)
             throws IOException, InterruptedException {
-        Map<String, Integer> answered = new TreeMap<>();
+        Map<String, Integer> responseCounts = new TreeMap<>();
         while (queued(holder) < connections.size()) {
-            if (System.nanoTime() - began > PATIENCE_NANOS) {
+            if (System.nanoTime() - began > TIMEOUT_NANOS) {
                 throw new IllegalStateException(
-                        "only " + queued(holder) + " calls have reached the queue: " + answered);
+                        "only " + queued(holder) + " calls have reached the queue: " + responseCounts);
             }
             TimeUnit.MILLISECONDS.sleep(100);
-            removeAnswered(answered);
+            removeCompleted(responseCounts);
         }
-        removeAnswered(answered);
-        return answered;
+        removeCompleted(responseCounts);
+        return responseCounts;
     }
 
-    private void removeAnswered(Map<String, Integer> answered) throws IOException {
+    private void removeCompleted(Map<String, Integer> responseCounts) throws IOException {
         for (int i = connections.size() - 1; i >= 0; i--) {
-            if (connections.get(i).hasReply()) {
-                try (JsonConnection done = connections.remove(i)) {
-                    JsonConnection.Reply reply = done.receive();
-                    answered.merge(reply.status() + " " + reply.body().strip(), 1, Integer::sum);
+            if (connections.get(i).hasResponse()) {
+                try (MinimalHttpConnection done = connections.remove(i)) {
+                    MinimalHttpConnection.Response response = done.receive();
+                    responseCounts.merge(response.status() + " " + response.body().strip(), 1, Integer::sum);
                 }
             }
         }
     }
 
-    private static int queued(JsonConnection holder) {
-        JsonConnection.Reply busy = holder.call("PUT", HttpService.newRequest(), "{\"name\":\"" + NAME + "\"}");
+    private static int queued(MinimalHttpConnection holder) {
+        MinimalHttpConnection.Response busy = holder.call("PUT", HttpLockAdapter.newRequest(), "{\"name\":\"" + NAME + "\"}");
         return JsonParser.parseString(busy.expect(423))
                 .getAsJsonObject()
                 .get("waiting")

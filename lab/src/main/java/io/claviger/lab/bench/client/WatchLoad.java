@@ -15,40 +15,43 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Measures the time from the start of a write to the call of its last watcher, in turns with etcd, and the memory of idle watchers. */
+/**
+ * Measures the time from the start of a write to the call of its last watcher, alternating with etcd, and the memory of
+ * idle watchers.
+ */
 public final class WatchLoad {
-    private static final long PATIENCE_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
     private static final int IDLE_WATCHERS = 10_000;
     private static final int IDLE_CONNECTIONS = 100;
 
     /** Lets the service finish the previous write, so that each time is that of an idle service. */
     private static final long PAUSE_NANOS = 5_000_000;
 
-    private final Supplier<WatchService> claviger;
-    private final Supplier<WatchService> etcd;
+    private final Supplier<WatchServiceAdapter> claviger;
+    private final Supplier<WatchServiceAdapter> etcd;
     private final long serverPid;
     private final int rounds;
-    private final long turnMillis;
+    private final long measureMillis;
     private final long warmupMillis;
 
     private WatchLoad(NameValueArguments given) {
         String uri = given.text("claviger");
         int port = Integer.parseInt(given.text("etcd"));
-        claviger = () -> new WatchService.OfClaviger(LockClient.connect(uri));
-        etcd = () -> new EtcdWatches(port);
+        claviger = () -> new WatchServiceAdapter.ClavigerWatchAdapter(LockClient.connect(uri));
+        etcd = () -> new EtcdWatchAdapter(port);
         serverPid = given.number("server-pid", 0, 0, Long.MAX_VALUE);
         rounds = (int) given.number("rounds", 10, 1, 10_000);
-        turnMillis = given.number("measure", 500, 1, 600_000);
+        measureMillis = given.number("measure", 500, 1, 600_000);
         warmupMillis = TimeUnit.SECONDS.toMillis(given.number("warmup", 10, 0, 3_600));
         given.finish();
     }
 
     /** Prints the table. The exit status is 1 if a watcher has missed a write. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main(
                 "WatchLoad",
                 "WatchLoad claviger=URI etcd=PORT [server-pid=N] [rounds=10] [measure=MILLIS] [warmup=SECONDS]",
-                () -> new WatchLoad(new NameValueArguments(words))::run);
+                () -> new WatchLoad(new NameValueArguments(args))::run);
     }
 
     private boolean run() throws IOException, InterruptedException {
@@ -62,16 +65,16 @@ public final class WatchLoad {
     }
 
     private void compare(int watchers, int connections) throws IOException, InterruptedException {
-        Audience ours = new Audience(claviger, watchers, connections);
-        Audience theirs = new Audience(etcd, watchers, connections);
-        ours.turn(warmupMillis, 0);
-        theirs.turn(warmupMillis, 0);
+        WatcherGroup ours = new WatcherGroup(claviger, watchers, connections);
+        WatcherGroup theirs = new WatcherGroup(etcd, watchers, connections);
+        ours.measureWrites(warmupMillis, 0);
+        theirs.measureWrites(warmupMillis, 0);
         List<Double> ourTimes = new ArrayList<>();
         List<Double> theirTimes = new ArrayList<>();
         List<Double> ratios = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
-            List<Double> our = ours.turn(turnMillis, PAUSE_NANOS);
-            List<Double> their = theirs.turn(turnMillis, PAUSE_NANOS);
+            List<Double> our = ours.measureWrites(measureMillis, PAUSE_NANOS);
+            List<Double> their = theirs.measureWrites(measureMillis, PAUSE_NANOS);
             ourTimes.addAll(our);
             theirTimes.addAll(their);
             ratios.add(percentile(our, 50) / percentile(their, 50));
@@ -95,7 +98,7 @@ public final class WatchLoad {
     }
 
     private void measureIdle() throws IOException, InterruptedException {
-        List<WatchService> clients =
+        List<WatchServiceAdapter> clients =
                 Stream.generate(claviger).limit(IDLE_CONNECTIONS).toList();
         long before = LiveHeapMeter.of(serverPid);
         Semaphore begun = new Semaphore(0);
@@ -114,24 +117,24 @@ public final class WatchLoad {
     }
 
     private static void await(Semaphore calls, int count) throws IOException, InterruptedException {
-        if (!calls.tryAcquire(count, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-            throw new IOException("a watcher was not called within " + PATIENCE_SECONDS + " s");
+        if (!calls.tryAcquire(count, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            throw new IOException("a watcher was not called within " + TIMEOUT_SECONDS + " s");
         }
     }
 
     /** The watchers of one key, and its writer, which has a connection of its own. */
-    private static final class Audience {
-        private final WatchService writer;
+    private static final class WatcherGroup {
+        private final WatchServiceAdapter writer;
         private final String key;
         private final AtomicLong calls = new AtomicLong();
         private final Semaphore allCalled = new Semaphore(0);
         private volatile long lastCallNanos;
 
-        Audience(Supplier<WatchService> service, int watchers, int connections)
+        WatcherGroup(Supplier<WatchServiceAdapter> service, int watchers, int connections)
                 throws IOException, InterruptedException {
             writer = service.get();
             key = "config/" + watchers + "/" + connections;
-            List<WatchService> clients =
+            List<WatchServiceAdapter> clients =
                     Stream.generate(service).limit(connections).toList();
             Semaphore begun = new Semaphore(0);
             for (int i = 0; i < watchers; i++) {
@@ -146,7 +149,7 @@ public final class WatchLoad {
         }
 
         /** Writes for a while, and returns the milliseconds of each write. */
-        List<Double> turn(long millis, long pauseNanos) throws IOException, InterruptedException {
+        List<Double> measureWrites(long millis, long pauseNanos) throws IOException, InterruptedException {
             List<Double> times = new ArrayList<>();
             long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
             do {

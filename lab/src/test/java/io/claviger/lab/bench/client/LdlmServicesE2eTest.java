@@ -3,7 +3,7 @@ package io.claviger.lab.bench.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.claviger.lab.bench.client.LockService.ThreadLock;
+import io.claviger.lab.bench.client.LockServiceAdapter.ThreadLock;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import java.io.IOException;
@@ -22,13 +22,13 @@ class LdlmServicesE2eTest {
     @Tag("full")
     void locksAndUnlocksFollowEachOther(String service, String front) throws Exception {
         try (ClavigerServer server = start();
-                Connections connections = new Connections(service, port(server, front))) {
+                ClientsByLatency connections = new ClientsByLatency(service, port(server, front))) {
             // The first call of a cold server can outlast the whole measurement.
             try (ThreadLock first = connections.at(0).open("first")) {
                 first.acquire();
                 first.release();
             }
-            CycleTurn turn = CycleTurn.parse("names=own threads=4 settle=100 measure=2000");
+            CycleSettings turn = CycleSettings.parse("names=own threads=4 settle=100 measure=2000");
             assertThat(new CycleLoad(service, connections, List.of(0L))
                             .measure(turn)
                             .toString())
@@ -44,7 +44,7 @@ class LdlmServicesE2eTest {
     @Tag("full")
     void aRefusalIsAFailure(String service, String front) throws Exception {
         try (ClavigerServer server = start();
-                LockService client = LockService.open(service, port(server, front));
+                LockServiceAdapter client = LockServiceAdapter.open(service, port(server, front));
                 ThreadLock unnamed = client.open("");
                 ThreadLock lock = client.open("job")) {
             assertThatThrownBy(unnamed::acquire).hasMessageStartingWith("the server has refused to lock");
@@ -57,7 +57,7 @@ class LdlmServicesE2eTest {
     @Test
     void aServerThatClosesIsAFailure() throws Exception {
         try (ServerSocket closing = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-                LockService client = new LdlmRestService(closing.getLocalPort())) {
+                LockServiceAdapter client = new LdlmRestLockAdapter(closing.getLocalPort())) {
             Thread acceptor = new Thread(() -> closeAll(closing));
             acceptor.setDaemon(true);
             acceptor.start();
@@ -67,7 +67,7 @@ class LdlmServicesE2eTest {
 
     @Test
     void anUnknownProtocolIsNamed() {
-        assertThatThrownBy(() -> LockService.open("ldlm-text", "1"))
+        assertThatThrownBy(() -> LockServiceAdapter.open("ldlm-text", "1"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContainingAll("ldlm-grpc, ldlm-rest", "not 'ldlm-text'");
     }

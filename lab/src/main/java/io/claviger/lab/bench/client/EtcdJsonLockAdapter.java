@@ -8,16 +8,16 @@ import java.util.Base64;
  * The lock service of etcd, through its JSON gateway. Each thread has a connection, and one lease for all its acquisitions.
  * So a cycle has two calls, as with Claviger.
  */
-record EtcdJsonService(int port) implements LockService {
+record EtcdJsonLockAdapter(int port) implements LockServiceAdapter {
 
-    private static String post(JsonConnection connection, String path, String body, String field) {
-        String answer = connection.call("POST", path, body).expect(200);
-        return JsonParser.parseString(answer).getAsJsonObject().get(field).toString();
+    private static String post(MinimalHttpConnection connection, String path, String body, String field) {
+        String response = connection.call("POST", path, body).expect(200);
+        return JsonParser.parseString(response).getAsJsonObject().get(field).toString();
     }
 
     @Override
     public ThreadLock open(String name) {
-        JsonConnection connection = new JsonConnection(port);
+        MinimalHttpConnection connection = new MinimalHttpConnection(port);
         String lease = post(connection, "/v3/lease/grant", "{\"TTL\":600}", "ID");
         String encoded = Base64.getEncoder().encodeToString(name.getBytes(StandardCharsets.UTF_8));
         String lock = "{\"name\":\"" + encoded + "\",\"lease\":" + lease + "}";

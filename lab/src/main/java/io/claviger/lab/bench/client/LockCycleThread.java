@@ -1,25 +1,25 @@
 package io.claviger.lab.bench.client;
 
 import io.claviger.lab.MeasurementWindow;
-import io.claviger.lab.bench.client.LockService.ThreadLock;
+import io.claviger.lab.bench.client.LockServiceAdapter.ThreadLock;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /** A thread that acquires and releases a lock until the measurement ends, and counts the cycles. */
-final class CycleThread {
+final class LockCycleThread {
     final Histogram acquires = new Histogram(3);
     final Histogram releases = new Histogram(3);
     final Histogram handOffs = new Histogram(3);
     private final int number;
     private final ThreadLock lock;
-    private final @Nullable Baton baton;
+    private final @Nullable HandOffTracker handOffTracker;
     private final long workMillis;
 
-    CycleThread(int number, ThreadLock lock, @Nullable Baton baton, long workMillis) {
+    LockCycleThread(int number, ThreadLock lock, @Nullable HandOffTracker handOffTracker, long workMillis) {
         this.workMillis = workMillis;
         this.number = number;
         this.lock = lock;
-        this.baton = baton;
+        this.handOffTracker = handOffTracker;
     }
 
     long cycles() {
@@ -29,17 +29,17 @@ final class CycleThread {
     void run(MeasurementWindow window) throws InterruptedException {
         long end = System.nanoTime();
         while (!window.hasEnded(end)) {
-            long asked = System.nanoTime();
+            long requestedNanos = System.nanoTime();
             lock.acquire();
-            long got = System.nanoTime();
-            long handOff = baton == null ? -1 : baton.taken(number, asked, got);
+            long grantedNanos = System.nanoTime();
+            long handOff = handOffTracker == null ? -1 : handOffTracker.taken(number, requestedNanos, grantedNanos);
             work();
-            long given = baton == null ? System.nanoTime() : baton.released(number);
+            long releasedNanos = handOffTracker == null ? System.nanoTime() : handOffTracker.released(number);
             lock.release();
             end = System.nanoTime();
             if (window.contains(end)) {
-                acquires.recordValue(got - asked);
-                releases.recordValue(end - given);
+                acquires.recordValue(grantedNanos - requestedNanos);
+                releases.recordValue(end - releasedNanos);
                 if (handOff >= 0) {
                     handOffs.recordValue(handOff);
                 }

@@ -9,7 +9,7 @@ import redis.clients.jedis.params.SetParams;
  * The lock that the Redis documentation describes for a single server: {@code SET NX PX}, and a script that deletes the key if it still has
  * the owner's value. Each thread has a connection of its own. There is no queue, so waiting clients poll.
  */
-final class RedisService implements LockService {
+final class RedisLockAdapter implements LockServiceAdapter {
     private static final int LEASE_MILLIS = 30_000;
     private static final int POLL_MILLIS = 10;
     private static final String COMPARE_AND_DELETE = """
@@ -21,13 +21,13 @@ final class RedisService implements LockService {
 
     private final int port;
 
-    RedisService(int port) {
+    RedisLockAdapter(int port) {
         this.port = port;
     }
 
     @Override
     public ThreadLock open(String name) {
-        return new Held(new Jedis("127.0.0.1", port), name);
+        return new RedisThreadLock(new Jedis("127.0.0.1", port), name);
     }
 
     @Override
@@ -35,7 +35,7 @@ final class RedisService implements LockService {
         // Nothing to close: each thread's lock has closed its own connection.
     }
 
-    private static final class Held implements ThreadLock {
+    private static final class RedisThreadLock implements ThreadLock {
         private final Jedis connection;
         private final String name;
         private final String script;
@@ -44,7 +44,7 @@ final class RedisService implements LockService {
         private final List<String> values = List.of(owner);
         private final SetParams ifFree = SetParams.setParams().nx().px(LEASE_MILLIS);
 
-        Held(Jedis connection, String name) {
+        RedisThreadLock(Jedis connection, String name) {
             this.connection = connection;
             this.name = name;
             this.keys = List.of(name);

@@ -14,7 +14,7 @@ import java.util.Map;
  * LDLM's REST API, on Claviger or on LDLM's own server. Each thread has a session, and all share a pool of connections. The API cannot
  * wait for a lock, so each thread needs its own name.
  */
-final class LdlmRestService implements LockService {
+final class LdlmRestLockAdapter implements LockServiceAdapter {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Gson GSON = new Gson();
 
@@ -24,7 +24,7 @@ final class LdlmRestService implements LockService {
 
     private record Response(boolean locked, boolean unlocked, String key) {}
 
-    LdlmRestService(int port) {
+    LdlmRestLockAdapter(int port) {
         server = URI.create("http://127.0.0.1:" + port);
     }
 

@@ -16,7 +16,7 @@ import io.grpc.stub.ClientCalls;
  * The lock service of etcd, which {@code jetcd} uses too. All threads share a connection, and each has a lease. The three messages are
  * written by the numbers of their fields, so no generated code is needed.
  */
-final class EtcdService implements LockService {
+final class EtcdLockAdapter implements LockServiceAdapter {
     private static final long LEASE_SECONDS = 600;
     private static final MethodDescriptor<Empty, Empty> GRANT_LEASE = method("etcdserverpb.Lease/LeaseGrant");
     private static final MethodDescriptor<Empty, Empty> LOCK = method("v3lockpb.Lock/Lock");
@@ -27,7 +27,7 @@ final class EtcdService implements LockService {
 
     private final ManagedChannel channel;
 
-    EtcdService(int port) {
+    EtcdLockAdapter(int port) {
         channel = Grpc.newChannelBuilderForAddress("127.0.0.1", port, InsecureChannelCredentials.create())
                 .directExecutor()
                 .build();

@@ -7,20 +7,20 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 
 /** PostgreSQL's session-level advisory locks. Each thread has a connection, and so a server process, of its own. */
-final class PostgresService implements LockService {
+final class PostgresLockAdapter implements LockServiceAdapter {
     /** The server prepares statements on their first use, so warm-up and measurement run the same code. */
     private static final String PREPARE_AT_ONCE = "prepareThreshold=1";
 
     private final String url;
 
-    PostgresService(String url) {
+    PostgresLockAdapter(String url) {
         this.url = url + (url.contains("?") ? "&" : "?") + PREPARE_AT_ONCE;
     }
 
     @Override
     public ThreadLock open(String name) {
         try {
-            return new Held(DriverManager.getConnection(url), name);
+            return new AdvisoryThreadLock(DriverManager.getConnection(url), name);
         } catch (SQLException failed) {
             throw new IllegalStateException(failed);
         }
@@ -31,12 +31,12 @@ final class PostgresService implements LockService {
         // Nothing to close: each thread's lock has closed its own connection.
     }
 
-    private static final class Held implements ThreadLock {
+    private static final class AdvisoryThreadLock implements ThreadLock {
         private final Connection connection;
         private final PreparedStatement lock;
         private final PreparedStatement unlock;
 
-        Held(Connection connection, String name) throws SQLException {
+        AdvisoryThreadLock(Connection connection, String name) throws SQLException {
             this.connection = connection;
             lock = connection.prepareStatement("select pg_advisory_lock(hashtextextended(?, 0))");
             unlock = connection.prepareStatement("select pg_advisory_unlock(hashtextextended(?, 0))");

@@ -14,24 +14,24 @@ import java.util.Locale;
  * An HTTP/1.1 connection to a port on loopback, for bodies in ASCII. The JDK's clients would take more CPU time than the
  * servers that they measure. Not thread-safe.
  */
-final class JsonConnection implements AutoCloseable {
+final class MinimalHttpConnection implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 60_000;
     private static final String LENGTH = "content-length:";
 
     private final Socket socket;
     private final InputStream in;
 
-    record Reply(int status, String body) {
+    record Response(int status, String body) {
         /** Returns the body, or fails if the status is another. */
-        String expect(int wanted) {
-            if (status != wanted) {
-                throw new IllegalStateException("expected status " + wanted + ", but got " + status + ": " + body);
+        String expect(int expectedStatus) {
+            if (status != expectedStatus) {
+                throw new IllegalStateException("expected status " + expectedStatus + ", but got " + status + ": " + body);
             }
             return body;
         }
     }
 
-    JsonConnection(int port) {
+    MinimalHttpConnection(int port) {
         try {
             socket = new Socket(InetAddress.getLoopbackAddress(), port);
             socket.setTcpNoDelay(true);
@@ -42,7 +42,7 @@ final class JsonConnection implements AutoCloseable {
         }
     }
 
-    Reply call(String method, String path, String body) {
+    Response call(String method, String path, String body) {
         send(method, path, body);
         return receive();
     }
@@ -57,11 +57,11 @@ final class JsonConnection implements AutoCloseable {
         }
     }
 
-    boolean hasReply() throws IOException {
+    boolean hasResponse() throws IOException {
         return in.available() > 0;
     }
 
-    Reply receive() {
+    Response receive() {
         try {
             int status = Integer.parseInt(line().split(" ", 3)[1]);
             int length = 0;
@@ -73,7 +73,7 @@ final class JsonConnection implements AutoCloseable {
                     length = Integer.parseInt(lower.substring(LENGTH.length()).strip());
                 }
             }
-            return new Reply(status, chunked ? chunks() : text(length));
+            return new Response(status, chunked ? chunks() : text(length));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

@@ -3,31 +3,31 @@ package io.claviger.lab.bench.client;
 import java.util.UUID;
 
 /** Claviger's HTTP API. Each thread has a connection, and each acquisition a new id. */
-record HttpService(int port) implements LockService {
+record HttpLockAdapter(int port) implements LockServiceAdapter {
 
     static String newRequest() {
         return "/api/v1/requests/" + UUID.randomUUID();
     }
 
-    static String terms(String name) {
+    static String requestBody(String name) {
         return "{\"name\":\"" + name + "\",\"ttl_seconds\":600,\"wait_seconds\":30}";
     }
 
     @Override
     public ThreadLock open(String name) {
-        JsonConnection connection = new JsonConnection(port);
-        String terms = terms(name);
+        MinimalHttpConnection connection = new MinimalHttpConnection(port);
+        String requestBody = requestBody(name);
         return new ThreadLock() {
             private String request = "";
 
             @Override
             public void acquire() {
                 request = newRequest();
-                JsonConnection.Reply reply = connection.call("PUT", request, terms);
-                while (reply.status() == 429) {
-                    reply = connection.call("PUT", request, terms);
+                MinimalHttpConnection.Response response = connection.call("PUT", request, requestBody);
+                while (response.status() == 429) {
+                    response = connection.call("PUT", request, requestBody);
                 }
-                reply.expect(200);
+                response.expect(200);
             }
 
             @Override

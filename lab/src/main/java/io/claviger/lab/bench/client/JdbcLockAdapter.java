@@ -16,36 +16,36 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 
 /** The locks of other libraries in a database, each with its defaults and a pool that has a connection for every thread. */
-final class JdbcPeers implements LockService {
+final class JdbcLockAdapter implements LockServiceAdapter {
     private static final int CONNECTIONS = 16;
 
     private final HikariDataSource pool;
     private final Function<String, ThreadLock> locks;
 
-    private JdbcPeers(HikariDataSource pool, Function<String, ThreadLock> locks) {
+    private JdbcLockAdapter(HikariDataSource pool, Function<String, ThreadLock> locks) {
         this.pool = pool;
         this.locks = locks;
     }
 
     /** Opens ShedLock's JDBC provider, with the database's clock as its manual recommends. It cannot wait for a lock. */
-    static LockService shedLock(String url) {
+    static LockServiceAdapter shedLock(String url) {
         HikariDataSource pool = pool(url);
         LockProvider provider = new JdbcTemplateLockProvider(JdbcTemplateLockProvider.Configuration.builder()
                 .withJdbcTemplate(new JdbcTemplate(pool))
                 .usingDbTime()
                 .build());
-        return new JdbcPeers(pool, name -> new Shed(provider, name));
+        return new JdbcLockAdapter(pool, name -> new ShedLockThreadLock(provider, name));
     }
 
     /** Opens Spring Integration's {@code JdbcLockRegistry}. */
-    static LockService registry(String url) {
+    static LockServiceAdapter registry(String url) {
         HikariDataSource pool = pool(url);
         DefaultLockRepository repository = new DefaultLockRepository(pool);
         repository.setTransactionManager(new DataSourceTransactionManager(pool));
         repository.afterPropertiesSet();
         repository.afterSingletonsInstantiated();
         JdbcLockRegistry registry = new JdbcLockRegistry(repository);
-        return new JdbcPeers(pool, name -> new Registered(registry.obtain(name)));
+        return new JdbcLockAdapter(pool, name -> new RegistryThreadLock(registry.obtain(name)));
     }
 
     private static HikariDataSource pool(String url) {
@@ -66,12 +66,12 @@ final class JdbcPeers implements LockService {
         pool.close();
     }
 
-    private static final class Shed implements ThreadLock {
+    private static final class ShedLockThreadLock implements ThreadLock {
         private final LockProvider provider;
         private final String name;
         private Optional<SimpleLock> held = Optional.empty();
 
-        Shed(LockProvider provider, String name) {
+        ShedLockThreadLock(LockProvider provider, String name) {
             this.provider = provider;
             this.name = name;
         }
@@ -92,7 +92,7 @@ final class JdbcPeers implements LockService {
         public void close() {}
     }
 
-    private record Registered(Lock lock) implements ThreadLock {
+    private record RegistryThreadLock(Lock lock) implements ThreadLock {
         @Override
         public void acquire() throws InterruptedException {
             lock.lockInterruptibly();

@@ -6,16 +6,16 @@ import io.claviger.LockClient;
 import org.jspecify.annotations.Nullable;
 
 /** Claviger's public API, with one client for all threads. */
-final class ClavigerService implements LockService {
+final class ClavigerLockAdapter implements LockServiceAdapter {
     private final LockClient client;
 
-    ClavigerService(String uri) {
+    ClavigerLockAdapter(String uri) {
         client = LockClient.connect(uri);
     }
 
     @Override
     public ThreadLock open(String name) {
-        return new Held(client.lock(name));
+        return new ClavigerThreadLock(client.lock(name));
     }
 
     @Override
@@ -23,11 +23,11 @@ final class ClavigerService implements LockService {
         client.close();
     }
 
-    private static final class Held implements ThreadLock {
+    private static final class ClavigerThreadLock implements ThreadLock {
         private final DistributedLock lock;
         private @Nullable Lease lease;
 
-        Held(DistributedLock lock) {
+        ClavigerThreadLock(DistributedLock lock) {
             this.lock = lock;
         }
 

@@ -5,25 +5,25 @@ import java.util.Collection;
 import org.HdrHistogram.Histogram;
 
 /** The sums over all threads of a measurement. */
-final class CycleTally {
+final class CycleStatistics {
     private final Histogram acquires = new Histogram(3);
     private final Histogram releases = new Histogram(3);
     private final Histogram handOffs = new Histogram(3);
-    private long least = Long.MAX_VALUE;
-    private long most;
+    private long minCycles = Long.MAX_VALUE;
+    private long maxCycles;
 
-    static CycleTally of(Collection<CycleThread> threads) {
-        CycleTally tally = new CycleTally();
-        threads.forEach(tally::add);
-        return tally;
+    static CycleStatistics of(Collection<LockCycleThread> threads) {
+        CycleStatistics statistics = new CycleStatistics();
+        threads.forEach(statistics::add);
+        return statistics;
     }
 
-    private void add(CycleThread thread) {
+    private void add(LockCycleThread thread) {
         acquires.add(thread.acquires);
         releases.add(thread.releases);
         handOffs.add(thread.handOffs);
-        least = Math.min(least, thread.cycles());
-        most = Math.max(most, thread.cycles());
+        minCycles = Math.min(minCycles, thread.cycles());
+        maxCycles = Math.max(maxCycles, thread.cycles());
     }
 
     long cycles() {
@@ -39,12 +39,12 @@ final class CycleTally {
      * Adds the results that exist only if all threads use the same lock. Fairness is the largest number of cycles of any thread, divided by
      * the smallest.
      */
-    void describeHandOffs(BenchmarkResult line, double seconds, Baton baton) {
+    void describeHandOffs(BenchmarkResult line, double seconds, HandOffTracker handOffTracker) {
         line.put("handoffs_per_s", handOffs.getTotalCount() / seconds)
                 .put("handoff", handOffs)
-                .put("least_cycles", least)
-                .put("most_cycles", most)
-                .put("fairness", (double) most / least)
-                .put("violations", baton.violations());
+                .put("least_cycles", minCycles)
+                .put("most_cycles", maxCycles)
+                .put("fairness", (double) maxCycles / minCycles)
+                .put("violations", handOffTracker.violations());
     }
 }

@@ -1,7 +1,10 @@
 package io.claviger.lab.bench.client;
 
-/** A lock service, as the threads of one client process share it. Close it after the locks of its threads. */
-interface LockService extends AutoCloseable {
+/**
+ * Adapts a lock service for the benchmarks. The threads of one client process share it. Close it after the locks of its
+ * threads.
+ */
+interface LockServiceAdapter extends AutoCloseable {
     /** Opens a lock for a single thread. */
     ThreadLock open(String name);
 
@@ -29,19 +32,19 @@ interface LockService extends AutoCloseable {
      * @param address a URI for Claviger, a JDBC URL for PostgreSQL and the last two, a port on 127.0.0.1 for the others
      * @throws IllegalArgumentException if there is no such service
      */
-    static LockService open(String name, String address) {
+    static LockServiceAdapter open(String name, String address) {
         return switch (name) {
-            case "claviger" -> new ClavigerService(address);
-            case "redis" -> new RedisService(Integer.parseInt(address));
-            case "postgres" -> new PostgresService(address);
-            case "etcd" -> new EtcdService(Integer.parseInt(address));
-            case "zookeeper" -> new ZooKeeperService(Integer.parseInt(address));
-            case "http" -> new HttpService(Integer.parseInt(address));
-            case "ldlm-grpc" -> new LdlmGrpcService(Integer.parseInt(address));
-            case "ldlm-rest" -> new LdlmRestService(Integer.parseInt(address));
-            case "etcd-json" -> new EtcdJsonService(Integer.parseInt(address));
-            case "shedlock" -> JdbcPeers.shedLock(address);
-            case "registry" -> JdbcPeers.registry(address);
+            case "claviger" -> new ClavigerLockAdapter(address);
+            case "redis" -> new RedisLockAdapter(Integer.parseInt(address));
+            case "postgres" -> new PostgresLockAdapter(address);
+            case "etcd" -> new EtcdLockAdapter(Integer.parseInt(address));
+            case "zookeeper" -> new ZooKeeperLockAdapter(Integer.parseInt(address));
+            case "http" -> new HttpLockAdapter(Integer.parseInt(address));
+            case "ldlm-grpc" -> new LdlmGrpcLockAdapter(Integer.parseInt(address));
+            case "ldlm-rest" -> new LdlmRestLockAdapter(Integer.parseInt(address));
+            case "etcd-json" -> new EtcdJsonLockAdapter(Integer.parseInt(address));
+            case "shedlock" -> JdbcLockAdapter.shedLock(address);
+            case "registry" -> JdbcLockAdapter.registry(address);
             default ->
                 throw new IllegalArgumentException(
                         "service is claviger, http, ldlm-grpc, ldlm-rest, redis, postgres, etcd, etcd-json, zookeeper, shedlock or registry, not '"

@@ -16,10 +16,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /** The watches of etcd. As in its Go client, they share a stream. The listeners run on the network's thread, and events are not decoded. */
-final class EtcdWatches implements WatchService, StreamObserver<Empty> {
-    private static final MethodDescriptor<Empty, Empty> PUT = EtcdService.method("etcdserverpb.KV/Put");
+final class EtcdWatchAdapter implements WatchServiceAdapter, StreamObserver<Empty> {
+    private static final MethodDescriptor<Empty, Empty> PUT = EtcdLockAdapter.method("etcdserverpb.KV/Put");
     private static final MethodDescriptor<Empty, Empty> WATCH =
-            EtcdService.method("etcdserverpb.Watch/Watch").toBuilder()
+            EtcdLockAdapter.method("etcdserverpb.Watch/Watch").toBuilder()
                     .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
                     .build();
 
@@ -35,7 +35,7 @@ final class EtcdWatches implements WatchService, StreamObserver<Empty> {
 
     private record Listener(Runnable begun, Runnable changed) {}
 
-    EtcdWatches(int port) {
+    EtcdWatchAdapter(int port) {
         channel = Grpc.newChannelBuilderForAddress("127.0.0.1", port, InsecureChannelCredentials.create())
                 .directExecutor()
                 .build();
@@ -43,7 +43,7 @@ final class EtcdWatches implements WatchService, StreamObserver<Empty> {
     }
 
     private static Empty message(ByteString... fields) {
-        return EtcdService.message(Stream.of(fields)
+        return EtcdLockAdapter.message(Stream.of(fields)
                 .map(bytes -> Field.newBuilder().addLengthDelimited(bytes).build())
                 .toArray(Field[]::new));
     }

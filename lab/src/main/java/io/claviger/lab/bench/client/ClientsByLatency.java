@@ -8,23 +8,23 @@ import java.util.List;
 import java.util.Map;
 
 /** The clients of one lock service: one for each simulated distance to its server. */
-final class Connections implements AutoCloseable {
+final class ClientsByLatency implements AutoCloseable {
     private final String service;
     private final String address;
-    private final Map<Long, LockService> clients = new HashMap<>();
+    private final Map<Long, LockServiceAdapter> clients = new HashMap<>();
     private final List<CountingRelay> relays = new ArrayList<>();
 
-    /** Takes the arguments of {@link LockService#open}. */
-    Connections(String service, String address) {
+    /** Takes the arguments of {@link LockServiceAdapter#open}. */
+    ClientsByLatency(String service, String address) {
         this.service = service;
         this.address = address;
     }
 
     /** Returns the client whose round trips take this much longer. The first call opens it. */
-    LockService at(long distanceMillis) throws IOException {
-        LockService client = clients.get(distanceMillis);
+    LockServiceAdapter at(long distanceMillis) throws IOException {
+        LockServiceAdapter client = clients.get(distanceMillis);
         if (client == null) {
-            client = LockService.open(service, distanceMillis == 0 ? address : relayed(distanceMillis));
+            client = LockServiceAdapter.open(service, distanceMillis == 0 ? address : relayed(distanceMillis));
             clients.put(distanceMillis, client);
         }
         return client;
@@ -40,7 +40,7 @@ final class Connections implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        clients.values().forEach(LockService::close);
+        clients.values().forEach(LockServiceAdapter::close);
         for (CountingRelay relay : relays) {
             relay.close();
         }

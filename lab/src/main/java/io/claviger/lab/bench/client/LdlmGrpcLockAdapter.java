@@ -10,7 +10,7 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 
 /** LDLM's gRPC service, on Claviger or on LDLM's own server. Each thread has a connection, which is its session. */
-record LdlmGrpcService(int port) implements LockService {
+record LdlmGrpcLockAdapter(int port) implements LockServiceAdapter {
 
     @Override
     public ThreadLock open(String name) {

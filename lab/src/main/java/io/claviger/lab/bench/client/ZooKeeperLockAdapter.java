@@ -6,12 +6,12 @@ import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.retry.RetryOneTime;
 
 /** Curator's {@link InterProcessMutex} on ZooKeeper. All threads share a session, which stays with the given node. */
-final class ZooKeeperService implements LockService {
+final class ZooKeeperLockAdapter implements LockServiceAdapter {
     private static final int RETRY_MILLIS = 100;
 
     private final CuratorFramework curator;
 
-    ZooKeeperService(int port) {
+    ZooKeeperLockAdapter(int port) {
         curator = CuratorFrameworkFactory.builder()
                 .connectString("127.0.0.1:" + port)
                 .ensembleTracker(false)
@@ -22,7 +22,7 @@ final class ZooKeeperService implements LockService {
 
     @Override
     public ThreadLock open(String name) {
-        return new Held(new InterProcessMutex(curator, "/" + name));
+        return new CuratorThreadLock(new InterProcessMutex(curator, "/" + name));
     }
 
     @Override
@@ -30,7 +30,7 @@ final class ZooKeeperService implements LockService {
         curator.close();
     }
 
-    private record Held(InterProcessMutex mutex) implements ThreadLock {
+    private record CuratorThreadLock(InterProcessMutex mutex) implements ThreadLock {
         @Override
         public void acquire() throws InterruptedException {
             try {

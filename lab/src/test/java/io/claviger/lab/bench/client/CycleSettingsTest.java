@@ -3,19 +3,19 @@ package io.claviger.lab.bench.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.claviger.lab.bench.client.CycleTurn.Names;
+import io.claviger.lab.bench.client.CycleSettings.LockNameMode;
 import org.junit.jupiter.api.Test;
 
-class CycleTurnTest {
+class CycleSettingsTest {
     @Test
     void aMissingSettingHasItsDefault() {
-        assertThat(CycleTurn.parse("names=own")).isEqualTo(new CycleTurn(Names.OWN, 16, 0, 0, 200, 500));
+        assertThat(CycleSettings.parse("names=own")).isEqualTo(new CycleSettings(LockNameMode.OWN, 16, 0, 0, 200, 500));
     }
 
     @Test
     void everySettingIsRead() {
-        assertThat(CycleTurn.parse("names=one threads=8 work=3 distance=4 settle=1 measure=2"))
-                .isEqualTo(new CycleTurn(Names.ONE, 8, 3, 4, 1, 2));
+        assertThat(CycleSettings.parse("names=one threads=8 work=3 distance=4 settle=1 measure=2"))
+                .isEqualTo(new CycleSettings(LockNameMode.ONE, 8, 3, 4, 1, 2));
     }
 
     @Test
@@ -29,7 +29,7 @@ class CycleTurnTest {
     }
 
     private static void assertMistake(String message, String line) {
-        assertThatThrownBy(() -> CycleTurn.parse(line))
+        assertThatThrownBy(() -> CycleSettings.parse(line))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage(message);
     }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.lab.MeasurementWindow;
 import io.claviger.lab.BenchmarkResult;
-import io.claviger.lab.bench.client.LockService.ThreadLock;
+import io.claviger.lab.bench.client.LockServiceAdapter.ThreadLock;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Tests the statistics of the loads, and one short run of a load. */
-class CycleTallyTest {
+class CycleStatisticsTest {
     @Test
     void onlyWhatEndsInTheWindowCounts() {
         MeasurementWindow window = new MeasurementWindow(Long.MAX_VALUE - 5, Long.MAX_VALUE + 5);
@@ -25,7 +25,7 @@ class CycleTallyTest {
 
     @Test
     void aHandOffGoesToAnotherThreadThatHadAsked() {
-        Baton baton = new Baton();
+        HandOffTracker baton = new HandOffTracker();
         long asked = System.nanoTime();
         assertThat(baton.taken(1, asked, asked)).as("nobody had it before").isEqualTo(-1);
         long released = baton.released(1);
@@ -39,7 +39,7 @@ class CycleTallyTest {
 
     @Test
     void twoHoldersAtOnceAreSeen() {
-        Baton baton = new Baton();
+        HandOffTracker baton = new HandOffTracker();
         baton.taken(1, 0, 0);
         baton.taken(2, 0, 0);
         assertThat(baton.violations()).isEqualTo(1);
@@ -49,7 +49,7 @@ class CycleTallyTest {
     void aThreadCyclesUntilTheWindowIsOver() throws InterruptedException {
         AtomicInteger held = new AtomicInteger();
         AtomicInteger cycles = new AtomicInteger();
-        CycleThread thread = new CycleThread(0, new CountedLock(held, cycles), new Baton(), 0);
+        LockCycleThread thread = new LockCycleThread(0, new CountedLock(held, cycles), new HandOffTracker(), 0);
         thread.run(MeasurementWindow.after(0, 500));
         assertThat(held).hasValue(0);
         assertThat(thread.cycles()).isPositive().isLessThanOrEqualTo(cycles.get());
@@ -58,13 +58,13 @@ class CycleTallyTest {
 
     @Test
     void threadsAreAddedUpAndCompared() {
-        CycleThread slow = new CycleThread(0, new CountedLock(), null, 0);
-        CycleThread fast = new CycleThread(1, new CountedLock(), null, 0);
+        LockCycleThread slow = new LockCycleThread(0, new CountedLock(), null, 0);
+        LockCycleThread fast = new LockCycleThread(1, new CountedLock(), null, 0);
         slow.releases.recordValueWithCount(1_000, 10);
         fast.releases.recordValueWithCount(2_000, 15);
-        CycleTally tally = CycleTally.of(List.of(slow, fast));
+        CycleStatistics tally = CycleStatistics.of(List.of(slow, fast));
         BenchmarkResult line = new BenchmarkResult();
-        tally.describeHandOffs(line, 0.5, new Baton());
+        tally.describeHandOffs(line, 0.5, new HandOffTracker());
         assertThat(tally.cycles()).isEqualTo(25);
         assertThat(line.toString())
                 .contains("\"least_cycles\": 10, \"most_cycles\": 15, \"fairness\": 1.500, \"violations\": 0");
@@ -75,11 +75,11 @@ class CycleTallyTest {
 
     @Test
     void aThreadThatGotNothingMakesNoNumberOfFairness() {
-        CycleThread starved = new CycleThread(0, new CountedLock(), null, 0);
-        CycleThread fed = new CycleThread(1, new CountedLock(), null, 0);
+        LockCycleThread starved = new LockCycleThread(0, new CountedLock(), null, 0);
+        LockCycleThread fed = new LockCycleThread(1, new CountedLock(), null, 0);
         fed.releases.recordValue(1);
         BenchmarkResult line = new BenchmarkResult();
-        CycleTally.of(List.of(starved, fed)).describeHandOffs(line, 1, new Baton());
+        CycleStatistics.of(List.of(starved, fed)).describeHandOffs(line, 1, new HandOffTracker());
         assertThat(line.toString()).contains("\"fairness\": null");
     }
 

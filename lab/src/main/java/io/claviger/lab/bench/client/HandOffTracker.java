@@ -4,10 +4,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Data that the holders of a lock pass on: the last holder, and when it called release. It also detects two holders at once. The measured
- * lock guards the fields. They are volatile in case that lock does not work.
+ * Measures the hand-offs of a lock, from its last holder and the time when that called release. It also detects two
+ * holders at once. The measured lock guards the fields. They are volatile in case that lock does not work.
  */
-final class Baton {
+final class HandOffTracker {
     private static final int NOBODY = -1;
 
     private final AtomicInteger inside = new AtomicInteger();
@@ -21,12 +21,12 @@ final class Baton {
      * @return the time since the call of release, if this is a hand-off: the lock came from another thread, and this one was already
      *     waiting. Otherwise -1
      */
-    long taken(int thread, long askedNanos, long nowNanos) {
+    long taken(int thread, long requestedNanos, long nowNanos) {
         if (inside.incrementAndGet() != 1) {
             violations.incrementAndGet();
         }
-        boolean handedOn = lastHolder != NOBODY && lastHolder != thread && askedNanos - lastReleaseNanos <= 0;
-        return handedOn ? Math.max(0, nowNanos - lastReleaseNanos) : -1;
+        boolean isHandOff = lastHolder != NOBODY && lastHolder != thread && requestedNanos - lastReleaseNanos <= 0;
+        return isHandOff ? Math.max(0, nowNanos - lastReleaseNanos) : -1;
     }
 
     /** Called just before release. Returns the current time. */
