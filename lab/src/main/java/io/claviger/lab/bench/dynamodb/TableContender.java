@@ -27,38 +27,38 @@ public final class TableContender {
     private TableContender() {}
 
     /** Runs for the given time. The exit status is 2 for wrong options. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("TableContender", "TableContender at=URI table=NAME as=KIND seconds=N seed=N", () -> {
-            NameValueArguments given = new NameValueArguments(words);
-            TableUnderTest under = TableUnderTest.read(given);
+            NameValueArguments given = new NameValueArguments(args);
+            TableUnderTest target = TableUnderTest.read(given);
             long seconds = given.number("seconds", 20, 1, 3_600);
             long seed = given.number("seed", 1, 0, Long.MAX_VALUE);
             given.finish();
-            return () -> contend(under, seconds, new Random(seed));
+            return () -> contend(target, seconds, new Random(seed));
         });
     }
 
-    private static boolean contend(TableUnderTest under, long seconds, Random random)
+    private static boolean contend(TableUnderTest target, long seconds, Random random)
             throws IOException, InterruptedException {
-        try (TableLocks locks = under.open()) {
+        try (DynamoLockAdapter locks = target.open()) {
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-            TableMeter.Reading before = locks.meter().read();
+            DynamoCapacityMeter.Reading before = locks.meter().read();
             long times = 0;
             long waited = 0;
             while (System.nanoTime() - end < 0) {
-                long asked = System.nanoTime();
-                TableLocks.Held held = locks.acquire(NAME);
+                long requestedNanos = System.nanoTime();
+                DynamoLockAdapter.HeldLock held = locks.acquire(NAME);
                 long granted = System.nanoTime();
                 pause(random.nextLong(MIN_HOLD_MILLIS, MAX_HOLD_MILLIS));
                 long releasing = System.nanoTime();
                 held.release();
-                System.out.println(HAD + " " + asked + " " + granted + " " + releasing);
+                System.out.println(HAD + " " + requestedNanos + " " + granted + " " + releasing);
                 times++;
-                waited += granted - asked;
+                waited += granted - requestedNanos;
                 pause(REST_MILLIS);
             }
             long all = locks.meter().read().since(before).requests();
-            long requests = all - times * under.kind().requestsPerCycle;
+            long requests = all - times * target.kind().requestsPerCycle;
             System.out.println(COST + " " + requests + " " + waited);
         }
         return true;

@@ -16,43 +16,43 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
  *
  * @param endpoint the address of the emulator, which accepts any credentials
  */
-record TableUnderTest(URI endpoint, String table, TableLocks.Kind kind) {
+record TableUnderTest(URI endpoint, String table, DynamoLockAdapter.LockClientKind kind) {
     private static final Region REGION = Region.EU_WEST_1;
 
     /** Reads {@code at=URI}, {@code table=NAME} and {@code as=KIND}. */
     static TableUnderTest read(NameValueArguments given) {
         return new TableUnderTest(
-                URI.create(given.text("at")), given.text("table"), TableLocks.Kind.of(given.text("as")));
+                URI.create(given.text("at")), given.text("table"), DynamoLockAdapter.LockClientKind.of(given.text("as")));
     }
 
     /** Returns the arguments that {@link #read} reads. */
-    String[] words() {
+    String[] args() {
         return new String[] {"at=" + endpoint, "table=" + table, "as=" + kind.word};
     }
 
     /** Creates the table if it does not exist. */
     void create() {
-        if (kind == TableLocks.Kind.AWSLABS) {
-            AwslabsLocks.create(this);
+        if (kind == DynamoLockAdapter.LockClientKind.AWSLABS) {
+            AwslabsLockAdapter.create(this);
             return;
         }
         try (DynamoTables tables = DynamoTables.builder()
                 .region(REGION.id())
-                .client(client(new TableMeter()))
+                .client(client(new DynamoCapacityMeter()))
                 .open()) {
             tables.create(table, TableOptions.of(layout()));
         }
     }
 
     /** Opens a new lock client, as a separate process would. */
-    TableLocks open() {
-        return kind == TableLocks.Kind.AWSLABS ? new AwslabsLocks(this) : new ClavigerLocks(this);
+    DynamoLockAdapter open() {
+        return kind == DynamoLockAdapter.LockClientKind.AWSLABS ? new AwslabsLockAdapter(this) : new ClavigerDynamoLockAdapter(this);
     }
 
-    DynamoConfig config(TableMeter meter) {
+    DynamoConfig config(DynamoCapacityMeter meter) {
         DynamoConfig.Builder config =
                 DynamoConfig.builder(table).layout(layout()).client(client(meter));
-        boolean tokenless = kind == TableLocks.Kind.LYNK_TOKEN_OFF || kind == TableLocks.Kind.DYNALOCK_TOKEN_OFF;
+        boolean tokenless = kind == DynamoLockAdapter.LockClientKind.LYNK_TOKEN_OFF || kind == DynamoLockAdapter.LockClientKind.DYNALOCK_TOKEN_OFF;
         return (tokenless ? config.withoutTokens() : config).build();
     }
 
@@ -65,7 +65,7 @@ record TableUnderTest(URI endpoint, String table, TableLocks.Kind kind) {
         };
     }
 
-    DynamoDbAsyncClient client(TableMeter meter) {
+    DynamoDbAsyncClient client(DynamoCapacityMeter meter) {
         return DynamoDbAsyncClient.builder()
                 .endpointOverride(endpoint)
                 .region(REGION)

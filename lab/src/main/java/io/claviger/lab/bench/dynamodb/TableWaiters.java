@@ -27,10 +27,10 @@ public final class TableWaiters {
     private static final String USAGE =
             "TableWaiters at=URI table=NAME as=KIND [threads=16] [hold=50 (ms)] [seconds=10] [out=FILE]";
     private static final int PLAIN_WRITES = 400;
-    private static final long PATIENCE_SECONDS = 120;
+    private static final long TIMEOUT_SECONDS = 120;
     private static final String NAME = "waited-for";
 
-    private final TableUnderTest under;
+    private final TableUnderTest target;
     private final long threads;
     private final long holdNanos;
     private final long nanos;
@@ -39,17 +39,17 @@ public final class TableWaiters {
     private final AtomicLong violations = new AtomicLong();
     private final AtomicLong grants = new AtomicLong();
 
-    private TableWaiters(TableUnderTest under, long threads, long holdMillis, long seconds) {
-        this.under = under;
+    private TableWaiters(TableUnderTest target, long threads, long holdMillis, long seconds) {
+        this.target = target;
         this.threads = threads;
         this.holdNanos = TimeUnit.MILLISECONDS.toNanos(holdMillis);
         this.nanos = TimeUnit.SECONDS.toNanos(seconds);
     }
 
     /** Runs the measurement. The exit status is 1 if two threads held the lock at once, and 2 for wrong options. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("TableWaiters", USAGE, () -> {
-            NameValueArguments given = new NameValueArguments(words);
+            NameValueArguments given = new NameValueArguments(args);
             TableWaiters waiters = new TableWaiters(
                     TableUnderTest.read(given),
                     given.number("threads", 16, 1, 1_000),
@@ -62,42 +62,42 @@ public final class TableWaiters {
     }
 
     private boolean measure(String out) throws IOException, InterruptedException, ExecutionException, TimeoutException {
-        under.create();
+        target.create();
         double writeNanos = plainWriteNanos();
-        try (TableLocks locks = under.open()) {
+        try (DynamoLockAdapter locks = target.open()) {
             // The first use of any client is slow.
             locks.acquire(NAME).release();
             List<CompletableFuture<Void>> workers = start(locks);
             LockSupport.parkNanos(nanos / 5);
-            TableMeter.Reading before = locks.meter().read();
+            DynamoCapacityMeter.Reading before = locks.meter().read();
             long grantsBefore = grants.get();
             long began = System.nanoTime();
             LockSupport.parkNanos(nanos);
             double seconds = (System.nanoTime() - began) / 1e9;
-            long handed = grants.get() - grantsBefore;
-            TableMeter.Reading cost = locks.meter().read().since(before);
+            long handOffs = grants.get() - grantsBefore;
+            DynamoCapacityMeter.Reading cost = locks.meter().read().since(before);
             stop.set(true);
             CompletableFuture.allOf(workers.toArray(CompletableFuture<?>[]::new))
-                    .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             writeNanos = (writeNanos + plainWriteNanos()) / 2;
             double ideal = 1e9 / (holdNanos + 2 * writeNanos);
             new BenchmarkResult()
-                    .put("as", under.kind().word)
+                    .put("as", target.kind().word)
                     .put("threads", threads)
                     .put("plain_write_us", writeNanos / 1e3)
                     .put("ideal_per_s", ideal)
-                    .put("hand_overs_per_s", handed / seconds)
-                    .put("percent_of_ideal", 100 * handed / seconds / ideal)
-                    .put("requests_per_hand_over", (double) cost.requests() / handed)
-                    .put("write_units_per_hand_over", cost.writeUnits() / handed)
-                    .put("read_units_per_hand_over", cost.readUnits() / handed)
+                    .put("hand_overs_per_s", handOffs / seconds)
+                    .put("percent_of_ideal", 100 * handOffs / seconds / ideal)
+                    .put("requests_per_hand_over", (double) cost.requests() / handOffs)
+                    .put("write_units_per_hand_over", cost.writeUnits() / handOffs)
+                    .put("read_units_per_hand_over", cost.readUnits() / handOffs)
                     .put("violations", violations.get())
                     .print(out);
         }
         return violations.get() == 0;
     }
 
-    private List<CompletableFuture<Void>> start(TableLocks locks) {
+    private List<CompletableFuture<Void>> start(DynamoLockAdapter locks) {
         List<CompletableFuture<Void>> workers = new ArrayList<>();
         for (long i = 0; i < threads; i++) {
             CompletableFuture<Void> done = new CompletableFuture<>();
@@ -109,10 +109,10 @@ public final class TableWaiters {
         return workers;
     }
 
-    private void work(TableLocks locks, CompletableFuture<Void> done) {
+    private void work(DynamoLockAdapter locks, CompletableFuture<Void> done) {
         try {
             while (!stop.get()) {
-                TableLocks.Held held = locks.acquire(NAME);
+                DynamoLockAdapter.HeldLock held = locks.acquire(NAME);
                 if (inside.incrementAndGet() != 1) {
                     violations.incrementAndGet();
                 }
@@ -137,15 +137,15 @@ public final class TableWaiters {
     /** Returns the median time of a plain write without a lock. */
     private double plainWriteNanos() {
         boolean sortKey =
-                under.kind() == TableLocks.Kind.DYNALOCK || under.kind() == TableLocks.Kind.DYNALOCK_TOKEN_OFF;
-        String key = under.kind() == TableLocks.Kind.AWSLABS ? "key" : "lockKey";
+                target.kind() == DynamoLockAdapter.LockClientKind.DYNALOCK || target.kind() == DynamoLockAdapter.LockClientKind.DYNALOCK_TOKEN_OFF;
+        String key = target.kind() == DynamoLockAdapter.LockClientKind.AWSLABS ? "key" : "lockKey";
         AttributeValue plain = AttributeValue.fromS("plain-write");
         Map<String, AttributeValue> item = sortKey ? Map.of("id", plain, "name", plain) : Map.of(key, plain);
         long[] times = new long[PLAIN_WRITES];
-        try (DynamoDbAsyncClient client = under.client(new TableMeter())) {
+        try (DynamoDbAsyncClient client = target.client(new DynamoCapacityMeter())) {
             for (int i = 0; i < PLAIN_WRITES; i++) {
                 long began = System.nanoTime();
-                client.updateItem(write -> write.tableName(under.table())
+                client.updateItem(write -> write.tableName(target.table())
                                 .key(item)
                                 .updateExpression("SET n = :n")
                                 .expressionAttributeValues(Map.of(":n", AttributeValue.fromN("1"))))

@@ -19,21 +19,21 @@ public final class TableWatchCost {
     private TableWatchCost() {}
 
     /** Runs the measurement. The exit status is 2 for wrong options. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("TableWatchCost", USAGE, () -> {
-            NameValueArguments given = new NameValueArguments(words);
-            TableUnderTest under = TableUnderTest.read(given);
+            NameValueArguments given = new NameValueArguments(args);
+            TableUnderTest target = TableUnderTest.read(given);
             long names = given.number("names", 10_000, 1, 1_000_000);
             String out = given.text("out", "");
             given.finish();
-            return () -> measure(under, names, out);
+            return () -> measure(target, names, out);
         });
     }
 
-    private static boolean measure(TableUnderTest under, long names, String out) throws IOException {
-        under.create();
-        TableMeter meter = new TableMeter();
-        DynamoConfig config = under.config(meter).toBuilder()
+    private static boolean measure(TableUnderTest target, long names, String out) throws IOException {
+        target.create();
+        DynamoCapacityMeter meter = new DynamoCapacityMeter();
+        DynamoConfig config = target.config(meter).toBuilder()
                 .prefixWatchInterval(Duration.ofDays(1))
                 .build();
         try (LockClient client = config.connect()) {
@@ -41,14 +41,14 @@ public final class TableWatchCost {
                     .parallel()
                     .forEach(i ->
                             client.lock("job/" + i).tryAcquire().orElseThrow().release());
-            TableMeter.Reading before = meter.read();
+            DynamoCapacityMeter.Reading before = meter.read();
             CompletableFuture<LockChange> snapshot = new CompletableFuture<>();
             try (Watch watch = client.watchPrefix("job/", snapshot::complete)) {
                 CompletableFuture.anyOf(snapshot, watch.ended()).join();
             }
-            TableMeter.Reading poll = meter.read().since(before);
+            DynamoCapacityMeter.Reading poll = meter.read().since(before);
             new BenchmarkResult()
-                    .put("as", under.kind().word)
+                    .put("as", target.kind().word)
                     .put("names", names)
                     .put("requests_per_poll", poll.requests())
                     .put("read_units_per_poll", poll.readUnits())

@@ -3,22 +3,22 @@ package io.claviger.lab.bench.dynamodb;
 import java.util.Arrays;
 
 /** Locks on a DynamoDB table, from Claviger or from another lock client. Thread-safe. */
-interface TableLocks extends AutoCloseable {
+interface DynamoLockAdapter extends AutoCloseable {
     /** Blocks until the lock is acquired. */
-    Held acquire(String name) throws InterruptedException;
+    HeldLock acquire(String name) throws InterruptedException;
 
-    TableMeter meter();
+    DynamoCapacityMeter meter();
 
     @Override
     void close();
 
     /** A held lock. */
-    interface Held {
+    interface HeldLock {
         void release();
     }
 
     /** The lock client and the table layout to measure. */
-    enum Kind {
+    enum LockClientKind {
         NATIVE("native", 2),
         LYNK("lynk", 3),
         LYNK_TOKEN_OFF("lynk-token-off", 2),
@@ -28,15 +28,15 @@ interface TableLocks extends AutoCloseable {
 
         final String word;
 
-        /** The number of requests for acquiring and releasing a lock without rivals. */
+        /** The number of requests for acquiring and releasing a lock without contention. */
         final int requestsPerCycle;
 
-        Kind(String word, int requestsPerCycle) {
+        LockClientKind(String word, int requestsPerCycle) {
             this.word = word;
             this.requestsPerCycle = requestsPerCycle;
         }
 
-        static Kind of(String word) {
+        static LockClientKind of(String word) {
             return Arrays.stream(values())
                     .filter(kind -> kind.word.equals(word))
                     .findFirst()

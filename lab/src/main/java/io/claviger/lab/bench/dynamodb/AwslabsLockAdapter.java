@@ -20,30 +20,30 @@ import software.amazon.awssdk.services.dynamodb.model.ResourceInUseException;
  * Locks of the awslabs lock client, with its default behaviour of checking a lock every second. Each thread has a client of its own,
  * because a client is a single owner.
  */
-final class AwslabsLocks implements TableLocks {
+final class AwslabsLockAdapter implements DynamoLockAdapter {
     private static final long LEASE_SECONDS = 20;
     private static final long HEARTBEAT_SECONDS = 5;
-    private static final long PATIENCE_SECONDS = 3_600;
+    private static final long TIMEOUT_SECONDS = 3_600;
     private static final long UNITS = 40_000;
     private static final AtomicInteger OWNERS = new AtomicInteger();
 
-    private final TableMeter meter = new TableMeter();
+    private final DynamoCapacityMeter meter = new DynamoCapacityMeter();
     private final DynamoDbClient dynamo;
     private final List<AmazonDynamoDBLockClient> opened = new CopyOnWriteArrayList<>();
     private final ThreadLocal<AmazonDynamoDBLockClient> own;
 
-    AwslabsLocks(TableUnderTest under) {
-        this.dynamo = client(under, meter);
+    AwslabsLockAdapter(TableUnderTest target) {
+        this.dynamo = client(target, meter);
         this.own = ThreadLocal.withInitial(() -> {
-            AmazonDynamoDBLockClient client = open(under.table());
+            AmazonDynamoDBLockClient client = open(target.table());
             opened.add(client);
             return client;
         });
     }
 
-    private static DynamoDbClient client(TableUnderTest under, TableMeter meter) {
+    private static DynamoDbClient client(TableUnderTest target, DynamoCapacityMeter meter) {
         return DynamoDbClient.builder()
-                .endpointOverride(under.endpoint())
+                .endpointOverride(target.endpoint())
                 .region(TableUnderTest.region())
                 .credentialsProvider(TableUnderTest.credentials())
                 .httpClientBuilder(UrlConnectionHttpClient.builder())
@@ -51,15 +51,15 @@ final class AwslabsLocks implements TableLocks {
                 .build();
     }
 
-    static void create(TableUnderTest under) {
-        try (DynamoDbClient client = client(under, new TableMeter())) {
+    static void create(TableUnderTest target) {
+        try (DynamoDbClient client = client(target, new DynamoCapacityMeter())) {
             AmazonDynamoDBLockClient.createLockTableInDynamoDB(CreateDynamoDBTableOptions.builder(
                             client,
                             ProvisionedThroughput.builder()
                                     .readCapacityUnits(UNITS)
                                     .writeCapacityUnits(UNITS)
                                     .build(),
-                            under.table())
+                            target.table())
                     .build());
         } catch (ResourceInUseException exists) {
             // The table exists from an earlier round.
@@ -77,11 +77,11 @@ final class AwslabsLocks implements TableLocks {
     }
 
     @Override
-    public Held acquire(String name) throws InterruptedException {
+    public HeldLock acquire(String name) throws InterruptedException {
         AmazonDynamoDBLockClient client = own.get();
         LockItem item = client.acquireLock(AcquireLockOptions.builder(name)
                 .withTimeUnit(TimeUnit.SECONDS)
-                .withAdditionalTimeToWaitForLock(PATIENCE_SECONDS)
+                .withAdditionalTimeToWaitForLock(TIMEOUT_SECONDS)
                 .build());
         return () -> {
             if (!client.releaseLock(item)) {
@@ -91,7 +91,7 @@ final class AwslabsLocks implements TableLocks {
     }
 
     @Override
-    public TableMeter meter() {
+    public DynamoCapacityMeter meter() {
         return meter;
     }
 

@@ -29,7 +29,7 @@ import software.amazon.awssdk.services.dynamodb.model.UpdateItemResponse;
  * condition failed, the service bills capacity but does not report it. Such a write counts as one unit, which is correct for items up to 1
  * KB. Thread-safe.
  */
-final class TableMeter implements ExecutionInterceptor {
+final class DynamoCapacityMeter implements ExecutionInterceptor {
     private static final ReturnConsumedCapacity TOTAL = ReturnConsumedCapacity.TOTAL;
 
     private final AtomicLong requests = new AtomicLong();

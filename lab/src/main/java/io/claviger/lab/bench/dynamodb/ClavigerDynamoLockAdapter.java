@@ -4,22 +4,22 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 
 /** Locks of Claviger on a DynamoDB table. */
-final class ClavigerLocks implements TableLocks {
-    private final TableMeter meter = new TableMeter();
+final class ClavigerDynamoLockAdapter implements DynamoLockAdapter {
+    private final DynamoCapacityMeter meter = new DynamoCapacityMeter();
     private final LockClient client;
 
-    ClavigerLocks(TableUnderTest table) {
+    ClavigerDynamoLockAdapter(TableUnderTest table) {
         this.client = table.config(meter).connect();
     }
 
     @Override
-    public Held acquire(String name) throws InterruptedException {
+    public HeldLock acquire(String name) throws InterruptedException {
         Lease lease = client.lock(name).acquire();
         return lease::release;
     }
 
     @Override
-    public TableMeter meter() {
+    public DynamoCapacityMeter meter() {
         return meter;
     }
 
