@@ -22,9 +22,9 @@ public final class DigestRun {
     private DigestRun() {}
 
     /** Runs the measurement. The exit status is 1 if the nodes were not equal or a lock was lost, and 2 for wrong options. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("DigestRun", USAGE, () -> {
-            NameValueArguments given = new NameValueArguments(words);
+            NameValueArguments given = new NameValueArguments(args);
             int port = (int) given.number("port", 0, 1, 65_535);
             int size = (int) given.number("size", 1_000_000, 1_000, 1_000_000);
             given.finish();
@@ -36,22 +36,22 @@ public final class DigestRun {
         String url = "claviger://127.0.0.1:" + port + "?connect-timeout=60s";
         SplittableRandom keys = new SplittableRandom(1);
         try (RemoteAdmin admin = RemoteConfig.parse(url).connectAdmin();
-                BulkSession bulk = new BulkSession(port)) {
+                BulkCommandSession bulk = new BulkCommandSession(port)) {
             bulk.apply(size, number -> acquire(number, keys), Event.Granted.class);
             // This also waits for the snapshots that the locks have caused, and delays the next automatic comparison.
             admin.compareStates();
-            try (Bystander other = new Bystander(url)) {
+            try (LatencyProbeClient other = new LatencyProbeClient(url)) {
                 other.during(() -> Thread.sleep(WARM_UP_MILLIS));
                 AtomicReference<Verdict> verdict = new AtomicReference<>();
-                Bystander.Times check =
+                LatencyProbeClient.WorkTimings check =
                         other.during(() -> verdict.set(admin.compareStates().verdict()));
-                Bystander.Times idle = other.during(() -> Thread.sleep((long) (check.seconds() * 1_000)));
+                LatencyProbeClient.WorkTimings idle = other.during(() -> Thread.sleep((long) (check.seconds() * 1_000)));
                 boolean isEqual = verdict.get() == Verdict.EQUAL;
                 new BenchmarkResult()
                         .put("size", size)
                         .put("check_s", check.seconds())
-                        .put("check_wait_s", check.longestWaitSeconds())
-                        .put("idle_wait_s", idle.longestWaitSeconds())
+                        .put("check_wait_s", check.maxWaitSeconds())
+                        .put("idle_wait_s", idle.maxWaitSeconds())
                         .put("equal", isEqual ? 1 : 0)
                         .put("lost", other.hasItsLock() ? 0 : 1)
                         .print("");

@@ -46,9 +46,9 @@ public final class JobsRun {
         given.finish();
     }
 
-    /** Runs the measurement. It fails if an answer lacks a job, or the other client has lost its lock. */
-    public static void main(String[] words) {
-        Load.main("JobsRun", USAGE, () -> new JobsRun(new NameValueArguments(words))::measure);
+    /** Runs the measurement. It fails if a response lacks a job, or the other client has lost its lock. */
+    public static void main(String[] args) {
+        Load.main("JobsRun", USAGE, () -> new JobsRun(new NameValueArguments(args))::measure);
     }
 
     private boolean measure() throws IOException, InterruptedException {
@@ -56,7 +56,7 @@ public final class JobsRun {
         fill(url);
         ProcessBuilder check = new ProcessBuilder(program, "once", "check", "--url", url)
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
-        try (Bystander other = new Bystander(url)) {
+        try (LatencyProbeClient other = new LatencyProbeClient(url)) {
             other.during(() -> Thread.sleep(3_000));
             report("idle", other, () -> Thread.sleep(500));
             report("check", other, () -> expect(read(check.start().getInputStream()), " ok ", JOBS));
@@ -69,7 +69,7 @@ public final class JobsRun {
     /** A client makes the newest run of each job. The earlier ones are written in bulk. */
     private void fill(String url) throws IOException, InterruptedException {
         try (LockClient client = LockClient.connect(url);
-                BulkSession bulk = new BulkSession(port)) {
+                BulkCommandSession bulk = new BulkCommandSession(port)) {
             for (int job = 0; job < JOBS; job++) {
                 client.onceAt("job-" + job, now, now.plus(GAP)).run(attempt -> {});
             }
@@ -103,16 +103,16 @@ public final class JobsRun {
                 Optional.empty());
     }
 
-    private void report(String what, Bystander other, Bystander.Work work) throws IOException, InterruptedException {
+    private void report(String what, LatencyProbeClient other, LatencyProbeClient.MeasuredWork work) throws IOException, InterruptedException {
         double[] cpu = new double[rounds];
         double[] elapsed = new double[rounds];
         double wait = 0;
         for (int round = 0; round < rounds; round++) {
             double before = serverSeconds();
-            Bystander.Times times = other.during(work);
+            LatencyProbeClient.WorkTimings times = other.during(work);
             cpu[round] = serverSeconds() - before;
             elapsed[round] = times.seconds();
-            wait = Math.max(wait, times.longestWaitSeconds());
+            wait = Math.max(wait, times.maxWaitSeconds());
         }
         new BenchmarkResult()
                 .put("runs", runs)
@@ -136,7 +136,7 @@ public final class JobsRun {
         return Arrays.stream(values).sorted().toArray()[values.length / 2];
     }
 
-    /** A server whose first scan is slow answers without the jobs. The further scrapes count as its cost. */
+    /** A server whose first scan is slow responds without the jobs. The further scrapes count as its cost. */
     private String metrics() throws IOException {
         String page = get("/metrics");
         for (int tries = 0; tries < 10 && page.contains("claviger_jobs_omitted NaN"); tries++) {
@@ -149,14 +149,14 @@ public final class JobsRun {
         return read(URI.create("http://127.0.0.1:" + http + path).toURL().openStream());
     }
 
-    private static String read(InputStream answer) throws IOException {
-        try (answer) {
-            return new String(answer.readAllBytes(), StandardCharsets.UTF_8);
+    private static String read(InputStream response) throws IOException {
+        try (response) {
+            return new String(response.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 
-    private static void expect(String answer, String text, int lines) throws IOException {
-        long found = answer.lines().filter(line -> line.contains(text)).count();
+    private static void expect(String response, String text, int lines) throws IOException {
+        long found = response.lines().filter(line -> line.contains(text)).count();
         if (found != lines) {
             throw new IOException("expected " + lines + " lines with '" + text + "', but found " + found);
         }

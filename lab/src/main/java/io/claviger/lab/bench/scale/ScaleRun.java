@@ -26,7 +26,7 @@ public final class ScaleRun {
     private static final int MAX_EXPIRING = 10_000;
 
     /** Runs with fewer locks only show that the benchmark works, so they do not pause. */
-    private static final int LEAST_MEASURED = 100_000;
+    private static final int MIN_MEASURED = 100_000;
 
     /** The log grows by at most 10 MB a second, until a snapshot replaces it. */
     private static final int COMMANDS_PER_WRITE = 200;
@@ -50,9 +50,9 @@ public final class ScaleRun {
     }
 
     /** Runs the measurement. The exit status is 1 if the other client lost its lock, and 2 for wrong options. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("ScaleRun", USAGE, () -> {
-            NameValueArguments given = new NameValueArguments(words);
+            NameValueArguments given = new NameValueArguments(args);
             ScaleRun run = new ScaleRun(given);
             String out = given.text("out", "");
             given.finish();
@@ -69,16 +69,16 @@ public final class ScaleRun {
         return kept;
     }
 
-    private ScaleServer server(String name) throws IOException {
-        return new ScaleServer(program, Files.createDirectories(folder.resolve(name)), port);
+    private BenchServerProcess server(String name) throws IOException {
+        return new BenchServerProcess(program, Files.createDirectories(folder.resolve(name)), port);
     }
 
     private boolean measureLocks() throws IOException, InterruptedException {
-        try (ScaleServer server = server("locks")) {
+        try (BenchServerProcess server = server("locks")) {
             double emptySeconds = server.awaitGrant();
             figures.put("empty_start_s", emptySeconds);
-            try (Bystander other = new Bystander(server.url());
-                    BulkSession bulk = new BulkSession(port)) {
+            try (LatencyProbeClient other = new LatencyProbeClient(server.url());
+                    BulkCommandSession bulk = new BulkCommandSession(port)) {
                 warmUp(other);
                 long emptyBytes = LiveHeapMeter.of(server.pid());
                 put("growth", other.during(() -> bulk.apply(size, this::acquire, Event.Granted.class)));
@@ -99,12 +99,12 @@ public final class ScaleRun {
     }
 
     private boolean measureRecordsAndSessions() throws IOException, InterruptedException {
-        try (ScaleServer server = server("records")) {
+        try (BenchServerProcess server = server("records")) {
             server.awaitGrant();
-            try (Bystander other = new Bystander(server.url());
-                    BulkSession bulk = new BulkSession(port)) {
+            try (LatencyProbeClient other = new LatencyProbeClient(server.url());
+                    BulkCommandSession bulk = new BulkCommandSession(port)) {
                 int sessions = size / LOCKS_PER_SESSION;
-                ManySessions many = new ManySessions(port, server.url());
+                SessionExpiryBenchmark many = new SessionExpiryBenchmark(port, server.url());
                 many.open(sessions);
                 put("sessions", other.during(() -> server.list(sessions, "sessions")));
                 put("expiry", many.expire(Math.min(sessions, MAX_EXPIRING), other));
@@ -116,15 +116,15 @@ public final class ScaleRun {
     }
 
     private void measureListings() throws IOException, InterruptedException {
-        ListingsRun listings = new ListingsRun(figures, http, size);
+        ListingsBenchmark listings = new ListingsBenchmark(figures, http, size);
         Path own = Files.createDirectories(folder.resolve("listings"));
-        try (ScaleServer server = new ScaleServer(program, own, port, listings.options(own))) {
+        try (BenchServerProcess server = new BenchServerProcess(program, own, port, listings.options(own))) {
             listings.measure(server);
         }
     }
 
     /** Makes the log longer, but not the state. */
-    private void writeUntilSnapshot(ScaleServer server, BulkSession bulk) throws IOException, InterruptedException {
+    private void writeUntilSnapshot(BenchServerProcess server, BulkCommandSession bulk) throws IOException, InterruptedException {
         Command nothing =
                 new Command.DeleteRecord(Origin.NONE, "x".repeat(EngineLimits.MAX_RECORD_KEY_LENGTH), -1, Optional.empty());
         while (!server.hasSnapshot()) {
@@ -134,12 +134,12 @@ public final class ScaleRun {
     }
 
     /** The first requests load classes, or wait for the client to reconnect. */
-    private void warmUp(Bystander other) throws IOException, InterruptedException {
+    private void warmUp(LatencyProbeClient other) throws IOException, InterruptedException {
         other.during(() -> pause(1_000));
     }
 
     private void pause(int millis) throws InterruptedException {
-        Thread.sleep(size < LEAST_MEASURED ? 0 : millis);
+        Thread.sleep(size < MIN_MEASURED ? 0 : millis);
     }
 
     private Command acquire(int number) {
@@ -155,7 +155,7 @@ public final class ScaleRun {
         figures.put(name + "_s", seconds).put(name + "_ratio", seconds / emptySeconds);
     }
 
-    private void put(String name, Bystander.Times times) {
-        figures.put(name + "_s", times.seconds()).put(name + "_wait_s", times.longestWaitSeconds());
+    private void put(String name, LatencyProbeClient.WorkTimings times) {
+        figures.put(name + "_s", times.seconds()).put(name + "_wait_s", times.maxWaitSeconds());
     }
 }

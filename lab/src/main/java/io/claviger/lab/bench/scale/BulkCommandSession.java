@@ -25,7 +25,7 @@ import java.util.function.LongSupplier;
  * A session that sends commands in large frames. It keeps nothing about its locks, so the collector of this process does not disturb a
  * measurement. By default it lives for ten minutes, also without its connection.
  */
-final class BulkSession implements Closeable {
+final class BulkCommandSession implements Closeable {
     /** The longest commands, the records of jobs, have 320 bytes. A frame has at most 1 MiB. */
     private static final int COMMANDS_PER_FRAME = 3_000;
 
@@ -36,12 +36,12 @@ final class BulkSession implements Closeable {
     private long frames;
     private long sequence;
 
-    BulkSession(int port) throws IOException {
+    BulkCommandSession(int port) throws IOException {
         this(port, "", () -> EngineLimits.MAX_SESSION_TTL_NANOS);
     }
 
-    /** @param ttlNanos is asked when the connection is open */
-    BulkSession(int port, String password, LongSupplier ttlNanos) throws IOException {
+    /** @param ttlNanos is called when the connection is open */
+    BulkCommandSession(int port, String password, LongSupplier ttlNanos) throws IOException {
         this.port = port;
         socket = connect(port);
         in = input(socket);
@@ -98,11 +98,11 @@ final class BulkSession implements Closeable {
         return ServerFrame.read(new ByteReader(in.readNBytes(in.readInt())), 1).responses();
     }
 
-    private static <T> T expect(Class<T> kind, Object answer) throws IOException {
-        if (!kind.isInstance(answer)) {
-            throw new IOException("expected " + kind.getSimpleName() + ", but the server sent " + answer);
+    private static <T> T expect(Class<T> kind, Object received) throws IOException {
+        if (!kind.isInstance(received)) {
+            throw new IOException("expected " + kind.getSimpleName() + ", but the server sent " + received);
         }
-        return kind.cast(answer);
+        return kind.cast(received);
     }
 
     /** Closes the connection. The session stays. */

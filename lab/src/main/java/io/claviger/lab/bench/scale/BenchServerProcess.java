@@ -15,8 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A server in a process of its own, and the commands that ask it. */
-final class ScaleServer implements AutoCloseable {
+/** A server in a process of its own, and the commands that query it. */
+final class BenchServerProcess implements AutoCloseable {
     private final String program;
     private final Path folder;
     private final int port;
@@ -25,11 +25,11 @@ final class ScaleServer implements AutoCloseable {
     private long launchNanos;
 
     /** Starts a durable server. */
-    ScaleServer(String program, Path folder, int port) throws IOException {
+    BenchServerProcess(String program, Path folder, int port) throws IOException {
         this(program, folder, port, List.of("--data-dir", folder + "/data", "--http-port", "0"));
     }
 
-    ScaleServer(String program, Path folder, int port, List<String> options) throws IOException {
+    BenchServerProcess(String program, Path folder, int port, List<String> options) throws IOException {
         this.options = options;
         this.program = program;
         this.folder = folder;
@@ -61,10 +61,10 @@ final class ScaleServer implements AutoCloseable {
     }
 
     /** Waits until the server opens a session. */
-    BulkSession awaitSession(String password) throws IOException, InterruptedException {
+    BulkCommandSession awaitSession(String password) throws IOException, InterruptedException {
         while (process.isAlive()) {
             try {
-                return new BulkSession(port, password, () -> EngineLimits.MAX_SESSION_TTL_NANOS);
+                return new BulkCommandSession(port, password, () -> EngineLimits.MAX_SESSION_TTL_NANOS);
             } catch (ConnectException notYet) {
                 Thread.sleep(10);
             }
@@ -81,11 +81,11 @@ final class ScaleServer implements AutoCloseable {
         while (process.isAlive()) {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
                 socket.getOutputStream().write("lock,name:first\n".getBytes(StandardCharsets.UTF_8));
-                String answer = new BufferedReader(
+                String response = new BufferedReader(
                                 new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))
                         .readLine();
-                if (answer == null || !answer.startsWith("ok")) {
-                    throw new IOException("the first lock was not granted: " + answer);
+                if (response == null || !response.startsWith("ok")) {
+                    throw new IOException("the first lock was not granted: " + response);
                 }
                 return (System.nanoTime() - launchNanos) / 1e9;
             } catch (ConnectException notYet) {

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /** Opens many sessions, whose clients then vanish. */
-final class ManySessions {
+final class SessionExpiryBenchmark {
     private static final int CONNECTIONS = 50;
 
     /** The measurement of an expiry begins this long before it. */
@@ -30,22 +30,22 @@ final class ManySessions {
     /** The time that the last sessions took to open, for each. */
     private long nanosEach;
 
-    ManySessions(int port, String url) {
+    SessionExpiryBenchmark(int port, String url) {
         this.port = port;
         this.url = url;
     }
 
-    private interface Opener {
-        BulkSession open(int number) throws IOException;
+    private interface SessionOpener {
+        BulkCommandSession open(int number) throws IOException;
     }
 
     /** Opens sessions that last for ten minutes. */
     void open(int count) {
-        openAll(count, number -> new BulkSession(port));
+        openAll(count, number -> new BulkCommandSession(port));
     }
 
     /** Opens sessions that have a lock each and the same deadline, and measures the other client while they expire. */
-    Bystander.Times expire(int count, Bystander other) throws IOException, InterruptedException {
+    LatencyProbeClient.WorkTimings expire(int count, LatencyProbeClient other) throws IOException, InterruptedException {
         try (RemoteAdmin admin = RemoteConfig.parse(url).connectAdmin()) {
             int before = admin.status().sessions();
             while (true) {
@@ -55,7 +55,7 @@ final class ManySessions {
                 // Otherwise the last sessions have a later deadline. The next attempt knows the time that it needs.
                 boolean isInTime = left >= EngineLimits.MIN_SESSION_TTL_NANOS;
                 TimeUnit.NANOSECONDS.sleep(left - LEAD_NANOS);
-                Bystander.Times times = other.during(() -> {
+                LatencyProbeClient.WorkTimings times = other.during(() -> {
                     while (admin.status().sessions() > before) {
                         Thread.sleep(POLL_MILLIS);
                     }
@@ -67,16 +67,16 @@ final class ManySessions {
         }
     }
 
-    private BulkSession openWithLock(int number, long deadline) throws IOException {
-        BulkSession session =
-                new BulkSession(port, "", () -> Math.max(EngineLimits.MIN_SESSION_TTL_NANOS, deadline - System.nanoTime()));
+    private BulkCommandSession openWithLock(int number, long deadline) throws IOException {
+        BulkCommandSession session =
+                new BulkCommandSession(port, "", () -> Math.max(EngineLimits.MIN_SESSION_TTL_NANOS, deadline - System.nanoTime()));
         Command acquire = new Command.Acquire(
                 Origin.NONE, "expiring-" + number, new OwnerKey(1, number), 1, 1, 0, Command.Waiting.NEVER);
         session.apply(1, only -> acquire, Event.Granted.class);
         return session;
     }
 
-    private void openAll(int count, Opener opener) {
+    private void openAll(int count, SessionOpener opener) {
         long begin = System.nanoTime();
         ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS);
         try {
@@ -90,7 +90,7 @@ final class ManySessions {
         nanosEach = (System.nanoTime() - begin) / count;
     }
 
-    private static void openAndLeave(Opener opener, int number) {
+    private static void openAndLeave(SessionOpener opener, int number) {
         try {
             opener.open(number).close();
         } catch (IOException failed) {

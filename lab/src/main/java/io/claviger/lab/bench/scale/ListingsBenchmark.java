@@ -28,7 +28,7 @@ import java.util.SplittableRandom;
  * Measures the listings that become quadratic if a page costs more than its length: those of an identity with rights on only some names,
  * of locks with many holders, and of jobs. Each gets its time and the server's CPU time.
  */
-final class ListingsRun {
+final class ListingsBenchmark {
     private static final int HOLDERS = 1_000;
     private static final int JOBS_PER_PAGE = 50;
 
@@ -41,7 +41,7 @@ final class ListingsRun {
     private final int jobs;
     private final SplittableRandom keys = new SplittableRandom(1);
 
-    ListingsRun(BenchmarkResult figures, int http, int size) {
+    ListingsBenchmark(BenchmarkResult figures, int http, int size) {
         this.figures = figures;
         this.http = http;
         this.locks = size / 5 * 2;
@@ -65,8 +65,8 @@ final class ListingsRun {
         }
     }
 
-    void measure(ScaleServer server) throws IOException, InterruptedException {
-        try (BulkSession bulk = server.awaitSession("ops")) {
+    void measure(BenchServerProcess server) throws IOException, InterruptedException {
+        try (BulkCommandSession bulk = server.awaitSession("ops")) {
             bulk.apply(locks, number -> acquire("job-" + number, 1), Event.Granted.class);
             bulk.apply(1, number -> acquire("hidden", 1), Event.Granted.class);
             // The first listing also pays for the compiler and for the order of the names.
@@ -78,7 +78,7 @@ final class ListingsRun {
             bulk.apply(locks, number -> acquire("shared-" + number / HOLDERS, HOLDERS), Event.Granted.class);
             time("ls_holders", server, () -> server.listAs("ops", locks / HOLDERS, "ls", "shared-"));
 
-            bulk.apply(jobs, ListingsRun::run, Event.RecordPut.class);
+            bulk.apply(jobs, ListingsBenchmark::run, Event.RecordPut.class);
             time("jobs_pages", server, this::readAllJobs);
             time("jobs_last_page", server, this::readLastStates);
         }
@@ -101,7 +101,7 @@ final class ListingsRun {
                 Optional.empty());
     }
 
-    private double time(String name, ScaleServer server, Bystander.Work work) throws IOException, InterruptedException {
+    private double time(String name, BenchServerProcess server, LatencyProbeClient.MeasuredWork work) throws IOException, InterruptedException {
         double cpuBefore = server.cpuSeconds();
         long begin = System.nanoTime();
         work.run();
