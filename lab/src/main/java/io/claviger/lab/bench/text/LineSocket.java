@@ -10,8 +10,8 @@ import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A non-blocking socket for a line protocol, with little overhead: one write for many requests, one read for many answers, and no
- * allocation for each line. Not thread-safe.
+ * A non-blocking socket for a line protocol, with little overhead: one write for many requests, one read for many
+ * responses, and no allocation for each line. Not thread-safe.
  */
 final class LineSocket {
     private final Selector selector;
@@ -22,7 +22,7 @@ final class LineSocket {
     private ByteBuffer writing = ByteBuffer.allocateDirect(0);
     private @Nullable SocketChannel open;
 
-    /** Handles an answer line. */
+    /** Handles a response line. */
     interface LineHandler {
         void line(byte[] bytes, int from, int to) throws IOException;
     }
@@ -53,7 +53,7 @@ final class LineSocket {
         return connected;
     }
 
-    /** Completes the connection after the selector has reported it, and starts to read answers. */
+    /** Completes the connection after the selector has reported it, and starts to read responses. */
     void finishConnect() throws IOException {
         channel().finishConnect();
         listenFor(SelectionKey.OP_READ);
@@ -80,7 +80,10 @@ final class LineSocket {
         return writing.hasRemaining();
     }
 
-    /** Reads once and passes on every complete line, without its line feed. Returns false if the server has closed the connection. */
+    /**
+     * Reads once and passes every complete line to the handler, without its line feed. Returns false if the server has
+     * closed the connection.
+     */
     boolean read(LineHandler handler) throws IOException {
         reading.clear().limit(lines.length - unfinished);
         int count = channel().read(reading);

@@ -1,7 +1,7 @@
 package io.claviger.lab.bench.text;
 
 import io.claviger.lab.CpuUsage;
-import io.claviger.lab.bench.text.LoadOptions.Mode;
+import io.claviger.lab.bench.text.TextLoadOptions.LoadMode;
 import java.io.IOException;
 
 /**
@@ -11,38 +11,38 @@ import java.io.IOException;
 public final class TextLoad {
     private TextLoad() {}
 
-    /** Runs a load. The exit status is 1 if the protocol does not allow an answer, and 2 for wrong options. */
+    /** Runs a load. The exit status is 1 if the protocol does not allow a response, and 2 for wrong options. */
     public static void main(String[] arguments) throws IOException {
-        LoadOptions options;
+        TextLoadOptions options;
         try {
-            options = LoadOptions.parse(arguments);
+            options = TextLoadOptions.parse(arguments);
         } catch (IllegalArgumentException wrong) {
             System.err.println("TextLoad: " + wrong.getMessage());
-            System.err.println("usage: " + LoadOptions.USAGE);
+            System.err.println("usage: " + TextLoadOptions.USAGE);
             System.exit(2);
             return;
         }
         System.exit(run(options) == 0 ? 0 : 1);
     }
 
-    private static long run(LoadOptions options) throws IOException {
-        LoadTally warmup = new LoadTally();
+    private static long run(TextLoadOptions options) throws IOException {
+        ResponseCounter warmup = new ResponseCounter();
         if (options.warmup() > 0) {
             runOnce(options, options.warmup(), warmup);
-            SessionLoad.settle(options);
+            SessionLoadGenerator.settle(options);
         }
-        LoadTally tally = new LoadTally();
+        ResponseCounter counter = new ResponseCounter();
         CpuUsage before = CpuUsage.now(options.serverPid());
-        long nanos = runOnce(options, options.requests(), tally);
+        long nanos = runOnce(options, options.requests(), counter);
         CpuUsage used = CpuUsage.now(options.serverPid()).since(before);
-        String unit = options.mode() == Mode.ONESHOT ? "cycle" : "op";
-        System.out.println(tally.report(unit, options.requests(), nanos, used.clientNanos(), used.serverNanos()));
-        return tally.unexpected() + warmup.unexpected();
+        String unit = options.mode() == LoadMode.ONESHOT ? "cycle" : "op";
+        System.out.println(counter.report(unit, options.requests(), nanos, used.clientNanos(), used.serverNanos()));
+        return counter.unexpected() + warmup.unexpected();
     }
 
-    private static long runOnce(LoadOptions options, long requests, LoadTally tally) throws IOException {
-        return options.mode() == Mode.ONESHOT
-                ? OneshotLoad.run(options, requests, tally)
-                : SessionLoad.run(options, requests, tally);
+    private static long runOnce(TextLoadOptions options, long requests, ResponseCounter counter) throws IOException {
+        return options.mode() == LoadMode.ONESHOT
+                ? OneshotLoadGenerator.run(options, requests, counter)
+                : SessionLoadGenerator.run(options, requests, counter);
     }
 }

@@ -1,7 +1,7 @@
 package io.claviger.lab.bench.text;
 
-import io.claviger.lab.bench.text.Answer.Kind;
-import io.claviger.lab.bench.text.LoadOptions.Mode;
+import io.claviger.lab.bench.text.ResponseLine.Kind;
+import io.claviger.lab.bench.text.TextLoadOptions.LoadMode;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.channels.SelectionKey;
@@ -11,10 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A load in session mode. Like redis-benchmark, each connection sends a batch of requests, waits for all answers, and sends the next batch.
- * The latency of a request is the time from the write of its batch to its answer.
+ * A load in session mode. Like redis-benchmark, each connection sends a batch of requests, waits for all responses, and
+ * sends the next batch. The latency of a request is the time from the write of its batch to its response.
  */
-final class SessionLoad {
+final class SessionLoadGenerator {
     private static final byte[] SESSION = ascii(".session\n");
     private static final byte[] PING = ascii(".ping\n");
     private static final byte[] LOCK = ascii("lock,name:");
@@ -28,34 +28,34 @@ final class SessionLoad {
     private static final int KEY_BYTES = 64;
     private static final long STALL_MILLIS = 15_000;
 
-    private final LoadOptions options;
-    private final LoadTally tally;
+    private final TextLoadOptions options;
+    private final ResponseCounter counter;
     private final byte[] lease;
     private final Selector selector;
-    private final List<Connection> connections = new ArrayList<>();
-    private final Answer answer = new Answer();
+    private final List<PipelinedConnection> connections = new ArrayList<>();
+    private final ResponseLine response = new ResponseLine();
     private long random = System.nanoTime() | 1;
     private long toSend;
-    private long unanswered;
+    private long pending;
 
-    private SessionLoad(LoadOptions options, LoadTally tally) throws IOException {
+    private SessionLoadGenerator(TextLoadOptions options, ResponseCounter counter) throws IOException {
         this.options = options;
-        this.tally = tally;
+        this.counter = counter;
         this.lease = ascii(options.leaseSeconds() == 0 ? "" : ",lease:" + options.leaseSeconds());
         this.selector = Selector.open();
     }
 
     /**
      * Opens the connections, sends the given number of requests, and closes the connections. Returns the time between the first write and
-     * the last answer.
+     * the last response.
      */
-    static long run(LoadOptions options, long requests, LoadTally tally) throws IOException {
-        SessionLoad load = new SessionLoad(options, tally);
+    static long run(TextLoadOptions options, long requests, ResponseCounter counter) throws IOException {
+        SessionLoadGenerator load = new SessionLoadGenerator(options, counter);
         try {
             load.connect();
             return load.measure(requests);
         } finally {
-            for (Connection connection : load.connections) {
+            for (PipelinedConnection connection : load.connections) {
                 connection.socket.close();
             }
             load.selector.close();
@@ -63,9 +63,10 @@ final class SessionLoad {
     }
 
     /**
-     * Waits until the server has ended earlier connections and released their locks. The server answers a new connection only after that.
+     * Waits until the server has ended earlier connections and released their locks. The server serves a new connection
+     * only after that.
      */
-    static void settle(LoadOptions options) throws IOException {
+    static void settle(TextLoadOptions options) throws IOException {
         try (Socket socket =
                 new Socket(options.server().getAddress(), options.server().getPort())) {
             socket.setSoTimeout((int) STALL_MILLIS);
@@ -78,22 +79,22 @@ final class SessionLoad {
 
     private void connect() throws IOException {
         for (int i = 0; i < options.connections(); i++) {
-            connections.add(new Connection(i));
+            connections.add(new PipelinedConnection(i));
         }
-        unanswered = options.connections();
-        while (unanswered > 0) {
+        pending = options.connections();
+        while (pending > 0) {
             select();
         }
     }
 
     private long measure(long requests) throws IOException {
         toSend = requests;
-        unanswered = requests;
+        pending = requests;
         long started = System.nanoTime();
-        for (Connection connection : connections) {
+        for (PipelinedConnection connection : connections) {
             connection.sendBatch();
         }
-        while (unanswered > 0) {
+        while (pending > 0) {
             select();
         }
         return System.nanoTime() - started;
@@ -101,10 +102,10 @@ final class SessionLoad {
 
     private void select() throws IOException {
         if (selector.select(STALL_MILLIS) == 0) {
-            throw new IOException("no answer for " + STALL_MILLIS + " ms, " + unanswered + " are missing");
+            throw new IOException("no answer for " + STALL_MILLIS + " ms, " + pending + " are missing");
         }
         for (SelectionKey key : selector.selectedKeys()) {
-            ((Connection) key.attachment()).ready(key);
+            ((PipelinedConnection) key.attachment()).ready(key);
         }
         selector.selectedKeys().clear();
     }
@@ -122,11 +123,11 @@ final class SessionLoad {
     }
 
     /** A connection and its current batch. Request ids count up, so the ids of a batch are consecutive. */
-    private final class Connection implements LineSocket.LineHandler {
+    private final class PipelinedConnection implements LineSocket.LineHandler {
         private final LineSocket socket;
         private final int number;
-        private final LineBuilder out = new LineBuilder(options.pipeline() * REQUEST_BYTES);
-        private final boolean[] answered = new boolean[options.pipeline()];
+        private final RequestLineBuilder out = new RequestLineBuilder(options.pipeline() * REQUEST_BYTES);
+        private final boolean[] completed = new boolean[options.pipeline()];
         private final byte[][] keys = new byte[options.pipeline()][KEY_BYTES];
         private final int[] keyLengths = new int[options.pipeline()];
         private boolean inSession;
@@ -137,7 +138,7 @@ final class SessionLoad {
         private long sentNanos;
         private long nowNanos;
 
-        private Connection(int number) throws IOException {
+        private PipelinedConnection(int number) throws IOException {
             this.number = number;
             this.socket = new LineSocket(selector, options.server(), READ_BYTES);
             if (socket.connect(this)) {
@@ -174,7 +175,7 @@ final class SessionLoad {
             missing = batch;
             out.clear();
             for (int slot = 0; slot < batch; slot++) {
-                answered[slot] = false;
+                completed[slot] = false;
                 render(slot);
             }
             sentNanos = System.nanoTime();
@@ -182,7 +183,7 @@ final class SessionLoad {
         }
 
         private void render(int slot) {
-            if (options.mode() == Mode.SESSION) {
+            if (options.mode() == LoadMode.SESSION) {
                 out.add(LOCK).add('l').add('-').add(nextName()).add(lease);
             } else {
                 out.add(releasing ? RELEASE : LOCK)
@@ -202,34 +203,34 @@ final class SessionLoad {
 
         @Override
         public void line(byte[] bytes, int from, int to) {
-            answer.set(bytes, from, to);
-            Kind kind = answer.kind();
+            response.set(bytes, from, to);
+            Kind kind = response.kind();
             if (!inSession) {
                 inSession = kind == Kind.SESSION;
-                unanswered--;
+                pending--;
                 if (!inSession) {
-                    throw new IllegalStateException("no session: " + answer);
+                    throw new IllegalStateException("no session: " + response);
                 }
                 return;
             }
-            long slot = answer.id() - firstId;
-            if (slot < 0 || slot >= batch || answered[(int) slot]) {
-                tally.warn("id: " + answer);
+            long slot = response.id() - firstId;
+            if (slot < 0 || slot >= batch || completed[(int) slot]) {
+                counter.warn("id: " + response);
                 return;
             }
-            answered((int) slot, kind);
+            onResponse((int) slot, kind);
         }
 
-        private void answered(int slot, Kind kind) {
-            answered[slot] = true;
-            tally.count(kind, answer);
-            tally.latencies.recordValue(nowNanos - sentNanos);
-            keyLengths[slot] = answer.copyKey(keys[slot]);
-            unanswered--;
+        private void onResponse(int slot, Kind kind) {
+            completed[slot] = true;
+            counter.count(kind, response);
+            counter.latencies.recordValue(nowNanos - sentNanos);
+            keyLengths[slot] = response.copyKey(keys[slot]);
+            pending--;
             missing--;
             if (missing == 0) {
                 firstId += batch;
-                releasing = options.mode() == Mode.CYCLE && !releasing;
+                releasing = options.mode() == LoadMode.CYCLE && !releasing;
             }
         }
     }

@@ -2,13 +2,13 @@ package io.claviger.lab.bench.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.lab.bench.text.Answer.Kind;
+import io.claviger.lab.bench.text.ResponseLine.Kind;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class AnswerTest {
+class ResponseLineTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -31,10 +31,10 @@ class AnswerTest {
                 "ok,id:99999999999999999999|OK|-1",
             })
     void kindAndId(String line, Kind kind, long id) {
-        Answer answer = answer(line);
-        assertThat(answer.kind()).isEqualTo(kind);
-        assertThat(answer.id()).isEqualTo(id);
-        assertThat(answer).hasToString(line);
+        ResponseLine response = answer(line);
+        assertThat(response.kind()).isEqualTo(kind);
+        assertThat(response.id()).isEqualTo(id);
+        assertThat(response).hasToString(line);
     }
 
     @Test
@@ -50,12 +50,12 @@ class AnswerTest {
         assertThat(key("not-granted,id:1")).isEmpty();
     }
 
-    private static Answer answer(String line) {
+    private static ResponseLine answer(String line) {
         // Puts the line into the middle of a buffer, to detect reads beyond its start or end.
         byte[] bytes = ("id:9,key:z\n" + line + "\n,id:8,key:y").getBytes(StandardCharsets.UTF_8);
-        Answer answer = new Answer();
-        answer.set(bytes, 11, 11 + line.length());
-        return answer;
+        ResponseLine response = new ResponseLine();
+        response.set(bytes, 11, 11 + line.length());
+        return response;
     }
 
     private static String key(String line) {

@@ -1,23 +1,23 @@
 package io.claviger.lab.bench.text;
 
-import io.claviger.lab.bench.text.Answer.Kind;
+import io.claviger.lab.bench.text.ResponseLine.Kind;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 
-/** Counts the answers exactly, and prints a warning for the first unexpected ones. Not thread-safe. */
-final class LoadTally {
+/** Counts the responses exactly, and prints a warning for the first unexpected ones. Not thread-safe. */
+final class ResponseCounter {
     private static final int MAX_WARNINGS = 10;
 
     final Histogram latencies = new Histogram(3);
     private final Map<Kind, Count> counts = new EnumMap<>(Kind.class);
     private int warnings;
 
-    void count(Kind kind, Answer answer) {
+    void count(Kind kind, ResponseLine response) {
         counts.computeIfAbsent(kind, fresh -> new Count()).value++;
         if (kind == Kind.ERROR || kind == Kind.OTHER) {
-            warn("answer: " + answer);
+            warn("answer: " + response);
         }
     }
 
@@ -32,7 +32,7 @@ final class LoadTally {
         return count == null ? 0 : count.value;
     }
 
-    /** Returns how many answers the protocol does not allow. */
+    /** Returns how many responses the protocol does not allow. */
     long unexpected() {
         return warnings;
     }

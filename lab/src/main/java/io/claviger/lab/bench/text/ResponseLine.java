@@ -3,10 +3,10 @@ package io.claviger.lab.bench.text;
 import java.nio.charset.StandardCharsets;
 
 /**
- * An answer line of the text protocol, read directly from the input buffer. The object is reused for every line, so reading allocates
- * nothing. Not thread-safe.
+ * A response line of the text protocol, read directly from the input buffer. The object is reused for every line, so
+ * reading allocates nothing. Not thread-safe.
  */
-final class Answer {
+final class ResponseLine {
     private static final byte[] ID = ascii("id:");
     private static final byte[] KEY = ascii("key:");
 
@@ -18,7 +18,7 @@ final class Answer {
         SESSION,
         /** {@code err} with any reason. */
         ERROR,
-        /** An answer that no load program expects. */
+        /** A response that no load program expects. */
         OTHER
     }
 

@@ -7,15 +7,15 @@ import java.net.InetSocketAddress;
  * The options of {@link TextLoad}, from {@code name=value} arguments.
  *
  * @param connections the number of connections or one-shot clients at the same time
- * @param pipeline the number of requests in a batch; a connection sends the next batch after all answers
+ * @param pipeline the number of requests in a batch; a connection sends the next batch after all responses
  * @param requests the number of measured requests (one-shot: cycles)
  * @param warmup the number of requests before the measurement, over connections of their own
  * @param names the number of lock names that the requests choose from
  * @param leaseSeconds the lease of each lock; 0 = none
- * @param serverPid the process whose processor time is reported; 0 = none
+ * @param serverPid the process whose CPU time is reported; 0 = none
  */
-record LoadOptions(
-        Mode mode,
+record TextLoadOptions(
+        LoadMode mode,
         InetSocketAddress server,
         int connections,
         int pipeline,
@@ -29,7 +29,7 @@ record LoadOptions(
             + " [pipeline=16] [requests=2000000] [warmup=0] [names=1000000] [lease=30] [server-pid=N]";
 
     /** The kind of load. */
-    enum Mode {
+    enum LoadMode {
         /** Locks random names in session mode, and releases nothing. */
         SESSION,
         /** Locks and releases in session mode. Each connection uses its own names. */
@@ -43,9 +43,9 @@ record LoadOptions(
      *
      * @throws IllegalArgumentException if an argument is unknown, missing or invalid
      */
-    static LoadOptions parse(String... arguments) {
+    static TextLoadOptions parse(String... arguments) {
         NameValueArguments given = new NameValueArguments(arguments);
-        LoadOptions options = new LoadOptions(
+        TextLoadOptions options = new TextLoadOptions(
                 mode(given.text("mode", "")),
                 new InetSocketAddress(given.text("host", "127.0.0.1"), (int) given.number("port", -1, 0, 65_535)),
                 (int) given.number("connections", 16, 1, Integer.MAX_VALUE),
@@ -59,11 +59,11 @@ record LoadOptions(
         return options;
     }
 
-    private static Mode mode(String text) {
+    private static LoadMode mode(String text) {
         return switch (text) {
-            case "session" -> Mode.SESSION;
-            case "cycle" -> Mode.CYCLE;
-            case "oneshot" -> Mode.ONESHOT;
+            case "session" -> LoadMode.SESSION;
+            case "cycle" -> LoadMode.CYCLE;
+            case "oneshot" -> LoadMode.ONESHOT;
             default -> throw new IllegalArgumentException("mode is session, cycle or oneshot, not '" + text + "'");
         };
     }

@@ -1,12 +1,12 @@
 package io.claviger.lab.bench.text;
 
 /** Builds requests as bytes, without allocation. Not thread-safe. */
-final class LineBuilder {
+final class RequestLineBuilder {
     private final byte[] bytes;
     private final byte[] digits = new byte[20];
     private int length;
 
-    LineBuilder(int capacity) {
+    RequestLineBuilder(int capacity) {
         bytes = new byte[capacity];
     }
 
@@ -22,23 +22,23 @@ final class LineBuilder {
         return length;
     }
 
-    LineBuilder add(char ascii) {
+    RequestLineBuilder add(char ascii) {
         bytes[length++] = (byte) ascii;
         return this;
     }
 
-    LineBuilder add(byte[] text) {
+    RequestLineBuilder add(byte[] text) {
         return add(text, text.length);
     }
 
-    LineBuilder add(byte[] text, int count) {
+    RequestLineBuilder add(byte[] text, int count) {
         System.arraycopy(text, 0, bytes, length, count);
         length += count;
         return this;
     }
 
     /** Adds a number that is not negative. */
-    LineBuilder add(long number) {
+    RequestLineBuilder add(long number) {
         int at = digits.length;
         long rest = number;
         do {

@@ -1,6 +1,6 @@
 package io.claviger.lab.bench.text;
 
-import io.claviger.lab.bench.text.Answer.Kind;
+import io.claviger.lab.bench.text.ResponseLine.Kind;
 import java.io.IOException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -12,35 +12,35 @@ import java.util.List;
  * A load in the original protocol. Each client connects, locks its own name, releases it, waits until the server closes the connection, and
  * starts again. It sends only requests that the original server understands.
  */
-final class OneshotLoad {
+final class OneshotLoadGenerator {
     private static final byte[] RELEASE = "release\n".getBytes(StandardCharsets.US_ASCII);
     private static final int READ_BYTES = 1024;
     /** If the server's backlog is full, a client retries after 1, 3 and 7 s. That is slow, but not a failure. */
     private static final long STALL_MILLIS = 20_000;
 
-    private final LoadOptions options;
-    private final LoadTally tally;
+    private final TextLoadOptions options;
+    private final ResponseCounter counter;
     private final Selector selector;
-    private final List<Client> clients = new ArrayList<>();
-    private final Answer answer = new Answer();
+    private final List<OneshotClient> clients = new ArrayList<>();
+    private final ResponseLine response = new ResponseLine();
     private long toStart;
     private long unfinished;
 
-    private OneshotLoad(LoadOptions options, LoadTally tally, long cycles) throws IOException {
+    private OneshotLoadGenerator(TextLoadOptions options, ResponseCounter counter, long cycles) throws IOException {
         this.options = options;
-        this.tally = tally;
+        this.counter = counter;
         this.toStart = cycles;
         this.unfinished = cycles;
         this.selector = Selector.open();
     }
 
     /** Runs the given number of cycles and returns the time that they took. */
-    static long run(LoadOptions options, long cycles, LoadTally tally) throws IOException {
-        OneshotLoad load = new OneshotLoad(options, tally, cycles);
+    static long run(TextLoadOptions options, long cycles, ResponseCounter counter) throws IOException {
+        OneshotLoadGenerator load = new OneshotLoadGenerator(options, counter, cycles);
         try {
             return load.measure();
         } finally {
-            for (Client client : load.clients) {
+            for (OneshotClient client : load.clients) {
                 client.close();
             }
             load.selector.close();
@@ -50,7 +50,7 @@ final class OneshotLoad {
     private long measure() throws IOException {
         long started = System.nanoTime();
         for (int i = 0; i < options.connections() && toStart > 0; i++) {
-            Client client = new Client(i);
+            OneshotClient client = new OneshotClient(i);
             clients.add(client);
             client.begin();
         }
@@ -59,7 +59,7 @@ final class OneshotLoad {
                 throw new IOException("no answer for " + STALL_MILLIS + " ms, " + unfinished + " cycles are missing");
             }
             for (SelectionKey key : selector.selectedKeys()) {
-                ((Client) key.attachment()).ready(key);
+                ((OneshotClient) key.attachment()).ready(key);
             }
             selector.selectedKeys().clear();
         }
@@ -67,13 +67,13 @@ final class OneshotLoad {
     }
 
     /** A client with at most one connection at a time. A cycle counts if the lock was granted and released. */
-    private final class Client implements LineSocket.LineHandler {
+    private final class OneshotClient implements LineSocket.LineHandler {
         private final byte[] lock;
         private final LineSocket socket = new LineSocket(selector, options.server(), READ_BYTES);
         private boolean released;
         private long startedNanos;
 
-        private Client(int number) {
+        private OneshotClient(int number) {
             lock = ("lock,name:o-" + number + "\n").getBytes(StandardCharsets.US_ASCII);
         }
 
@@ -97,9 +97,9 @@ final class OneshotLoad {
 
         @Override
         public void line(byte[] bytes, int from, int to) throws IOException {
-            answer.set(bytes, from, to);
-            Kind kind = answer.kind();
-            tally.count(kind, answer);
+            response.set(bytes, from, to);
+            Kind kind = response.kind();
+            counter.count(kind, response);
             if (kind == Kind.OK) {
                 socket.write(RELEASE, RELEASE.length);
             } else {
@@ -111,7 +111,7 @@ final class OneshotLoad {
         private void ended() throws IOException {
             socket.close();
             if (released) {
-                tally.latencies.recordValue(System.nanoTime() - startedNanos);
+                counter.latencies.recordValue(System.nanoTime() - startedNanos);
                 unfinished--;
             } else {
                 toStart++;
