@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Calls the Java API for the scripts that write and check stored data. Each line of the input is a call, and each line
- * of the output is its answer. The scripts compile this file with the jars of the distribution that they run.
+ * of the output is its result. The scripts compile this file with the jars of the distribution that they run.
  */
 public final class FixtureClient {
     private static final PrintStream OUT = new PrintStream(System.out, true, StandardCharsets.UTF_8);
@@ -35,14 +35,14 @@ public final class FixtureClient {
 
     private FixtureClient() {}
 
-    /** Answers calls until the input ends. */
+    /** Handles calls until the input ends. */
     public static void main(String[] args) throws Exception {
         FixtureClient calls = new FixtureClient();
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             try {
-                List<?> answer = calls.call(line.split("\t", -1));
-                OUT.println("ok" + answer.stream().map(word -> "\t" + word).reduce("", String::concat));
+                List<?> result = calls.call(line.split("\t", -1));
+                OUT.println("ok" + result.stream().map(word -> "\t" + word).reduce("", String::concat));
             } catch (Exception failed) {
                 OUT.println("failed\t" + failed.toString().replace('\n', ' '));
             }
@@ -62,13 +62,13 @@ public final class FixtureClient {
             case "fill" -> fill(a[1], Integer.parseInt(a[2]));
             case "count" -> count(a[1], a[2]);
             default -> {
-                return ask(a);
+                return query(a);
             }
         }
         return List.of();
     }
 
-    private List<?> ask(String[] a) throws Exception {
+    private List<?> query(String[] a) throws Exception {
         return switch (a[0]) {
             case "put" ->
                 List.of(client().keyValues()
