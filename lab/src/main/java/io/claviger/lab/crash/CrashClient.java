@@ -23,14 +23,14 @@ final class CrashClient implements AutoCloseable {
     private static final String HELD = "held";
     private static final String GRANT = "grant";
 
-    private final CrashLoad load;
+    private final CrashWorkload load;
     private final String name;
     private final Process process;
     private final Semaphore grants = new Semaphore(0);
     private volatile CountDownLatch held = new CountDownLatch(1);
 
     /** Starts the process with the client of a release, or else of this build. It will hold the lock {@code name}. */
-    CrashClient(CrashLoad load, String uri, String name, long seed, Optional<Release> release) throws IOException {
+    CrashClient(CrashWorkload load, String uri, String name, long seed, Optional<Release> release) throws IOException {
         this.load = load;
         this.name = name;
         List<String> command = Load.command(CrashClient.class, "at=" + uri, "name=" + name, "seed=" + seed);
@@ -52,7 +52,7 @@ final class CrashClient implements AutoCloseable {
 
     /** Waits until the client holds its lock: for the first time, or again after {@link #pause}. */
     void awaitHolding() throws IOException, InterruptedException {
-        if (!held.await(Patience.SECONDS, TimeUnit.SECONDS)) {
+        if (!held.await(Retrier.TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new IOException("L1: a client process was not granted the free lock '" + name + "'");
         }
     }
@@ -60,7 +60,7 @@ final class CrashClient implements AutoCloseable {
     /** Waits until the client has had a further grant. */
     void awaitGrant() throws IOException, InterruptedException {
         grants.drainPermits();
-        if (!grants.tryAcquire(Patience.SECONDS, TimeUnit.SECONDS)) {
+        if (!grants.tryAcquire(Retrier.TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new IOException("L1: the client process '" + name + "' is granted no lock");
         }
     }
@@ -117,7 +117,7 @@ final class CrashClient implements AutoCloseable {
             long seed = given.number("seed", 0, 0, Long.MAX_VALUE);
             given.finish();
             return () -> {
-                CrashLoad load = new CrashLoad(uri, seed, CrashClient::print, System.out::println);
+                CrashWorkload load = new CrashWorkload(uri, seed, CrashClient::print, System.out::println);
                 load.startLocks();
                 load.startLoneClient(uri);
                 load.start("holder of " + name, random -> hold(load, name));
@@ -126,14 +126,14 @@ final class CrashClient implements AutoCloseable {
         });
     }
 
-    /** Holds a lock for as long as its lease says that it is valid. */
-    private static void hold(CrashLoad load, String name) throws InterruptedException {
-        long asked = System.nanoTime();
+    /** Holds a lock for as long as its lease is valid. */
+    private static void hold(CrashWorkload load, String name) throws InterruptedException {
+        long requestedNanos = System.nanoTime();
         try (Lease lease = load.client().lock(name).acquire()) {
             long granted = System.nanoTime();
             System.out.println(HELD);
-            long sure = CrashLoad.hold(lease, granted, Long.MAX_VALUE);
-            load.add(new Grant(name, 1, 1, lease.token().value(), asked, granted, granted, sure));
+            long heldUntilNanos = CrashWorkload.hold(lease, granted, Long.MAX_VALUE);
+            load.add(new Grant(name, 1, 1, lease.token().value(), requestedNanos, granted, granted, heldUntilNanos));
         }
     }
 

@@ -21,7 +21,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/** Disturbs a PostgreSQL database and its clients, and checks that they keep the rules of {@code docs/SPEC.md}. */
+/**
+ * Injects faults into a PostgreSQL database and its clients, and checks that they keep the rules of {@code
+ * docs/SPEC.md}.
+ */
 public final class DatabaseRun {
     private static final String USAGE = "DatabaseRun folder=DIR [rounds=0] [minutes=0] (0 = no limit) [seed=N]"
             + " [pause=N] (seconds after a fail-over) [release=COMMIT=FILE]";
@@ -30,7 +33,7 @@ public final class DatabaseRun {
     private static final int SESSION_SECONDS = 9;
 
     /** The time to live of the client that is paused or killed. */
-    private static final int MORTAL_SESSION_SECONDS = 3;
+    private static final int VICTIM_SESSION_SECONDS = 3;
 
     /** A session survives an outage of this length. Its heartbeats are 3 s apart, and it needs time to reconnect. */
     private static final long HARMLESS_MILLIS = 4_000;
@@ -38,7 +41,7 @@ public final class DatabaseRun {
     private static final int MAX_PAUSE_SECONDS = 10;
     private static final int CUTS = 12;
 
-    private enum Accident {
+    private enum DatabaseFault {
         CLIENT_DEATH,
         CLIENT_PAUSE,
         CUT,
@@ -49,54 +52,54 @@ public final class DatabaseRun {
         SYNCHRONOUS_FAIL_OVER
     }
 
-    /** An accident that loses confirmed grants. */
-    private interface Setback {
-        void happen() throws IOException, InterruptedException;
+    /** A fault that loses confirmed grants. */
+    private interface DataLossFault {
+        void inject() throws IOException, InterruptedException;
     }
 
-    private final CrashDatabase database;
+    private final CrashablePostgres database;
     private final FaultProxy proxy;
     private final long seed;
     private final Random random;
-    private final CrashLoad load;
-    private final Deck<Accident> accidents;
-    private final Deck<String> restores;
+    private final CrashWorkload load;
+    private final ShuffleBag<DatabaseFault> faults;
+    private final ShuffleBag<String> restores;
     private int absences;
 
-    private CrashClient mortal;
+    private CrashClient victim;
 
     /** A client of the last release, which runs beside those of this build. */
     private final Optional<CrashClient> older;
 
-    private DatabaseRun(CrashDatabase database, FaultProxy proxy, long seed, Optional<Release> release)
+    private DatabaseRun(CrashablePostgres database, FaultProxy proxy, long seed, Optional<Release> release)
             throws IOException {
         this.database = database;
         this.proxy = proxy;
         this.seed = seed;
         random = new Random(seed);
-        accidents = new Deck<>(List.of(Accident.values()), random.nextLong());
-        restores = new Deck<>(
+        faults = new ShuffleBag<>(List.of(DatabaseFault.values()), random.nextLong());
+        restores = new ShuffleBag<>(
                 List.of("--exit-on-error", "--single-transaction", "--jobs=3", "--data-only"), random.nextLong());
-        load = CrashLoad.started(uri(SESSION_SECONDS), seed);
+        load = CrashWorkload.started(uri(SESSION_SECONDS), seed);
         load.startLoneClient(uri(SESSION_SECONDS));
-        mortal = startMortal(0);
+        victim = startVictim(0);
         older = release.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new CrashClient(load, uri(SESSION_SECONDS), "older", ~seed & Long.MAX_VALUE, release));
     }
 
     /** Runs the rounds. The exit status is 1 if a rule was broken, and 2 for wrong options. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("DatabaseRun", USAGE, () -> {
-            NameValueArguments given = new NameValueArguments(words);
+            NameValueArguments given = new NameValueArguments(args);
             Path folder = Path.of(given.text("folder"));
-            Rounds rounds = Rounds.of(given);
+            CrashRunLimits rounds = CrashRunLimits.of(given);
             long pause = given.number("pause", SESSION_SECONDS, 0, MAX_PAUSE_SECONDS);
             Optional<Release> release =
                     Release.parse(given.text("release", "")).stream().findFirst();
             given.finish();
             return () -> {
-                CrashDatabase database = new CrashDatabase(folder, pause, release);
+                CrashablePostgres database = new CrashablePostgres(folder, pause, release);
                 try (FaultProxy proxy = FaultProxy.to(database.address())) {
                     String options = " --postgresql" + (pause == SESSION_SECONDS ? "" : " --pause " + pause);
                     return new DatabaseRun(database, proxy, rounds.seed(), release).run(rounds, options);
@@ -106,28 +109,28 @@ public final class DatabaseRun {
     }
 
     private String uri(int sessionSeconds) {
-        return CrashDatabase.uri(proxy.address()) + "&session-ttl=" + sessionSeconds + "s";
+        return CrashablePostgres.uri(proxy.address()) + "&session-ttl=" + sessionSeconds + "s";
     }
 
-    private CrashClient startMortal(int round) throws IOException {
+    private CrashClient startVictim(int round) throws IOException {
         return new CrashClient(
-                load, uri(MORTAL_SESSION_SECONDS), "mortal-" + round, seed + round + 1, Optional.empty());
+                load, uri(VICTIM_SESSION_SECONDS), "mortal-" + round, seed + round + 1, Optional.empty());
     }
 
-    private boolean run(Rounds rounds, String options) throws IOException, InterruptedException {
+    private boolean run(CrashRunLimits rounds, String options) throws IOException, InterruptedException {
         long began = System.nanoTime();
         int done = 0;
         try {
             if (older.isPresent()) {
                 upgrade(older.get());
             }
-            while (rounds.goOn(done, began) && !load.isBroken(done)) {
+            while (rounds.shouldContinue(done, began) && !load.isBroken(done)) {
                 round(++done);
             }
         } catch (IOException | ClavigerException failed) {
             load.violation("round " + done + " ended early: " + failed);
         } finally {
-            mortal.close();
+            victim.close();
             older.ifPresent(CrashClient::close);
         }
         if (load.violations().isEmpty()) {
@@ -140,15 +143,15 @@ public final class DatabaseRun {
     }
 
     /** Upgrades the schema of the release while the clients of both builds work. */
-    private void upgrade(CrashClient ofRelease) throws IOException, InterruptedException {
-        ofRelease.awaitHolding();
-        mortal.awaitHolding();
-        KeptLock kept = new KeptLock(load, load.client(), "kept-0", LockOptions.DEFAULT);
+    private void upgrade(CrashClient releaseClient) throws IOException, InterruptedException {
+        releaseClient.awaitHolding();
+        victim.awaitHolding();
+        HeldLockChecker kept = new HeldLockChecker(load, load.client(), "kept-0", LockOptions.DEFAULT);
         database.upgrade();
         try (LockClient fresh = LockClient.connect(uri(SESSION_SECONDS))) {
             kept.check(fresh, () -> true);
         }
-        ofRelease.awaitGrant();
+        releaseClient.awaitGrant();
         // A client finds the short routines when it connects.
         proxy.cut(Ending.FIN);
         database.awaitShortRoutine();
@@ -160,31 +163,31 @@ public final class DatabaseRun {
     }
 
     private void round(int number) throws IOException, InterruptedException {
-        Accident accident = accidents.next();
+        DatabaseFault fault = faults.next();
         load.begin(number);
-        mortal.awaitHolding();
-        if (accident == Accident.FAIL_OVER) {
+        victim.awaitHolding();
+        if (fault == DatabaseFault.FAIL_OVER) {
             // The standby gets nothing from here on: neither the following session, nor its grants.
             database.makeStandby();
-        } else if (accident == Accident.RESTORE) {
+        } else if (fault == DatabaseFault.RESTORE) {
             database.dump();
-        } else if (accident == Accident.SYNCHRONOUS_FAIL_OVER) {
+        } else if (fault == DatabaseFault.SYNCHRONOUS_FAIL_OVER) {
             database.makeSynchronousStandby();
         }
         try (LockClient client = LockClient.connect(uri(SESSION_SECONDS))) {
-            KeptLock alone = new KeptLock(load, client, "kept-" + number, LockOptions.DEFAULT);
-            KeptLock awaited = new KeptLock(load, client, "awaited-" + number, CrashLoad.LEASE);
+            HeldLockChecker alone = new HeldLockChecker(load, client, "kept-" + number, LockOptions.DEFAULT);
+            HeldLockChecker awaited = new HeldLockChecker(load, client, "awaited-" + number, CrashWorkload.LEASE);
             try (RemoteAdmin admin = admin()) {
                 awaited.addWaiter(admin);
                 awaited.addWaiter(admin);
             }
             long began = System.nanoTime();
-            String details = happen(accident, number);
+            String details = inject(fault, number);
             awaitGrant("free-" + number);
             long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
             System.out.printf(
                     Locale.ROOT, "round %d: %s; a free lock was granted after %.1f s%n", number, details, millis / 1e3);
-            boolean harmless = switch (accident) {
+            boolean harmless = switch (fault) {
                 case CLIENT_DEATH, CLIENT_PAUSE -> true;
                 case CUT, SILENCE, CRASH, SYNCHRONOUS_FAIL_OVER -> millis <= HARMLESS_MILLIS;
                 case FAIL_OVER, RESTORE -> false;
@@ -206,10 +209,10 @@ public final class DatabaseRun {
         }
     }
 
-    /** Causes an accident and returns its description. The database is running afterwards, but may not be ready. */
-    private String happen(Accident accident, int number) throws IOException, InterruptedException {
+    /** Injects a fault and returns its description. The database is running afterwards, but may not be ready. */
+    private String inject(DatabaseFault fault, int number) throws IOException, InterruptedException {
         Random details = new Random(random.nextLong());
-        return switch (accident) {
+        return switch (fault) {
             case CLIENT_DEATH -> killClient(number);
             case CLIENT_PAUSE -> pauseClient(details);
             case CUT -> cut(details);
@@ -229,30 +232,30 @@ public final class DatabaseRun {
     }
 
     private String killClient(int number) throws IOException, InterruptedException {
-        String name = mortal.lock();
-        mortal.close();
-        mortal = startMortal(number);
+        String name = victim.lock();
+        victim.close();
+        victim = startVictim(number);
         awaitGrant(name);
         return "kill -9 of a busy client";
     }
 
     /** Takes the lock of a paused client, and holds it while that client wakes up. */
     private String pauseClient(Random details) throws IOException, InterruptedException {
-        long asked = System.nanoTime();
-        mortal.pause();
+        long requestedNanos = System.nanoTime();
+        victim.pause();
         try (LockClient client = LockClient.connect(uri(SESSION_SECONDS))) {
-            Lease lease = client.lock(mortal.lock())
-                    .acquire(Duration.ofSeconds(Patience.SECONDS))
+            Lease lease = client.lock(victim.lock())
+                    .acquire(Duration.ofSeconds(Retrier.TIMEOUT_SECONDS))
                     .orElseThrow(() -> new IOException("L3: the lock of a paused client stays"));
             long granted = System.nanoTime();
             // The client may have stopped in the middle of a call. That must not block the others.
             load.checkProgress();
             Thread.sleep(details.nextInt(500));
-            mortal.resume();
-            long paused = System.nanoTime() - asked;
-            long sure =
-                    CrashLoad.hold(lease, granted, System.nanoTime() - granted + TimeUnit.MILLISECONDS.toNanos(300));
-            load.add(new Grant(lease.name(), 1, 1, lease.token().value(), asked, granted, granted, sure));
+            victim.resume();
+            long paused = System.nanoTime() - requestedNanos;
+            long heldUntilNanos =
+                    CrashWorkload.hold(lease, granted, System.nanoTime() - granted + TimeUnit.MILLISECONDS.toNanos(300));
+            load.add(new Grant(lease.name(), 1, 1, lease.token().value(), requestedNanos, granted, granted, heldUntilNanos));
             return "SIGSTOP of a busy client for " + TimeUnit.NANOSECONDS.toMillis(paused) + " ms";
         }
     }
@@ -275,7 +278,7 @@ public final class DatabaseRun {
         Direction direction = direction(details);
         boolean drops = details.nextBoolean();
         // The longer ones outlast the session of the client process.
-        int millis = 500 + details.nextInt(1_000 * MORTAL_SESSION_SECONDS + 500);
+        int millis = 500 + details.nextInt(1_000 * VICTIM_SESSION_SECONDS + 500);
         if (drops) {
             proxy.blackHole(direction);
         } else {
@@ -291,41 +294,46 @@ public final class DatabaseRun {
         return details.nextBoolean() ? Direction.TO_SERVER : Direction.TO_CLIENT;
     }
 
-    /** Promotes a synchronous standby that was away. No confirmed write may be missing, although there is no pause. */
+    /**
+     * Promotes a synchronous standby that was stopped. No confirmed write may be missing, although there is no pause.
+     */
     private String failOverSynchronously(int number, Random details) throws IOException, InterruptedException {
         // Every third absence outlasts all sessions, so that the clients try to open new ones.
-        boolean lasts = absences++ % 3 == 1;
-        int millis = details.nextInt(1_500) + (lasts ? 1_000 * (SESSION_SECONDS + 3) : 0);
-        int opening = database.failOverAfterAbsence(millis, !lasts);
+        boolean outlastsSessions = absences++ % 3 == 1;
+        int millis = details.nextInt(1_500) + (outlastsSessions ? 1_000 * (SESSION_SECONDS + 3) : 0);
+        int opening = database.failOverAfterAbsence(millis, !outlastsSessions);
         if (opening > 1) {
             load.violation("P8: " + opening + " new sessions waited for the standby");
         }
         awaitGrant("promoted-" + number);
         database.endSynchronousReplication();
-        return "the synchronous standby was away for " + millis + " ms" + (lasts ? "" : " with cancelled commits")
+        return "the synchronous standby was away for " + millis + " ms" + (outlastsSessions ? "" : " with cancelled commits")
                 + ", and was promoted without a pause";
     }
 
-    /** Promotes the standby. The running clients stay away at first, because they would tell it of the missing commits. */
+    /**
+     * Promotes the standby. The running clients stay away at first, because they would notify it of the missing
+     * commits.
+     */
     private void failOver() throws IOException, InterruptedException {
         proxy.refuse();
         database.failOver();
     }
 
     /** Sets the database back. One holder cannot reach it, and so relies on its validity alone: otherwise it would learn of its loss at once. */
-    private void loseGrants(int number, Random details, Setback setback) throws IOException, InterruptedException {
+    private void loseGrants(int number, Random details, DataLossFault dataLoss) throws IOException, InterruptedException {
         try (FaultProxy lonely = FaultProxy.to(database.address());
                 LockClient holder = LockClient.connect(
-                        CrashDatabase.uri(lonely.address()) + "&session-ttl=" + SESSION_SECONDS + "s")) {
+                        CrashablePostgres.uri(lonely.address()) + "&session-ttl=" + SESSION_SECONDS + "s")) {
             Thread.sleep(details.nextInt(1_000));
             Lease unknown = holder.lock("unreplicated-" + number).acquire();
             lonely.blackHole(Direction.TO_SERVER);
             load.expectLostWrites();
-            setback.happen();
-            long token = FreeLock.awaitGrant(
-                    CrashDatabase.uri(database.address()) + "&session-ttl=" + SESSION_SECONDS + "s",
+            dataLoss.inject();
+            long token = FreeLockCheck.awaitGrant(
+                    CrashablePostgres.uri(database.address()) + "&session-ttl=" + SESSION_SECONDS + "s",
                     unknown.name(),
-                    Patience.PLAIN);
+                    Retrier.PLAIN);
             if (unknown.isValid()) {
                 load.violation(
                         "P3: '" + unknown.name() + "' was granted to another client after a fail-over or a restore,"
@@ -342,6 +350,6 @@ public final class DatabaseRun {
 
     /** Waits until a new client is granted a lock that no live client holds, and returns the token. */
     private long awaitGrant(String name) throws IOException, InterruptedException {
-        return FreeLock.awaitGrant(uri(SESSION_SECONDS), name, Patience.PLAIN);
+        return FreeLockCheck.awaitGrant(uri(SESSION_SECONDS), name, Retrier.PLAIN);
     }
 }

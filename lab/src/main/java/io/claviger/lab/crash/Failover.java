@@ -16,19 +16,19 @@ import java.util.stream.DoubleStream;
  * else to do.
  */
 public final class Failover {
-    private static final String USAGE = "Failover " + Setup.USAGE + " [rounds=3]";
+    private static final String USAGE = "Failover " + CrashRunSetup.USAGE + " [rounds=3]";
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** The ways in which a leader fails, with their limits of rule L7 in {@code docs/SPEC.md}. */
-    private enum Failure {
+    private enum LeaderFailure {
         KILL("kill -9", 3),
         FREEZE("SIGSTOP", 4);
 
         private final String signal;
         private final int limitSeconds;
 
-        Failure(String signal, int limitSeconds) {
+        LeaderFailure(String signal, int limitSeconds) {
             this.signal = signal;
             this.limitSeconds = limitSeconds;
         }
@@ -37,26 +37,26 @@ public final class Failover {
     /** The times from the signal until a connected client was granted a lock, and until a new client was too. */
     private record Outage(double firstSeconds, double allSeconds) {}
 
-    private final CrashServer cluster;
+    private final ClusterUnderTest cluster;
 
-    private Failover(CrashServer cluster) {
+    private Failover(ClusterUnderTest cluster) {
         this.cluster = cluster;
     }
 
     /** Runs the rounds. The exit status is 1 if the rule was broken, and 2 for wrong options. */
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         Load.main("Failover", USAGE, () -> {
-            NameValueArguments given = new NameValueArguments(words);
-            Setup setup = Setup.of(given);
+            NameValueArguments given = new NameValueArguments(args);
+            CrashRunSetup setup = CrashRunSetup.of(given);
             long rounds = given.number("rounds", 3, 1, 1_000_000);
             given.finish();
-            return () -> new Failover(new CrashServer(setup, () -> "")).run(rounds);
+            return () -> new Failover(new ClusterUnderTest(setup, () -> "")).run(rounds);
         });
     }
 
     private boolean run(long rounds) throws IOException, InterruptedException {
         boolean passed = true;
-        for (Failure failure : Failure.values()) {
+        for (LeaderFailure failure : LeaderFailure.values()) {
             List<Outage> outages = new ArrayList<>();
             for (int round = 1; round <= rounds; round++) {
                 Outage outage = L7_serviceResumesInTimeAfterTheLeaderFails(failure, round);
@@ -81,23 +81,23 @@ public final class Failover {
         return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
     }
 
-    private Outage L7_serviceResumesInTimeAfterTheLeaderFails(Failure failure, int round)
+    private Outage L7_serviceResumesInTimeAfterTheLeaderFails(LeaderFailure failure, int round)
             throws IOException, InterruptedException {
         cluster.start();
         Node leader = cluster.awaitAll();
         try (LockClient connected = LockClient.connect(cluster.uri());
-                Lease held = connected.lock("held").acquire(PATIENCE).orElseThrow()) {
+                Lease held = connected.lock("held").acquire(TIMEOUT).orElseThrow()) {
             long began = System.nanoTime();
-            if (failure == Failure.KILL) {
+            if (failure == LeaderFailure.KILL) {
                 leader.kill();
             } else {
                 leader.freeze();
             }
-            Lease next = connected.lock("free").acquire(PATIENCE).orElseThrow();
+            Lease next = connected.lock("free").acquire(TIMEOUT).orElseThrow();
             double first = (System.nanoTime() - began) / 1e9;
             next.release();
             try (LockClient fresh = LockClient.connect(cluster.uri())) {
-                fresh.lock("free").acquire(PATIENCE).orElseThrow().release();
+                fresh.lock("free").acquire(TIMEOUT).orElseThrow().release();
             }
             double seconds = (System.nanoTime() - began) / 1e9;
             System.out.printf(
@@ -110,7 +110,7 @@ public final class Failover {
                     seconds);
             // Throws if the new leader does not know the lock.
             held.renew();
-            if (failure == Failure.FREEZE) {
+            if (failure == LeaderFailure.FREEZE) {
                 leader.thaw();
             }
             return new Outage(first, seconds);

@@ -12,7 +12,7 @@ import java.nio.file.StandardOpenOption;
 /** Controls {@code lab/faulty-disk.c} in one node, through a file that both have mapped. The settings outlast a restart. */
 final class FaultyDisk {
     /** Without a delay, a file system in memory would leave no moment between two steps. */
-    private static final int USUAL_SYNC_MILLIS = 1;
+    private static final int DEFAULT_SYNC_MILLIS = 1;
 
     // The layout of struct control.
     private static final int SYNC_MILLIS = 0;
@@ -26,7 +26,7 @@ final class FaultyDisk {
     private final ByteBuffer control;
 
     /** A call of the C library, with its number in {@code enum call}. */
-    enum Call {
+    enum LibcCall {
         NONE(0),
         CREATE(1),
         OPEN(2),
@@ -37,7 +37,7 @@ final class FaultyDisk {
 
         private final int number;
 
-        Call(int number) {
+        LibcCall(int number) {
             this.number = number;
         }
     }
@@ -68,8 +68,8 @@ final class FaultyDisk {
     }
 
     /** Holds these calls from now on, and lets those of the previous trap continue. In the pattern, * matches any text. */
-    void trap(Call call, String pattern) {
-        set(CALL, Call.NONE.number);
+    void trap(LibcCall call, String pattern) {
+        set(CALL, LibcCall.NONE.number);
         set(ERROR, 0);
         control.put(PATTERN, (pattern + "\0").getBytes(StandardCharsets.UTF_8));
         set(CALL, call.number);
@@ -88,13 +88,13 @@ final class FaultyDisk {
 
     /** Ends all faults. */
     void repair() {
-        slowDown(USUAL_SYNC_MILLIS);
+        slowDown(DEFAULT_SYNC_MILLIS);
         release();
     }
 
     /** Ends the trap. The disk keeps its speed. */
     void release() {
-        trap(Call.NONE, "");
+        trap(LibcCall.NONE, "");
     }
 
     private void set(int field, int value) {

@@ -16,17 +16,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The process of a single server, or of a node of a cluster. One thread disturbs it, and all may ask for its ports. */
+/**
+ * The process of a single server, or of a node of a cluster. One thread injects its faults, and all may read its ports.
+ */
 final class Node {
     /** A clock starts so far ahead, and is never set before the real time, at which the certificates become valid. */
     static final int CLOCK_HOURS = 24;
 
-    private final Setup setup;
+    private final CrashRunSetup setup;
     private final int index;
     private final String name;
     private final int textPort;
     private final int grpcPort;
-    private final NodeFiles files;
+    private final NodeDiskFiles files;
     private final FaultyDisk disk;
     private int peerPort;
     private Path program;
@@ -34,7 +36,7 @@ final class Node {
     /** Null while the node is meant to be down. */
     private volatile @Nullable Process process;
 
-    Node(Setup setup, int index, Ports ports) throws IOException {
+    Node(CrashRunSetup setup, int index, PortAllocator ports) throws IOException {
         this.setup = setup;
         this.index = index;
         name = String.valueOf((char) ('a' + index));
@@ -42,7 +44,7 @@ final class Node {
         grpcPort = ports.take();
         peerPort = ports.take();
         program = setup.program();
-        files = new NodeFiles(Files.createDirectories(setup.folder().resolve("disk-" + name)));
+        files = new NodeDiskFiles(Files.createDirectories(setup.folder().resolve("disk-" + name)));
         disk = new FaultyDisk(file("faults"));
         setClock(CLOCK_HOURS);
     }
@@ -78,17 +80,17 @@ final class Node {
     }
 
     /** Gives the node another address from its next start on. */
-    void move(Ports ports) throws IOException {
+    void move(PortAllocator ports) throws IOException {
         int former = peerPort;
         peerPort = ports.take();
-        ports.giveBack(former);
+        ports.release(former);
     }
 
-    NodeFiles files() {
+    NodeDiskFiles files() {
         return files;
     }
 
-    /** Returns the faults of the disk. They have no effect without {@link Setup#diskLibrary}. */
+    /** Returns the faults of the disk. They have no effect without {@link CrashRunSetup#diskLibrary}. */
     FaultyDisk disk() {
         return disk;
     }
@@ -107,7 +109,7 @@ final class Node {
 
     /** Starts the process, and returns at once. */
     void start(List<String> options, String javaOptions) throws IOException {
-        List<String> command = new ArrayList<>(setup.hasOwnNetwork() ? NodeNetwork.startOf(this) : List.of());
+        List<String> command = new ArrayList<>(setup.hasOwnNetwork() ? NetworkPartitioner.startOf(this) : List.of());
         command.addAll(
                 List.of(program.toString(), "serve", "--data-dir", files.data().toString()));
         command.addAll(List.of("--text-port", Integer.toString(textPort), "--grpc-port", Integer.toString(grpcPort)));
@@ -137,7 +139,7 @@ final class Node {
                 "1",
                 "FAKETIME_DONT_FAKE_MONOTONIC",
                 "1",
-                // Without this setting, waiting threads of a JVM use processor time in a busy loop.
+                // Without this setting, waiting threads of a JVM use CPU time in a busy loop.
                 "FAKETIME_FORCE_MONOTONIC_FIX",
                 "0");
     }
@@ -177,8 +179,8 @@ final class Node {
      */
     void terminate() throws IOException, InterruptedException {
         running().destroy();
-        if (!running().waitFor(Patience.SECONDS, TimeUnit.SECONDS)) {
-            throw new IOException("node " + name + " still runs " + Patience.SECONDS + " s after SIGTERM");
+        if (!running().waitFor(Retrier.TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            throw new IOException("node " + name + " still runs " + Retrier.TIMEOUT_SECONDS + " s after SIGTERM");
         }
         deleteSharedMemory(running());
         process = null;

@@ -24,24 +24,27 @@ import java.util.concurrent.atomic.AtomicLong;
  * A writer and a reader of records at each node, whose calls must be linearizable (K6). They stay with their node, also while
  * it is cut off or frozen. Each round has new keys. Older ones are only read, so no later write hides a lost one.
  */
-final class RecordClients implements AutoCloseable {
+final class LinearizabilityWorkload implements AutoCloseable {
     private static final int KEYS_PER_ROUND = 2;
     private static final int CHECKED_ROUNDS = 30;
 
-    /** A reader does not wait for a silent node. So a former leader that wakes up finds reads that began after its time. */
+    /**
+     * A reader does not wait for a silent node. So a former leader that wakes up finds reads that began after it lost
+     * the leadership.
+     */
     private static final int PENDING_READS = 8;
 
     private static final long WAIT_MILLIS = 300;
 
-    private final CrashServer server;
-    private final CrashLoad load;
+    private final ClusterUnderTest server;
+    private final CrashWorkload load;
     private final Path checker;
-    private final RecordHistory history = new RecordHistory();
+    private final RecordCallHistory history = new RecordCallHistory();
     private final Map<Node, LockClient> clients = new ConcurrentHashMap<>();
     private final AtomicLong values = new AtomicLong();
 
     /** Adds the workers to the load. */
-    RecordClients(CrashServer server, CrashLoad load, Path checker) {
+    LinearizabilityWorkload(ClusterUnderTest server, CrashWorkload load, Path checker) {
         this.server = server;
         this.load = load;
         this.checker = checker;
@@ -87,13 +90,13 @@ final class RecordClients implements AutoCloseable {
         }
     }
 
-    private <T> T await(Node node, CompletableFuture<T> answer) throws IOException, InterruptedException {
-        while (!isDone(answer)) {
+    private <T> T await(Node node, CompletableFuture<T> result) throws IOException, InterruptedException {
+        while (!isDone(result)) {
             if (!isMember(node)) {
                 throw new IOException(node + " was removed");
             }
         }
-        return answer.join();
+        return result.join();
     }
 
     private void read(Node node, Semaphore reads, Random random) throws IOException, InterruptedException {
@@ -102,10 +105,10 @@ final class RecordClients implements AutoCloseable {
         }
     }
 
-    /** Waits a moment for an answer. */
-    private static boolean isDone(CompletableFuture<?> answer) throws IOException, InterruptedException {
+    /** Waits a moment for a response. */
+    private static boolean isDone(CompletableFuture<?> result) throws IOException, InterruptedException {
         try {
-            answer.get(WAIT_MILLIS, TimeUnit.MILLISECONDS);
+            result.get(WAIT_MILLIS, TimeUnit.MILLISECONDS);
             return true;
         } catch (TimeoutException silent) {
             return false;
@@ -118,20 +121,20 @@ final class RecordClients implements AutoCloseable {
 
     private CompletableFuture<Optional<Entry>> get(String node, KeyValueStore store, String key) {
         return history.record(
-                RecordHistory.call(node, "get", key),
+                RecordCallHistory.call(node, "get", key),
                 () -> store.getAsync(key),
                 (found, call) -> found.ifPresent(entry -> describe(entry, call)));
     }
 
     private CompletableFuture<Entry> put(String node, KeyValueStore store, String key, String value) {
-        JsonObject call = RecordHistory.call(node, "put", key);
+        JsonObject call = RecordCallHistory.call(node, "put", key);
         call.addProperty("value", value);
-        return history.record(call, () -> store.putAsync(key, Value.text(value)), RecordClients::describe);
+        return history.record(call, () -> store.putAsync(key, Value.text(value)), LinearizabilityWorkload::describe);
     }
 
     private CompletableFuture<Optional<Entry>> replace(
             String node, KeyValueStore store, String key, Optional<Entry> seen, String value) {
-        JsonObject call = RecordHistory.call(node, "cas", key);
+        JsonObject call = RecordCallHistory.call(node, "cas", key);
         call.addProperty("value", value);
         call.addProperty("expected", seen.map(entry -> entry.value().asText()).orElse(""));
         long version = seen.map(Entry::version).orElse(KeyValueStore.ABSENT);
@@ -143,7 +146,7 @@ final class RecordClients implements AutoCloseable {
 
     private CompletableFuture<Boolean> delete(String node, KeyValueStore store, String key) {
         return history.record(
-                RecordHistory.call(node, "delete", key),
+                RecordCallHistory.call(node, "delete", key),
                 () -> store.deleteAsync(key),
                 (existed, call) -> call.addProperty("changed", existed));
     }
@@ -160,7 +163,7 @@ final class RecordClients implements AutoCloseable {
         List<String> keys = history.keepNewest(CHECKED_ROUNDS * KEYS_PER_ROUND);
         CompletableFuture<Void> all = CompletableFuture.allOf(
                 keys.stream().map(key -> get("any", reader.keyValues(), key)).toArray(CompletableFuture<?>[]::new));
-        if (!server.patience().hope(TimeUnit.SECONDS.toMillis(Patience.SECONDS), () -> isDone(all))) {
+        if (!server.retrier().tryAwait(TimeUnit.SECONDS.toMillis(Retrier.TIMEOUT_SECONDS), () -> isDone(all))) {
             throw new IOException("the records cannot be read");
         }
         Path file = server.setup().folder().resolve("history");

@@ -7,16 +7,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Changes the members and the leader of a cluster, as the manual says. Each method returns a description. */
-final class MemberAccidents {
-    private static final int LEAST_NODES = 3;
+/** Changes the members and the leader of a cluster, as the manual describes. Each method returns a description. */
+final class MembershipFaultInjector {
+    private static final int MIN_NODES = 3;
 
     /** About as long as a transfer of the leadership takes under load. */
     private static final int TRANSFER_MILLIS = 300;
 
-    private MemberAccidents() {}
+    private MembershipFaultInjector() {}
 
-    static String replaceDisk(Round round) throws IOException, InterruptedException {
+    static String replaceDisk(FaultRound round) throws IOException, InterruptedException {
         Node node = round.victim();
         round.kill(node);
         node.files().deleteData();
@@ -24,8 +24,8 @@ final class MemberAccidents {
     }
 
     /** Moves the leadership. In some rounds, the former or the next leader crashes meanwhile. */
-    static String lead(Round round) throws IOException, InterruptedException {
-        CrashServer server = round.server();
+    static String lead(FaultRound round) throws IOException, InterruptedException {
+        ClusterUnderTest server = round.server();
         Node former = server.awaitAll();
         List<Node> others =
                 server.members().stream().filter(node -> !node.equals(former)).toList();
@@ -37,14 +37,14 @@ final class MemberAccidents {
             Thread.sleep(round.random().nextInt(TRANSFER_MILLIS));
             round.kill(victim);
             server.start();
-            round.patience().await("the end of an interrupted change of the leader", transfer::isDone);
+            round.retrier().await("the end of an interrupted change of the leader", transfer::isDone);
             interruption = " after kill -9 of " + victim + " during the first attempt";
         }
         round.makeLeader(next);
         return "moved the leadership from " + former + " to " + next + interruption;
     }
 
-    private static CompletableFuture<Void> inBackground(CrashServer server, Consumer<RemoteAdmin> change) {
+    private static CompletableFuture<Void> inBackground(ClusterUnderTest server, Consumer<RemoteAdmin> change) {
         return CompletableFuture.runAsync(
                 () -> {
                     try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
@@ -55,32 +55,32 @@ final class MemberAccidents {
     }
 
     /** Adds a node and removes another one, in either order. */
-    static String exchange(Round round) throws IOException, InterruptedException {
+    static String exchange(FaultRound round) throws IOException, InterruptedException {
         int size = round.server().members().size();
-        if (size == Setup.MAX_NODES || (size > LEAST_NODES && round.random().nextBoolean())) {
+        if (size == CrashRunSetup.MAX_NODES || (size > MIN_NODES && round.random().nextBoolean())) {
             return remove(round) + ", " + add(round);
         }
         return add(round) + ", " + remove(round);
     }
 
-    private static String add(Round round) throws IOException, InterruptedException {
-        Node node = round.server().enlist();
+    private static String add(FaultRound round) throws IOException, InterruptedException {
+        Node node = round.server().addSpareNode();
         node.install(round.server().setup().program());
         return "added " + node + letIn(round, node, false);
     }
 
-    private static String remove(Round round) throws IOException, InterruptedException {
-        CrashServer server = round.server();
+    private static String remove(FaultRound round) throws IOException, InterruptedException {
+        ClusterUnderTest server = round.server();
         server.awaitAll();
         Node node = round.victim();
         if (round.random().nextBoolean()) {
             round.kill(node);
         }
-        round.patience().run("the removal of " + node, () -> {
-            if (server.ask(RemoteAdmin::nodes).stream()
+        round.retrier().run("the removal of " + node, () -> {
+            if (server.callAsAdmin(RemoteAdmin::nodes).stream()
                     .anyMatch(row -> row.name().equals(node.name()))) {
-                round.stir();
-                server.ask(admin -> admin.remove(node.name()));
+                round.burstRequests();
+                server.callAsAdmin(admin -> admin.remove(node.name()));
             }
         });
         String state = node.isStarted() ? " while it ran" : " while it was down";
@@ -89,18 +89,18 @@ final class MemberAccidents {
     }
 
     /** Starts a node with an empty directory, and makes it a member. In some rounds, the leader fails meanwhile. */
-    private static String letIn(Round round, Node node, boolean isKnown) throws IOException, InterruptedException {
-        CrashServer server = round.server();
+    private static String letIn(FaultRound round, Node node, boolean isKnown) throws IOException, InterruptedException {
+        ClusterUnderTest server = round.server();
         server.start(node);
         String interruption = "";
         if (server.setup().diskLibrary().isPresent() && round.random().nextBoolean()) {
             interruption = interruptLetIn(round, node, isKnown);
         }
-        round.patience().run(node + " as a member", () -> {
-            List<RemoteAdmin.Node> known = server.ask(RemoteAdmin::nodes);
-            if (!CrashServer.takesPart(node, known)) {
-                round.stir();
-                server.ask(admin -> admin.letIn(node.name(), address(node, isKnown, known)));
+        round.retrier().run(node + " as a member", () -> {
+            List<RemoteAdmin.Node> known = server.callAsAdmin(RemoteAdmin::nodes);
+            if (!ClusterUnderTest.takesPart(node, known)) {
+                round.burstRequests();
+                server.callAsAdmin(admin -> admin.letIn(node.name(), address(node, isKnown, known)));
             }
         });
         return interruption;
@@ -111,34 +111,34 @@ final class MemberAccidents {
         return isKnown && known.stream().anyMatch(row -> row.address().equals(node.address())) ? "" : node.address();
     }
 
-    private static String interruptLetIn(Round round, Node node, boolean isKnown)
+    private static String interruptLetIn(FaultRound round, Node node, boolean isKnown)
             throws IOException, InterruptedException {
-        CrashServer server = round.server();
+        ClusterUnderTest server = round.server();
         Node leader = server.awaitLeader();
         round.dropLog(leader);
-        round.patience()
+        round.retrier()
                 .run("the start of " + node, () -> server.connectText(node).close());
-        SnapshotAccidents.Step.CREATE.hold(node);
+        SnapshotFaultInjector.SnapshotStep.CREATE.hold(node);
         CompletableFuture<Void> change =
                 inBackground(server, admin -> admin.letIn(node.name(), address(node, isKnown, admin.nodes())));
-        boolean isHeld = round.patience()
-                        .hope(20_000, () -> change.isDone() || node.disk().hasCaught())
+        boolean isHeld = round.retrier()
+                        .tryAwait(20_000, () -> change.isDone() || node.disk().hasCaught())
                 && !change.isDone();
         if (isHeld) {
             round.kill(leader);
             server.start();
         }
         node.disk().repair();
-        round.patience().await("the end of an interrupted change of the members", change::isDone);
+        round.retrier().await("the end of an interrupted change of the members", change::isDone);
         return isHeld ? " after kill -9 of the leader during its download" : "";
     }
 
     /** Gives one node another address, or all at once. */
-    static String move(Round round) throws IOException, InterruptedException {
-        CrashServer server = round.server();
+    static String move(FaultRound round) throws IOException, InterruptedException {
+        ClusterUnderTest server = round.server();
         List<Node> nodes = round.random().nextInt(4) == 0 ? server.members() : List.of(round.victim());
         for (Node node : nodes) {
-            round.stir();
+            round.burstRequests();
             node.terminate();
             server.move(node);
         }

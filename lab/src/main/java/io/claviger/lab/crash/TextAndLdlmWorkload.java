@@ -14,7 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The part of the load that only a server takes: clients of the text protocol and of LDLM, and a contender for their locks. */
-final class ProtocolClients {
+final class TextAndLdlmWorkload {
     private static final int CONTENDER_PAUSE_MILLIS = 100;
 
     /** The lease of text and LDLM clients. It is short, because their grants outlast a failover by this time (S17). */
@@ -22,14 +22,14 @@ final class ProtocolClients {
 
     private static final Pattern TEXT_GRANT = Pattern.compile("ok,token:(\\d+),key:.*");
 
-    private final CrashServer server;
-    private final CrashLoad load;
+    private final ClusterUnderTest server;
+    private final CrashWorkload load;
     private final Queue<LdlmClient> idleLdlm = new ConcurrentLinkedQueue<>();
-    private final Queue<BoundLocks> bound = new ConcurrentLinkedQueue<>();
+    private final Queue<FailoverLockChecker> bound = new ConcurrentLinkedQueue<>();
     private int acquisitions;
 
     /** Adds the workers to the load. */
-    ProtocolClients(CrashServer server, CrashLoad load) {
+    TextAndLdlmWorkload(ClusterUnderTest server, CrashWorkload load) {
         this.server = server;
         this.load = load;
         if (server.hasTls()) {
@@ -43,24 +43,24 @@ final class ProtocolClients {
     }
 
     private void lockWithText(Random random) throws IOException, InterruptedException {
-        try (TextConnection connection = server.connectText(server.anyMember(random))) {
+        try (TextProtocolClient connection = server.connectText(server.anyMember(random))) {
             String name = load.mutex(random);
-            String lease = name.startsWith(BoundLocks.PREFIX) ? "" : ",lease:" + SHORT_LEASE_SECONDS;
-            long asked = System.nanoTime();
-            Matcher grant = TEXT_GRANT.matcher(connection.ask("lock,name:" + name + lease + ",wait:0.5,info:1"));
+            String lease = name.startsWith(FailoverLockChecker.PREFIX) ? "" : ",lease:" + SHORT_LEASE_SECONDS;
+            long requestedNanos = System.nanoTime();
+            Matcher grant = TEXT_GRANT.matcher(connection.request("lock,name:" + name + lease + ",wait:0.5,info:1"));
             if (!grant.matches()) {
                 return;
             }
             long granted = System.nanoTime();
-            Thread.sleep(random.nextInt(CrashLoad.MAX_HOLD_MILLIS));
+            Thread.sleep(random.nextInt(CrashWorkload.MAX_HOLD_MILLIS));
             long releasing = System.nanoTime();
             long token = Long.parseLong(grant.group(1));
             boolean released = false;
             try {
-                released = connection.ask("release").equals("released");
+                released = connection.request("release").equals("released");
             } finally {
-                // Only the answer to the release proves that the lock was held until then.
-                load.add(new Grant(name, 1, 1, token, asked, granted, granted, released ? releasing : granted));
+                // Only the response to the release proves that the lock was held until then.
+                load.add(new Grant(name, 1, 1, token, requestedNanos, granted, granted, released ? releasing : granted));
             }
         }
     }
@@ -80,16 +80,16 @@ final class ProtocolClients {
 
     private void lockWithLdlm(LdlmClient ldlm, Random random) throws InterruptedException {
         String name = load.mutex(random);
-        LdlmOptions options = name.startsWith(BoundLocks.PREFIX)
+        LdlmOptions options = name.startsWith(FailoverLockChecker.PREFIX)
                 ? LdlmOptions.DEFAULT
                 : LdlmOptions.DEFAULT.withLockTimeout(Duration.ofSeconds(SHORT_LEASE_SECONDS));
-        long asked = System.nanoTime();
+        long requestedNanos = System.nanoTime();
         LdlmLock lock = ldlm.tryLock(name, options);
         if (!lock.isLocked()) {
             return;
         }
         long granted = System.nanoTime();
-        Thread.sleep(random.nextInt(CrashLoad.MAX_HOLD_MILLIS));
+        Thread.sleep(random.nextInt(CrashWorkload.MAX_HOLD_MILLIS));
         long token = lock.fencingToken().orElseThrow();
         long end = granted;
         try {
@@ -99,7 +99,7 @@ final class ProtocolClients {
                 end = unlocking;
             }
         } finally {
-            load.add(new Grant(lock.name(), 1, 1, token, asked, granted, granted, end));
+            load.add(new Grant(lock.name(), 1, 1, token, requestedNanos, granted, granted, end));
         }
     }
 
@@ -116,10 +116,12 @@ final class ProtocolClients {
         }
     }
 
-    /** Takes locks from the leader, and lets a client ask for them until {@link #begin} or {@link #stop} gives them up. */
-    BoundLocks acquireAtLeader() throws IOException, InterruptedException {
-        BoundLocks taken = server.patience().get("locks of the text protocol and of LDLM", () -> {
-            BoundLocks locks = new BoundLocks(++acquisitions, server.awaitLeader());
+    /**
+     * Takes locks from the leader, and lets a client request them until {@link #begin} or {@link #stop} gives them up.
+     */
+    FailoverLockChecker acquireAtLeader() throws IOException, InterruptedException {
+        FailoverLockChecker taken = server.retrier().get("locks of the text protocol and of LDLM", () -> {
+            FailoverLockChecker locks = new FailoverLockChecker(++acquisitions, server.awaitLeader());
             try {
                 locks.acquire(server);
                 if (!locks.node().equals(server.awaitLeader())) {
@@ -138,7 +140,7 @@ final class ProtocolClients {
     /** Ends the whole load, and closes the clients. */
     void stop() throws IOException, InterruptedException {
         load.stop();
-        for (BoundLocks locks : bound) {
+        for (FailoverLockChecker locks : bound) {
             locks.close();
         }
         idleLdlm.forEach(LdlmClient::close);

@@ -12,42 +12,42 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /** A connection of the text protocol. */
-final class TextConnection implements Closeable {
+final class TextProtocolClient implements Closeable {
     private static final int TIMEOUT_MILLIS = 20_000;
 
     private final Socket plain = new Socket();
     private final OutputStream requests;
-    private final BufferedReader answers;
+    private final BufferedReader responses;
 
-    TextConnection(Node node, Optional<Certificates> tls) throws IOException {
+    TextProtocolClient(Node node, Optional<CrashTestCertificates> tls) throws IOException {
         try {
             plain.setSoTimeout(TIMEOUT_MILLIS);
             plain.setTcpNoDelay(true);
             plain.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), node.textPort()), TIMEOUT_MILLIS);
-            Socket socket = tls.isPresent() ? tls.get().over(plain) : plain;
+            Socket socket = tls.isPresent() ? tls.get().wrap(plain) : plain;
             requests = socket.getOutputStream();
-            answers = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+            responses = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
         } catch (IOException failed) {
             plain.close();
             throw failed;
         }
     }
 
-    /** Sends a line and returns the answer. */
-    String ask(String line) throws IOException {
+    /** Sends a line and returns the response. */
+    String request(String line) throws IOException {
         requests.write((line + "\n").getBytes(StandardCharsets.UTF_8));
-        String answer = answers.readLine();
-        if (answer == null) {
+        String response = responses.readLine();
+        if (response == null) {
             throw new IOException("the connection has ended");
         }
-        return answer;
+        return response;
     }
 
     /** Acquires a free lock. */
     void lock(String name, String options) throws IOException {
-        String answer = ask("lock,name:" + name + options);
-        if (!answer.equals("ok")) {
-            throw new IOException("the free lock '" + name + "' was answered with " + answer);
+        String response = request("lock,name:" + name + options);
+        if (!response.equals("ok")) {
+            throw new IOException("the free lock '" + name + "' was answered with " + response);
         }
     }
 

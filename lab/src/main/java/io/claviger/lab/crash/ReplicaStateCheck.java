@@ -7,15 +7,15 @@ import java.io.IOException;
 import java.util.function.Consumer;
 
 /** Checks that the nodes of a cluster have the same state. */
-final class NodeStates {
+final class ReplicaStateCheck {
     private static final String ALARM = "The states of the nodes differ";
 
-    private NodeStates() {}
+    private ReplicaStateCheck() {}
 
     /** Compares the digests of all members, as soon as each has caught up. */
-    static void compare(CrashServer cluster, Consumer<String> violations) throws IOException, InterruptedException {
-        StateComparison found = cluster.patience().get("a digest of each node", () -> {
-            StateComparison next = cluster.ask(RemoteAdmin::compareStates);
+    static void compare(ClusterUnderTest cluster, Consumer<String> violations) throws IOException, InterruptedException {
+        StateComparison found = cluster.retrier().get("a digest of each node", () -> {
+            StateComparison next = cluster.callAsAdmin(RemoteAdmin::compareStates);
             if (next.verdict() == Verdict.UNKNOWN) {
                 throw new IOException(next.toString());
             }

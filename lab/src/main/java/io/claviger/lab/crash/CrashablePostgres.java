@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * A PostgreSQL server that can crash, fail over and be restored. The primary always has the same address. The servers are in the
  * folders {@code database-N}, and {@code lab/crash} ends them.
  */
-final class CrashDatabase {
+final class CrashablePostgres {
     private static final String SCRIPT = "lab/database";
     private static final int CANCEL_MILLIS = 250;
 
@@ -31,7 +31,7 @@ final class CrashDatabase {
     private int primary;
 
     /** Starts the server, and installs the schema of a release, or else of this build, with this pause after a fail-over. */
-    CrashDatabase(Path folder, long pauseSeconds, Optional<Release> release) throws IOException, InterruptedException {
+    CrashablePostgres(Path folder, long pauseSeconds, Optional<Release> release) throws IOException, InterruptedException {
         this.folder = folder;
         this.pauseSeconds = pauseSeconds;
         run(SCRIPT, "start", "postgresql", server(primary).toString());
@@ -195,7 +195,7 @@ final class CrashDatabase {
     }
 
     private static long limit() {
-        return System.nanoTime() + TimeUnit.SECONDS.toNanos(Patience.SECONDS);
+        return System.nanoTime() + TimeUnit.SECONDS.toNanos(Retrier.TIMEOUT_SECONDS);
     }
 
     private static void pauseBefore(long endNanos, String failure) throws IOException, InterruptedException {

@@ -17,19 +17,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
-/** A lock that is held, and may have waiters, while the server is disturbed. */
-final class KeptLock {
-    private record Waiter(CompletableFuture<Lease> lease, long askedNanos, long placedNanos) {}
+/** Checks a lock that is held, and may have waiters, during a fault. */
+final class HeldLockChecker {
+    private record Waiter(CompletableFuture<Lease> lease, long requestedNanos, long queuedNanos) {}
 
-    private final CrashLoad load;
+    private final CrashWorkload load;
     private final DistributedLock lock;
     private final Lease lease;
-    private final long askedNanos = System.nanoTime();
+    private final long requestedNanos = System.nanoTime();
     private final long grantedNanos;
     private final List<Waiter> waiters = new ArrayList<>();
 
     /** Acquires the lock. Blocks until it is granted. */
-    KeptLock(CrashLoad load, LockClient client, String name, LockOptions options) throws InterruptedException {
+    HeldLockChecker(CrashWorkload load, LockClient client, String name, LockOptions options) throws InterruptedException {
         this.load = load;
         lock = client.lock(name, options);
         lease = lock.acquire();
@@ -39,7 +39,7 @@ final class KeptLock {
 
     /** Adds a waiter. Blocks until the waiter is queued. */
     void addWaiter(RemoteAdmin admin) throws IOException, InterruptedException {
-        long asked = System.nanoTime();
+        long requestedNanos = System.nanoTime();
         CompletableFuture<Lease> waiting = lock.acquireAsync();
         while (admin.lock(lock.name()).map(report -> report.lock().waiting()).orElse(0) <= waiters.size()) {
             if (waiting.isDone() || !lease.isValid()) {
@@ -47,18 +47,18 @@ final class KeptLock {
             }
             Thread.sleep(1);
         }
-        waiters.add(new Waiter(waiting, asked, System.nanoTime()));
+        waiters.add(new Waiter(waiting, requestedNanos, System.nanoTime()));
     }
 
     /**
      * Checks that no other client was granted the lock while its holder had a valid lease. Then releases the lock, and checks that the
      * waiters get it.
      *
-     * @param contender a client that was opened after the disturbance
-     * @param mustLive tells whether the disturbance was too short to end a lease
+     * @param contender a client that was opened after the fault
+     * @param mustLive returns whether the fault was too short to end a lease
      */
     void check(LockClient contender, BooleanSupplier mustLive) throws IOException, InterruptedException {
-        Optional<Lease> taken = Patience.PLAIN.get("an answer", contender.lock(lock.name())::tryAcquire);
+        Optional<Lease> taken = Retrier.PLAIN.get("an answer", contender.lock(lock.name())::tryAcquire);
         boolean granted = taken.isPresent()
                 || waiters.stream().anyMatch(waiter -> waiter.lease().isDone());
         long now = System.nanoTime();
@@ -73,7 +73,7 @@ final class KeptLock {
                 1,
                 1,
                 lease.token().value(),
-                askedNanos,
+                requestedNanos,
                 grantedNanos,
                 grantedNanos,
                 valid ? now : grantedNanos));
@@ -84,15 +84,15 @@ final class KeptLock {
     }
 
     private void checkGranted(Waiter waiter, BooleanSupplier mustLive) throws InterruptedException {
-        try (Lease next = waiter.lease().get(Patience.SECONDS, TimeUnit.SECONDS)) {
+        try (Lease next = waiter.lease().get(Retrier.TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             long granted = System.nanoTime();
             load.add(new Grant(
                     lock.name(),
                     1,
                     1,
                     next.token().value(),
-                    waiter.askedNanos(),
-                    waiter.placedNanos(),
+                    waiter.requestedNanos(),
+                    waiter.queuedNanos(),
                     granted,
                     next.isValid() ? System.nanoTime() : granted));
         } catch (ExecutionException failed) {
@@ -101,7 +101,7 @@ final class KeptLock {
             }
         } catch (TimeoutException late) {
             load.violation(
-                    "L1: '" + lock.name() + "' is free, but its waiter got nothing for " + Patience.SECONDS + " s");
+                    "L1: '" + lock.name() + "' is free, but its waiter got nothing for " + Retrier.TIMEOUT_SECONDS + " s");
         }
     }
 }

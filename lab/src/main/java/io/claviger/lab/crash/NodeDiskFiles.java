@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /** The files of a node, on a disk that may be a small file system of its own. */
-record NodeFiles(Path disk) {
+record NodeDiskFiles(Path disk) {
     private static final int FILL_STEP_BYTES = 1 << 20;
     private static final String SNAPSHOT = "snapshot_";
 

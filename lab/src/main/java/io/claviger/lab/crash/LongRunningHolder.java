@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /** A job that holds its lock through all rounds. Its session outlasts every outage, however slow the machine is. */
-final class Job implements AutoCloseable {
+final class LongRunningHolder implements AutoCloseable {
     private static final String NAME = "job";
     private static final Duration SESSION_TTL = Duration.ofMinutes(10);
 
@@ -18,7 +18,7 @@ final class Job implements AutoCloseable {
     private final Lease lease;
 
     /** Acquires the lock. Blocks until it is granted. */
-    Job(String uri) throws InterruptedException {
+    LongRunningHolder(String uri) throws InterruptedException {
         client = RemoteConfig.parse(uri).toBuilder()
                 .sessionTtl(SESSION_TTL)
                 .build()
@@ -27,8 +27,8 @@ final class Job implements AutoCloseable {
     }
 
     /** Checks that the client and the server both know that the job holds its lock. */
-    void check(Patience patience, Consumer<String> violations) throws IOException, InterruptedException {
-        patience.run("a write of the job", () -> write(violations));
+    void check(Retrier retrier, Consumer<String> violations) throws IOException, InterruptedException {
+        retrier.run("a write of the job", () -> write(violations));
     }
 
     private void write(Consumer<String> violations) {

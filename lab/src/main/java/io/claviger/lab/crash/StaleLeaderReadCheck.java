@@ -14,42 +14,42 @@ import java.util.stream.Stream;
  * Reads at a leader that does not know that the others have replaced it (K6). Usually it notices that within a moment. So it
  * gets a long election timeout, which has the effect of a slow clock.
  */
-final class DeposedLeader {
+final class StaleLeaderReadCheck {
     private static final List<String> SLOW_CLOCK = List.of("--election-timeout", "1m");
     private static final int READS = 20;
 
-    /** The time that the leader gets for a wrong answer, before it hears of the others again. */
-    private static final long ANSWER_MILLIS = 1_500;
+    /** The time that the leader gets for a wrong response, before it is reconnected to the others. */
+    private static final long RESPONSE_MILLIS = 1_500;
 
-    private final Round round;
-    private final CrashServer server;
+    private final FaultRound round;
+    private final ClusterUnderTest server;
     private final Node leader;
     private final String key;
 
-    private DeposedLeader(Round round, Node leader) {
+    private StaleLeaderReadCheck(FaultRound round, Node leader) {
         this.round = round;
         this.server = round.server();
         this.leader = leader;
         this.key = "deposed-" + round.number();
     }
 
-    static String read(Round round) throws IOException, InterruptedException {
-        CrashServer server = round.server();
+    static String read(FaultRound round) throws IOException, InterruptedException {
+        ClusterUnderTest server = round.server();
         Node node = round.otherThan(server.awaitAll());
         node.kill();
         server.start(node, SLOW_CLOCK);
         server.awaitAll();
         round.makeLeader(node);
-        new DeposedLeader(round, node).readWhileReplaced();
+        new StaleLeaderReadCheck(round, node).readWhileReplaced();
         node.kill();
         server.start();
         return "reads at the leader, " + node + ", after the others had replaced it";
     }
 
     private void readWhileReplaced() throws IOException, InterruptedException {
-        // A heartbeat without an answer would end the connection.
+        // A heartbeat without a response would end the connection.
         String uri = server.withOption(server.uri(leader), "session-ttl=10m");
-        try (LockClient client = round.patience().get("a session at " + leader, () -> LockClient.connect(uri))) {
+        try (LockClient client = round.retrier().get("a session at " + leader, () -> LockClient.connect(uri))) {
             write(leader, "old");
             isolate();
             long newest;
@@ -59,13 +59,13 @@ final class DeposedLeader {
                 reads = Stream.generate(() -> client.keyValues().getAsync(key))
                         .limit(READS)
                         .toList();
-                round.patience().hope(ANSWER_MILLIS, reads.get(0)::isDone);
+                round.retrier().tryAwait(RESPONSE_MILLIS, reads.get(0)::isDone);
             } finally {
                 reconnect();
             }
-            round.patience()
-                    .hope(
-                            TimeUnit.SECONDS.toMillis(Patience.SECONDS),
+            round.retrier()
+                    .tryAwait(
+                            TimeUnit.SECONDS.toMillis(Retrier.TIMEOUT_SECONDS),
                             () -> reads.stream().allMatch(CompletableFuture::isDone));
             long stale = reads.stream()
                     .filter(read -> read.isDone() && !read.isCompletedExceptionally())
@@ -81,17 +81,17 @@ final class DeposedLeader {
 
     /** Returns the new version. */
     private long write(Node at, String value) throws IOException, InterruptedException {
-        return round.patience().get("a write at " + at, () -> {
+        return round.retrier().get("a write at " + at, () -> {
             try (LockClient client = LockClient.connect(server.withOption(server.uri(at), "connect-timeout=2s"))) {
                 return client.keyValues().put(key, Value.text(value)).version();
             }
         });
     }
 
-    /** A frozen leader finds the reads and the calls of its successor at once, so a wrong answer is less certain. */
+    /** A frozen leader finds the reads and the calls of its successor at once, so a wrong response is less certain. */
     private void isolate() throws IOException, InterruptedException {
         if (server.setup().hasOwnNetwork()) {
-            NodeNetwork.cut(leader, server.members(), NodeNetwork.Cut.BOTH);
+            NetworkPartitioner.cut(leader, server.members(), NetworkPartitioner.CutDirection.BOTH);
         } else {
             leader.freeze();
         }
@@ -99,7 +99,7 @@ final class DeposedLeader {
 
     private void reconnect() throws IOException, InterruptedException {
         if (server.setup().hasOwnNetwork()) {
-            NodeNetwork.repair();
+            NetworkPartitioner.repair();
         } else {
             leader.thaw();
         }

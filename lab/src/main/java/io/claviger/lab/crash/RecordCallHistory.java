@@ -17,8 +17,10 @@ import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
-/** The calls on records with their times and answers, in the form that {@code lab/linearizability} checks. Thread-safe. */
-final class RecordHistory {
+/**
+ * The calls on records with their times and results, in the form that {@code lab/linearizability} checks. Thread-safe.
+ */
+final class RecordCallHistory {
     private final long beganNanos = System.nanoTime();
     private final Map<String, List<JsonObject>> calls = new LinkedHashMap<>();
 
@@ -32,25 +34,25 @@ final class RecordHistory {
     }
 
     /**
-     * Makes a call. Until it is answered, it counts as one that may take effect at any time.
+     * Makes a call. Until it completes, it counts as one that may take effect at any time.
      *
-     * @param describe adds the answer to the description
+     * @param describe adds the result to the description
      */
     <T> CompletableFuture<T> record(
             JsonObject call, Supplier<CompletableFuture<T>> request, BiConsumer<T, JsonObject> describe) {
-        List<JsonObject> ofKey;
+        List<JsonObject> keyCalls;
         synchronized (this) {
             call.addProperty("start", System.nanoTime() - beganNanos);
-            ofKey = calls.computeIfAbsent(call.get("key").getAsString(), key -> new ArrayList<>());
-            ofKey.add(call);
+            keyCalls = calls.computeIfAbsent(call.get("key").getAsString(), key -> new ArrayList<>());
+            keyCalls.add(call);
         }
-        return request.get().whenComplete((answer, failure) -> {
+        return request.get().whenComplete((result, failure) -> {
             synchronized (this) {
                 if (failure == null) {
                     call.addProperty("end", System.nanoTime() - beganNanos);
-                    describe.accept(answer, call);
+                    describe.accept(result, call);
                 } else if (hadNoEffect(failure)) {
-                    ofKey.remove(call);
+                    keyCalls.remove(call);
                 }
             }
         });
@@ -85,9 +87,9 @@ final class RecordHistory {
 
     private synchronized void write(Path file) throws IOException {
         try (Writer lines = Files.newBufferedWriter(file)) {
-            for (List<JsonObject> ofKey : calls.values()) {
-                for (JsonObject call : ofKey) {
-                    // A read without an answer proves nothing, and would only lengthen the search.
+            for (List<JsonObject> keyCalls : calls.values()) {
+                for (JsonObject call : keyCalls) {
+                    // A read without a result proves nothing, and would only lengthen the search.
                     if (call.has("end") || !call.get("kind").getAsString().equals("get")) {
                         lines.write(call + "\n");
                     }

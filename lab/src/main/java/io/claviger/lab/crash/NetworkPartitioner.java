@@ -7,14 +7,14 @@ import java.util.stream.Collectors;
 
 /**
  * Cuts the network between the nodes of a cluster on one machine. All nodes have the address 127.0.0.1, so each runs with
- * a group id of its own, and the firewall tells them apart by it. {@code lab/crash} starts this program in a network
+ * a group id of its own, and the firewall distinguishes them by it. {@code lab/crash} starts this program in a network
  * namespace, so the rules concern nothing else on the machine.
  */
-final class NodeNetwork {
+final class NetworkPartitioner {
     private static final int FIRST_GROUP_ID = 60_001;
 
     /** The direction in which packets are lost. */
-    enum Cut {
+    enum CutDirection {
         /** Nothing that the node sends arrives. */
         SENDING,
         /** The others do not reach the port of the node. */
@@ -22,7 +22,7 @@ final class NodeNetwork {
         BOTH
     }
 
-    private NodeNetwork() {}
+    private NetworkPartitioner() {}
 
     /** Returns the command that starts a program as this node. */
     static List<String> startOf(Node node) {
@@ -34,14 +34,14 @@ final class NodeNetwork {
     }
 
     /** Cuts a node off from the other nodes. Clients still reach it. */
-    static void cut(Node node, List<Node> members, Cut cut) throws IOException, InterruptedException {
-        if (cut != Cut.RECEIVING) {
+    static void cut(Node node, List<Node> members, CutDirection cut) throws IOException, InterruptedException {
+        if (cut != CutDirection.RECEIVING) {
             String all = members.stream()
                     .map(member -> Integer.toString(member.peerPort()))
                     .collect(Collectors.joining(","));
             drop("-m", "owner", "--gid-owner", groupId(node), "-m", "multiport", "--ports", all);
         }
-        if (cut != Cut.SENDING) {
+        if (cut != CutDirection.SENDING) {
             String port = Integer.toString(node.peerPort());
             drop("-m", "owner", "!", "--gid-owner", groupId(node), "--dport", port);
         }

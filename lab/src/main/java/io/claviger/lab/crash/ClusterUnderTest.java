@@ -21,21 +21,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A server with a data directory, or the nodes of a cluster. One thread controls it, and all may connect to it. */
-final class CrashServer {
+final class ClusterUnderTest {
     /** The exit status of a server whose disk has failed. */
     private static final int DISK_FAILED = 70;
 
-    private final Setup setup;
+    private final CrashRunSetup setup;
     private final Supplier<String> javaOptions;
-    private final Ports ports = new Ports();
+    private final PortAllocator ports = new PortAllocator();
 
     /** A cluster has one more than it has members, for a change of the members. */
     private final List<Node> all = new ArrayList<>();
 
     private final List<Node> members = new CopyOnWriteArrayList<>();
     private final Set<Node> mayEnd = new HashSet<>();
-    private final Patience patience = new Patience(this::watch);
-    private volatile Optional<Certificates> tls = Optional.empty();
+    private final Retrier retrier = new Retrier(this::watch);
+    private volatile Optional<CrashTestCertificates> tls = Optional.empty();
     private @Nullable RemoteAdmin admin;
 
     /**
@@ -43,7 +43,7 @@ final class CrashServer {
      *
      * @param javaOptions returns the options for each start of a JVM
      */
-    CrashServer(Setup setup, Supplier<String> javaOptions) throws IOException {
+    ClusterUnderTest(CrashRunSetup setup, Supplier<String> javaOptions) throws IOException {
         this.setup = setup;
         this.javaOptions = javaOptions;
         for (int i = 0; i < setup.nodes() + (setup.isCluster() ? 1 : 0); i++) {
@@ -53,7 +53,7 @@ final class CrashServer {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> all.forEach(Node::destroy)));
     }
 
-    Setup setup() {
+    CrashRunSetup setup() {
         return setup;
     }
 
@@ -72,7 +72,7 @@ final class CrashServer {
     }
 
     /** Counts a spare node as a member from now on, with an empty data directory. The cluster does not know it yet. */
-    Node enlist() throws IOException {
+    Node addSpareNode() throws IOException {
         Node spare =
                 all.stream().filter(node -> !members.contains(node)).findFirst().orElseThrow();
         spare.files().deleteData();
@@ -94,7 +94,7 @@ final class CrashServer {
     // ------------------------------------------------------------------------------------------ processes
 
     /** Kills all nodes, deletes their data, and starts the members with this launcher. */
-    void beginAgain(Path launcher, Optional<Certificates> certificates) throws IOException, InterruptedException {
+    void reset(Path launcher, Optional<CrashTestCertificates> certificates) throws IOException, InterruptedException {
         closeAdmin();
         killAll();
         tls = certificates;
@@ -170,9 +170,9 @@ final class CrashServer {
         }
     }
 
-    /** Returns a patience that ends when a node has ended by itself. */
-    Patience patience() {
-        return patience;
+    /** Returns a retrier that gives up when a node has ended by itself. */
+    Retrier retrier() {
+        return retrier;
     }
 
     // ------------------------------------------------------------------------------------------ connections
@@ -188,7 +188,7 @@ final class CrashServer {
 
     private String uri(Stream<Node> nodes) {
         return nodes.map(node -> "127.0.0.1:" + node.textPort()).collect(Collectors.joining(",", "claviger://", ""))
-                + tls.map(Certificates::query).orElse("");
+                + tls.map(CrashTestCertificates::query).orElse("");
     }
 
     boolean hasTls() {
@@ -200,8 +200,8 @@ final class CrashServer {
         return uri + (hasTls() ? "&" : "?") + option;
     }
 
-    TextConnection connectText(Node node) throws IOException {
-        return new TextConnection(node, tls);
+    TextProtocolClient connectText(Node node) throws IOException {
+        return new TextProtocolClient(node, tls);
     }
 
     LdlmClient connectLdlm(Node node) {
@@ -211,7 +211,7 @@ final class CrashServer {
     }
 
     /** Makes a call as the administrator. The connection stays until a call fails. */
-    <T> T ask(Function<RemoteAdmin, T> call) {
+    <T> T callAsAdmin(Function<RemoteAdmin, T> call) {
         if (admin == null) {
             admin = RemoteConfig.parse(uri()).connectAdmin();
         }
@@ -234,17 +234,17 @@ final class CrashServer {
 
     /** Waits until a member leads, and returns it. */
     Node awaitLeader() throws IOException, InterruptedException {
-        return setup.isCluster() ? patience.get("a leader", () -> leader(ask(RemoteAdmin::nodes))) : members.get(0);
+        return setup.isCluster() ? retrier.get("a leader", () -> leader(callAsAdmin(RemoteAdmin::nodes))) : members.get(0);
     }
 
     /** Waits until the cluster has these members at their addresses, and all follow one leader. Returns the leader. */
     Node awaitAll() throws IOException, InterruptedException {
         if (!setup.isCluster()) {
-            patience.run("the server", () -> ask(RemoteAdmin::status));
+            retrier.run("the server", () -> callAsAdmin(RemoteAdmin::status));
             return members.get(0);
         }
-        return patience.get("a leader of all nodes", () -> {
-            List<RemoteAdmin.Node> known = ask(RemoteAdmin::nodes);
+        return retrier.get("a leader of all nodes", () -> {
+            List<RemoteAdmin.Node> known = callAsAdmin(RemoteAdmin::nodes);
             if (known.size() != members.size() || !members.stream().allMatch(node -> takesPart(node, known))) {
                 throw new IOException(known.toString());
             }

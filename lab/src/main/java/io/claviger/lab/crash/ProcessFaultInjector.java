@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
-/** Accidents of processes, their clocks and their network. Each method returns a description. */
-final class ProcessAccidents {
-    private ProcessAccidents() {}
+/** Injects faults of processes, their clocks and their network. Each method returns a description. */
+final class ProcessFaultInjector {
+    private ProcessFaultInjector() {}
 
     /** Returns a duration. The nodes of a cluster have decided about a failure after 2 s. A single server must outlast longer ones. */
-    static int millis(Round round) {
+    static int millis(FaultRound round) {
         return 1_000 + round.random().nextInt(round.server().setup().isCluster() ? 2_500 : 7_000);
     }
 
-    static String kill(Round round) throws IOException, InterruptedException {
+    static String kill(FaultRound round) throws IOException, InterruptedException {
         Node node = round.victim();
         round.kill(node);
         round.server().start();
@@ -26,7 +26,7 @@ final class ProcessAccidents {
     }
 
     /** Kills as many nodes as the cluster can do without. */
-    static String killAndWait(Round round) throws IOException, InterruptedException {
+    static String killAndWait(FaultRound round) throws IOException, InterruptedException {
         List<Node> nodes = new ArrayList<>(List.of(round.victim()));
         while (nodes.size() < (round.server().members().size() - 1) / 2) {
             Node next = round.server().anyMember(round.random());
@@ -46,22 +46,22 @@ final class ProcessAccidents {
         return "kill -9 of " + nodes + " for at least " + millis + " ms";
     }
 
-    static String killAll(Round round) throws IOException, InterruptedException {
-        round.stir();
+    static String killAll(FaultRound round) throws IOException, InterruptedException {
+        round.burstRequests();
         round.server().killAll();
         round.server().start();
         return "kill -9 of all nodes, started again at once";
     }
 
-    static String terminate(Round round) throws IOException, InterruptedException {
+    static String terminate(FaultRound round) throws IOException, InterruptedException {
         Node node = round.victim();
-        round.stir();
+        round.burstRequests();
         node.terminate();
         round.server().start();
         return "SIGTERM to " + node + ", started again at once";
     }
 
-    static String pause(Round round) throws IOException, InterruptedException {
+    static String pause(FaultRound round) throws IOException, InterruptedException {
         Node node = round.victim();
         int millis = millis(round);
         round.freeze(node);
@@ -71,17 +71,17 @@ final class ProcessAccidents {
     }
 
     /** Freezes the leader until the other nodes have granted a lock of its clients to another client (L3, S18). */
-    static String freezeLeader(Round round, BoundLocks locks) throws IOException, InterruptedException {
+    static String freezeLeader(FaultRound round, FailoverLockChecker locks) throws IOException, InterruptedException {
         long began = System.nanoTime();
         round.freeze(locks.node());
         round.awaitGrant("frozen");
-        round.patience().await("the lock of a frozen leader's client (L3)", locks::isTakenOver);
+        round.retrier().await("the lock of a frozen leader's client (L3)", locks::isTakenOver);
         round.thaw(locks.node());
         return "SIGSTOP of the leader for " + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began)
                 + " ms, until the locks of its clients were free";
     }
 
-    static String moveClock(Round round) throws IOException, InterruptedException {
+    static String moveClock(FaultRound round) throws IOException, InterruptedException {
         Node node = round.victim();
         int hours = round.random().nextInt(2 * Node.CLOCK_HOURS + 1);
         node.setClock(hours);
@@ -90,33 +90,33 @@ final class ProcessAccidents {
     }
 
     /** Cuts a node off. The others must go on. */
-    static String cutNetwork(Round round) throws IOException, InterruptedException {
+    static String cutNetwork(FaultRound round) throws IOException, InterruptedException {
         Node node = round.victim();
-        NodeNetwork.Cut cut = round.oneOf(List.of(NodeNetwork.Cut.values()));
-        round.stir();
-        NodeNetwork.cut(node, round.server().members(), cut);
+        NetworkPartitioner.CutDirection cut = round.oneOf(List.of(NetworkPartitioner.CutDirection.values()));
+        round.burstRequests();
+        NetworkPartitioner.cut(node, round.server().members(), cut);
         try {
             round.awaitGrant("cut");
-            round.load().rush();
+            round.load().burst();
             Thread.sleep(round.random().nextInt(2_500));
         } finally {
-            NodeNetwork.repair();
+            NetworkPartitioner.repair();
         }
         return "network of " + node + " cut (" + cut.name().toLowerCase(Locale.ROOT) + ")";
     }
 
     /** Ends a Java process and a text connection that hold locks. Other clients must get these locks (L3). */
-    static String loseClients(Round round) throws IOException, InterruptedException {
-        CrashServer server = round.server();
+    static String loseClients(FaultRound round) throws IOException, InterruptedException {
+        ClusterUnderTest server = round.server();
         Node node = round.victim();
-        round.patience().run("a lock of the text protocol", () -> {
-            try (TextConnection connection = server.connectText(node)) {
+        round.retrier().run("a lock of the text protocol", () -> {
+            try (TextProtocolClient connection = server.connectText(node)) {
                 connection.lock("dead-text-" + round.number(), "");
                 connection.resetOnClose();
             }
         });
         String uri = server.withOption(server.uri(), "session-ttl=3s");
-        round.patience().run("a lock of a client process", () -> holdAndDie(uri, "dead-" + round.number()));
+        round.retrier().run("a lock of a client process", () -> holdAndDie(uri, "dead-" + round.number()));
         round.awaitGrant("dead-text");
         round.awaitGrant("dead");
         return "a client was killed, and a connection reset, while they held locks";
@@ -126,8 +126,8 @@ final class ProcessAccidents {
         Process holder = new ProcessBuilder(new HolderOptions(uri, name, 0).command())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
-        try (BufferedReader says = holder.inputReader(StandardCharsets.UTF_8)) {
-            if (says.readLine() == null) {
+        try (BufferedReader output = holder.inputReader(StandardCharsets.UTF_8)) {
+            if (output.readLine() == null) {
                 throw new IOException("the process has ended");
             }
         } finally {

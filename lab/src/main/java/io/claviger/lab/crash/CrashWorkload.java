@@ -28,7 +28,7 @@ import java.util.function.Predicate;
  * A continuous load of workers that record their grants and writes. All kinds of workers use the same mutex names. Failures are expected
  * while the server or the database is down; contradictions are not.
  */
-final class CrashLoad {
+final class CrashWorkload {
     static final LockOptions LEASE = LockOptions.lease(Duration.ofSeconds(15));
     static final int MAX_HOLD_MILLIS = 10;
 
@@ -41,23 +41,25 @@ final class CrashLoad {
     /** Faster retries would take the processor from a server that starts. */
     private static final int RETRY_MILLIS = 400;
 
-    /** The longest pause of a worker in a {@linkplain #calmDown calm} load, and its cycles without one in a rush. */
-    private static final int CALM_MILLIS = 1_000;
+    /**
+     * The longest pause of a worker in a {@linkplain #throttle throttled} load, and its cycles without one in a burst.
+     */
+    private static final int THROTTLED_PAUSE_MILLIS = 1_000;
 
-    private static final int RUSH_CYCLES = 5;
+    private static final int BURST_CYCLES = 5;
 
     /** The history is searched after this many rounds. */
-    private static final int SEARCH_EVERY = 5;
+    private static final int SEARCH_INTERVAL = 5;
 
     /** A single request and the steps that follow from it. */
-    interface Cycle {
+    interface WorkerCycle {
         void run(Random random) throws IOException, InterruptedException;
     }
 
-    private record Worker(String name, Thread thread, AtomicLong cycles, Semaphore rush) {}
+    private record Worker(String name, Thread thread, AtomicLong cycles, Semaphore burst) {}
 
     private final LockClient client;
-    private final Pulse pulse;
+    private final AvailabilityProbe probe;
     private final long seed;
     private final Consumer<Grant> grantObserver;
     private final Consumer<String> violationObserver;
@@ -67,28 +69,28 @@ final class CrashLoad {
     private final Queue<String> violations = new ConcurrentLinkedQueue<>();
     private final Queue<String> losses = new ConcurrentLinkedQueue<>();
     private final AtomicLong writes = new AtomicLong();
-    private volatile CheckedRecords records;
+    private volatile RecordConsistencyChecker records;
     private volatile int round;
     private volatile boolean stopping;
-    private volatile boolean isCalm;
+    private volatile boolean isThrottled;
 
     /**
      * Connects to a running server or database. No worker runs yet.
      *
      * @param grantObserver gets each grant when it has ended
      */
-    CrashLoad(String uri, long seed, Consumer<Grant> grantObserver, Consumer<String> violationObserver) {
+    CrashWorkload(String uri, long seed, Consumer<Grant> grantObserver, Consumer<String> violationObserver) {
         this.seed = seed;
         this.grantObserver = grantObserver;
         this.violationObserver = violationObserver;
         client = LockClient.connect(uri);
-        pulse = new Pulse(client);
-        records = new CheckedRecords("", this::violation, writes);
+        probe = new AvailabilityProbe(client);
+        records = new RecordConsistencyChecker("", this::violation, writes);
     }
 
     /** Connects to a running server or database, and starts the workers for Java's locks and records. */
-    static CrashLoad started(String uri, long seed) {
-        CrashLoad load = new CrashLoad(uri, seed, grant -> {}, violation -> {});
+    static CrashWorkload started(String uri, long seed) {
+        CrashWorkload load = new CrashWorkload(uri, seed, grant -> {}, violation -> {});
         load.startLocks();
         load.startKind("record client", random -> load.records.use(load.client.keyValues(), random));
         return load;
@@ -108,32 +110,32 @@ final class CrashLoad {
     }
 
     /** Starts several workers that repeat a cycle. */
-    void startKind(String name, Cycle cycle) {
+    void startKind(String name, WorkerCycle cycle) {
         for (int i = 0; i < WORKERS_PER_KIND; i++) {
             start(name + " " + i, cycle);
         }
     }
 
     /** Starts one worker that repeats a cycle. */
-    void start(String name, Cycle cycle) {
+    void start(String name, WorkerCycle cycle) {
         Random random = new Random(seed * 31 + workers.size());
         AtomicLong cycles = new AtomicLong();
-        Semaphore rush = new Semaphore(0);
-        Thread thread = new Thread(() -> repeat(name, cycle, random, cycles, rush), name);
+        Semaphore burst = new Semaphore(0);
+        Thread thread = new Thread(() -> repeat(name, cycle, random, cycles, burst), name);
         thread.setDaemon(true);
-        workers.add(new Worker(name, thread, cycles, rush));
+        workers.add(new Worker(name, thread, cycles, burst));
         thread.start();
     }
 
-    private void repeat(String name, Cycle cycle, Random random, AtomicLong cycles, Semaphore rush) {
+    private void repeat(String name, WorkerCycle cycle, Random random, AtomicLong cycles, Semaphore burst) {
         while (!stopping) {
             try {
                 long began = System.nanoTime();
                 cycle.run(random);
                 cycles.incrementAndGet();
                 // After an outage, the worker continues at once: the first moments of a new leader are of interest.
-                if (isCalm && System.nanoTime() - began < TimeUnit.MILLISECONDS.toNanos(CALM_MILLIS)) {
-                    var unused = rush.tryAcquire(random.nextInt(CALM_MILLIS), TimeUnit.MILLISECONDS);
+                if (isThrottled && System.nanoTime() - began < TimeUnit.MILLISECONDS.toNanos(THROTTLED_PAUSE_MILLIS)) {
+                    var unused = burst.tryAcquire(random.nextInt(THROTTLED_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
                 }
             } catch (IOException | ClavigerException | LdlmException unavailable) {
                 // The server is down, or its disk is full. Contradictions are recorded where they are found.
@@ -147,20 +149,20 @@ final class CrashLoad {
         }
     }
 
-    /** Lets the workers pause for long, except in a {@link #rush}. This leaves the processor to the nodes. */
-    void calmDown() {
-        isCalm = true;
+    /** Lets the workers pause for long, except in a {@link #burst}. This leaves the processor to the nodes. */
+    void throttle() {
+        isThrottled = true;
     }
 
     /** Lets all workers make their next few requests at once. */
-    void rush() {
-        rush(RUSH_CYCLES);
+    void burst() {
+        burst(BURST_CYCLES);
     }
 
-    private void rush(int cycles) {
+    private void burst(int cycles) {
         for (Worker worker : workers) {
-            worker.rush().drainPermits();
-            worker.rush().release(cycles);
+            worker.burst().drainPermits();
+            worker.burst().release(cycles);
         }
     }
 
@@ -187,36 +189,36 @@ final class CrashLoad {
     }
 
     private void use(DistributedLock lock, int capacity, Random random) throws InterruptedException {
-        long asked = System.nanoTime();
+        long requestedNanos = System.nanoTime();
         Optional<Lease> lease = random.nextInt(4) > 0 ? lock.acquire(Duration.ofMillis(500)) : lock.tryAcquire();
         if (lease.isEmpty()) {
             return;
         }
         long granted = System.nanoTime();
         lease.get().onLost(reason -> lost(lock.name(), reason));
-        long sure = hold(lease.get(), granted, TimeUnit.MILLISECONDS.toNanos(random.nextInt(MAX_HOLD_MILLIS)));
+        long heldUntilNanos = hold(lease.get(), granted, TimeUnit.MILLISECONDS.toNanos(random.nextInt(MAX_HOLD_MILLIS)));
         long token = lease.get().token().value();
-        add(new Grant(lock.name(), 1, capacity, token, asked, granted, granted, sure));
+        add(new Grant(lock.name(), 1, capacity, token, requestedNanos, granted, granted, heldUntilNanos));
         lease.get().release();
     }
 
     /** Waits for a time after the grant, or until the lease is invalid. Returns the last time at which the lock was certainly held. */
     static long hold(Lease lease, long grantedNanos, long nanos) throws InterruptedException {
-        long sure = grantedNanos;
+        long heldUntilNanos = grantedNanos;
         for (long now = grantedNanos; lease.isValid(); now = System.nanoTime()) {
-            sure = now;
+            heldUntilNanos = now;
             if (now - grantedNanos >= nanos) {
                 break;
             }
             Thread.sleep(1);
         }
-        return sure;
+        return heldUntilNanos;
     }
 
     /** One name is for grants without a lease. It changes with each round, because a failover blocks it for long (S18). */
     String mutex(Random random) {
         int number = random.nextInt(MUTEXES + 1);
-        return number == MUTEXES ? BoundLocks.PREFIX + round : "mutex-" + number;
+        return number == MUTEXES ? FailoverLockChecker.PREFIX + round : "mutex-" + number;
     }
 
     void begin(int number) {
@@ -227,9 +229,9 @@ final class CrashLoad {
         return round;
     }
 
-    /** Returns the pulse of the {@link #client}. */
-    Pulse pulse() {
-        return pulse;
+    /** Returns the availability probe of the {@link #client}. */
+    AvailabilityProbe probe() {
+        return probe;
     }
 
     /** Returns the client that the workers share. */
@@ -244,7 +246,7 @@ final class CrashLoad {
 
     /** Lets the workers continue with new records, whose writes must all stay. */
     void beginNewRecords() {
-        records = new CheckedRecords(round + "/", this::violation, writes);
+        records = new RecordConsistencyChecker(round + "/", this::violation, writes);
     }
 
     // ------------------------------------------------------------------------------------------ results
@@ -288,7 +290,7 @@ final class CrashLoad {
 
     /** Returns whether a violation is known after so many rounds. The search of the history takes time, so most rounds omit it. */
     boolean isBroken(int rounds) {
-        return hasViolation() || (rounds % SEARCH_EVERY == 0 && !violations().isEmpty());
+        return hasViolation() || (rounds % SEARCH_INTERVAL == 0 && !violations().isEmpty());
     }
 
     /** Returns all violations so far. */
@@ -305,14 +307,14 @@ final class CrashLoad {
 
     /** Checks that every worker completes a request within the limit. */
     void checkProgress() throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Patience.SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Retrier.TIMEOUT_SECONDS);
         long[] before =
                 workers.stream().mapToLong(worker -> worker.cycles().get()).toArray();
-        rush(1);
+        burst(1);
         for (int i = 0; i < before.length; i++) {
             while (workers.get(i).cycles().get() == before[i]) {
                 if (System.nanoTime() - end > 0) {
-                    violation("L1: the " + workers.get(i).name() + " completed no request for " + Patience.SECONDS
+                    violation("L1: the " + workers.get(i).name() + " completed no request for " + Retrier.TIMEOUT_SECONDS
                             + " s although the server was back");
                     break;
                 }
@@ -324,19 +326,19 @@ final class CrashLoad {
     /** Ends the workers, checks the counter and closes the client. */
     void stop() throws IOException, InterruptedException {
         stopping = true;
-        rush(1);
+        burst(1);
         for (Worker worker : workers) {
-            worker.thread().join(TimeUnit.SECONDS.toMillis(Patience.SECONDS));
+            worker.thread().join(TimeUnit.SECONDS.toMillis(Retrier.TIMEOUT_SECONDS));
         }
-        Patience.PLAIN.run("the counter", () -> records.checkCounter(client.keyValues()));
-        pulse.close();
+        Retrier.PLAIN.run("the counter", () -> records.checkCounter(client.keyValues()));
+        probe.close();
         client.close();
         loneClients.forEach(LockClient::close);
     }
 
     /** Checks that the locks with certain names vanish after all clients have closed (S9, L3). */
     void checkNoLocksStay(RemoteAdmin admin, Predicate<String> names) throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Patience.SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Retrier.TIMEOUT_SECONDS);
         List<String> left = new ArrayList<>();
         do {
             Thread.sleep(100);

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * The cluster and its load during one round, with the steps that several accidents share.
+ * The cluster and its load during one round, with the steps that several faults share.
  *
  * @param random depends only on the seed and the number of the round
  */
-record Round(int number, CrashServer server, CrashLoad load, Random random) {
+record FaultRound(int number, ClusterUnderTest server, CrashWorkload load, Random random) {
     /** A node makes a snapshot after one of these numbers of bytes. So some nodes have a long log, and some hardly any. */
     static final List<Integer> SNAPSHOT_BYTES = List.of(20_000, 100_000, 500_000);
 
@@ -31,8 +31,8 @@ record Round(int number, CrashServer server, CrashLoad load, Random random) {
 
     private static final long ELECTION_MILLIS = 10_000;
 
-    Patience patience() {
-        return server.patience();
+    Retrier retrier() {
+        return server.retrier();
     }
 
     <T> T oneOf(List<T> choice) {
@@ -51,49 +51,49 @@ record Round(int number, CrashServer server, CrashLoad load, Random random) {
     }
 
     /** Makes sure that many requests are under way when this returns. */
-    void stir() throws InterruptedException {
-        load.rush();
+    void burstRequests() throws InterruptedException {
+        load.burst();
         Thread.sleep(10L + random.nextInt(50));
     }
 
     void kill(Node node) throws InterruptedException {
-        stir();
+        burstRequests();
         node.kill();
     }
 
     void freeze(Node node) throws IOException, InterruptedException {
-        stir();
+        burstRequests();
         node.freeze();
     }
 
     void thaw(Node node) throws IOException, InterruptedException {
         node.thaw();
-        load.rush();
+        load.burst();
     }
 
     /** Waits until a new client is granted a lock that no live client holds (L1, L3). */
     void awaitGrant(String name) throws IOException, InterruptedException {
-        FreeLock.awaitGrant(server.uri(), name + "-" + number, patience());
+        FreeLockCheck.awaitGrant(server.uri(), name + "-" + number, retrier());
     }
 
     void makeLeader(Node node) throws IOException, InterruptedException {
-        patience().run(node + " as the leader", () -> {
-            stir();
-            server.ask(admin -> admin.lead(node.name()));
+        retrier().run(node + " as the leader", () -> {
+            burstRequests();
+            server.callAsAdmin(admin -> admin.lead(node.name()));
         });
     }
 
     /** Gives the other nodes the time to elect a leader. They may be unable to, if a disk among them hangs. */
     void allowElection() throws IOException, InterruptedException {
         long lost = System.nanoTime();
-        patience().hope(ELECTION_MILLIS, () -> load.pulse().hasAnswerSince(lost));
+        retrier().tryAwait(ELECTION_MILLIS, () -> load.probe().hasResponseSince(lost));
     }
 
     // ------------------------------------------------------------------------------------------ snapshots
 
     /** Writes so much at a node that all nodes that keep up want to make a snapshot. */
     void fillLog(Node at) throws IOException, InterruptedException {
-        patience().run("writes at " + at, () -> {
+        retrier().run("writes at " + at, () -> {
             try (LockClient client = LockClient.connect(server.uri(at))) {
                 for (int i = 0; i < FILLER_WRITES; i++) {
                     client.keyValues().put(FILLER, Value.bytes(new byte[FILLER_BYTES]));
@@ -106,7 +106,7 @@ record Round(int number, CrashServer server, CrashLoad load, Random random) {
     void causeSnapshot(Node node) throws IOException, InterruptedException {
         long before = node.files().snapshotIndex();
         fillLog(node);
-        patience().hope(SNAPSHOT_MILLIS, () -> node.files().snapshotIndex() != before);
+        retrier().tryAwait(SNAPSHOT_MILLIS, () -> node.files().snapshotIndex() != before);
     }
 
     /** Lets the leader drop the log that a stopped follower lacks. Then it can only send its snapshot. */
@@ -118,6 +118,6 @@ record Round(int number, CrashServer server, CrashLoad load, Random random) {
 
     /** Makes the state small again. A large one would delay the next snapshots. */
     void deleteFiller() throws IOException, InterruptedException {
-        patience().run("a deletion", () -> load.client().keyValues().delete(FILLER));
+        retrier().run("a deletion", () -> load.client().keyValues().delete(FILLER));
     }
 }

@@ -2,7 +2,7 @@ package io.claviger.lab.crash;
 
 import io.claviger.LockClient;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.lab.crash.FaultyDisk.Call;
+import io.claviger.lab.crash.FaultyDisk.LibcCall;
 import io.claviger.lab.crash.FaultyDisk.Errno;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +16,7 @@ import java.util.Locale;
  * Interrupts a node at one step of making, sending, storing or loading a snapshot. Such a step takes milliseconds, so the disk
  * holds the node there until the interruption has happened.
  */
-final class SnapshotAccidents {
+final class SnapshotFaultInjector {
     /** An election can end an attempt before it reaches its step. */
     private static final int ATTEMPTS = 8;
 
@@ -29,27 +29,27 @@ final class SnapshotAccidents {
     private static final long FIRST_CALL_MILLIS = 500;
 
     /** The work of a node. With SEND, the step is the leader's, and the node is the follower that waits for it. */
-    private enum Work {
+    private enum SnapshotActivity {
         MAKE,
         SEND,
         RECEIVE
     }
 
     /** The calls for a snapshot. A node reads the previous snapshot to make one, and a received one to load it. */
-    enum Step {
-        CREATE(Call.CREATE, "temp/state"),
-        WRITE(Call.WRITE, "temp/state"),
-        SYNC(Call.SYNC, "temp/state"),
-        DESCRIBE(Call.CREATE, "temp/__raft_snapshot_meta*"),
-        RENAME(Call.RENAME, "temp"),
-        SYNC_RENAME(Call.SYNC, ""),
-        DELETE_PREVIOUS(Call.DELETE, "snapshot_*/state"),
-        READ(Call.OPEN, "snapshot_*/state");
+    enum SnapshotStep {
+        CREATE(LibcCall.CREATE, "temp/state"),
+        WRITE(LibcCall.WRITE, "temp/state"),
+        SYNC(LibcCall.SYNC, "temp/state"),
+        DESCRIBE(LibcCall.CREATE, "temp/__raft_snapshot_meta*"),
+        RENAME(LibcCall.RENAME, "temp"),
+        SYNC_RENAME(LibcCall.SYNC, ""),
+        DELETE_PREVIOUS(LibcCall.DELETE, "snapshot_*/state"),
+        READ(LibcCall.OPEN, "snapshot_*/state");
 
-        private final Call call;
+        private final LibcCall call;
         private final String file;
 
-        Step(Call call, String file) {
+        SnapshotStep(LibcCall call, String file) {
             this.call = call;
             this.file = file;
         }
@@ -74,29 +74,29 @@ final class SnapshotAccidents {
         FAILING_DISK
     }
 
-    private record Case(Work work, Step step, Interruption interruption) {
+    private record FaultCase(SnapshotActivity work, SnapshotStep step, Interruption interruption) {
         @Override
         public String toString() {
             return (interruption + " at " + work + "/" + step).toLowerCase(Locale.ROOT);
         }
     }
 
-    private final Deck<Case> downloads;
-    private final Deck<Case> others;
+    private final ShuffleBag<FaultCase> downloads;
+    private final ShuffleBag<FaultCase> others;
 
-    SnapshotAccidents(long seed) {
-        downloads = new Deck<>(cases(Work.RECEIVE, List.of(Step.values())), seed);
-        List<Case> rest = cases(Work.MAKE, List.of(Step.values()));
-        rest.addAll(cases(Work.SEND, List.of(Step.READ)));
-        others = new Deck<>(rest, seed);
+    SnapshotFaultInjector(long seed) {
+        downloads = new ShuffleBag<>(cases(SnapshotActivity.RECEIVE, List.of(SnapshotStep.values())), seed);
+        List<FaultCase> rest = cases(SnapshotActivity.MAKE, List.of(SnapshotStep.values()));
+        rest.addAll(cases(SnapshotActivity.SEND, List.of(SnapshotStep.READ)));
+        others = new ShuffleBag<>(rest, seed);
     }
 
-    private static List<Case> cases(Work work, List<Step> steps) {
-        List<Case> cases = new ArrayList<>();
-        for (Step step : steps) {
+    private static List<FaultCase> cases(SnapshotActivity work, List<SnapshotStep> steps) {
+        List<FaultCase> cases = new ArrayList<>();
+        for (SnapshotStep step : steps) {
             for (Interruption interruption : Interruption.values()) {
                 if (interruption != Interruption.FULL_DISK || step.needsSpace()) {
-                    cases.add(new Case(work, step, interruption));
+                    cases.add(new FaultCase(work, step, interruption));
                 }
             }
         }
@@ -104,49 +104,49 @@ final class SnapshotAccidents {
     }
 
     /** Interrupts three snapshots. */
-    String interrupt(Round round) throws IOException, InterruptedException {
+    String interrupt(FaultRound round) throws IOException, InterruptedException {
         return interrupt(round, List.of(others.next(), downloads.next(), downloads.next()));
     }
 
     /** Changes the leader when a download is complete, but not yet loaded. The node then has a snapshot that no leader knows of. */
-    static String cancelDownloads(Round round) throws IOException, InterruptedException {
+    static String cancelDownloads(FaultRound round) throws IOException, InterruptedException {
         return interrupt(
                 round,
                 List.of(
-                        new Case(Work.RECEIVE, Step.RENAME, Interruption.NEW_LEADER),
-                        new Case(Work.RECEIVE, Step.SYNC_RENAME, Interruption.NEW_LEADER)));
+                        new FaultCase(SnapshotActivity.RECEIVE, SnapshotStep.RENAME, Interruption.NEW_LEADER),
+                        new FaultCase(SnapshotActivity.RECEIVE, SnapshotStep.SYNC_RENAME, Interruption.NEW_LEADER)));
     }
 
     /** Compares the states in between, because the next download would hide a difference. */
-    private static String interrupt(Round round, List<Case> cases) throws IOException, InterruptedException {
+    private static String interrupt(FaultRound round, List<FaultCase> cases) throws IOException, InterruptedException {
         List<String> done = new ArrayList<>();
-        for (Case next : cases) {
+        for (FaultCase next : cases) {
             if (!done.isEmpty()) {
                 round.server().awaitAll();
-                NodeStates.compare(round.server(), round.load()::violation);
+                ReplicaStateCheck.compare(round.server(), round.load()::violation);
             }
             if (round.load().hasViolation()) {
                 break;
             }
-            done.add(next + " of " + happen(round, next));
+            done.add(next + " of " + inject(round, next));
         }
         return "snapshots: " + String.join(", ", done);
     }
 
-    private static Node happen(Round round, Case accident) throws IOException, InterruptedException {
-        CrashServer server = round.server();
+    private static Node inject(FaultRound round, FaultCase fault) throws IOException, InterruptedException {
+        ClusterUnderTest server = round.server();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             Node leader = server.awaitAll();
-            Node node = accident.work() == Work.MAKE ? round.victim() : round.otherThan(leader);
+            Node node = fault.work() == SnapshotActivity.MAKE ? round.victim() : round.otherThan(leader);
             if (node.files().snapshotIndex() == 0) {
                 round.causeSnapshot(node);
             }
-            server.note(accident + " of " + node);
-            boolean isHeld = accident.work() == Work.MAKE
-                    ? holdMaker(round, node, accident.step())
-                    : holdTransfer(round, leader, node, accident);
+            server.note(fault + " of " + node);
+            boolean isHeld = fault.work() == SnapshotActivity.MAKE
+                    ? holdMaker(round, node, fault.step())
+                    : holdTransfer(round, leader, node, fault);
             if (isHeld) {
-                strike(round, leader, node, accident);
+                applyInterruption(round, leader, node, fault);
             }
             server.members().forEach(member -> member.disk().repair());
             server.start();
@@ -154,73 +154,73 @@ final class SnapshotAccidents {
                 return node;
             }
         }
-        throw new IOException("no node has reached the step of " + accident);
+        throw new IOException("no node has reached the step of " + fault);
     }
 
-    private static boolean holdMaker(Round round, Node node, Step step) throws IOException, InterruptedException {
+    private static boolean holdMaker(FaultRound round, Node node, SnapshotStep step) throws IOException, InterruptedException {
         step.hold(node);
         round.fillLog(node);
         return isCaught(round, node);
     }
 
-    private static boolean holdTransfer(Round round, Node leader, Node node, Case accident)
+    private static boolean holdTransfer(FaultRound round, Node leader, Node node, FaultCase fault)
             throws IOException, InterruptedException {
         node.freeze();
-        round.stir();
-        // A majority must have caught up before its nodes are held, or their downloads would be held too.
-        round.patience().run("a majority without " + node, () -> {
+        round.burstRequests();
+        // A quorum must have caught up before its nodes are held, or their downloads would be held too.
+        round.retrier().run("a majority without " + node, () -> {
             try (LockClient client = LockClient.connect(round.server().uri(leader))) {
-                client.keyValues().delete(Round.FILLER);
+                client.keyValues().delete(FaultRound.FILLER);
             }
         });
-        if (round.random().nextInt(4) > 0 || accident.interruption() == Interruption.NEW_LEADER) {
+        if (round.random().nextInt(4) > 0 || fault.interruption() == Interruption.NEW_LEADER) {
             // The other followers keep their logs. So a new leader sends entries instead of its snapshot.
             round.server().members().stream()
                     .filter(other -> !other.equals(leader) && !other.equals(node))
-                    .forEach(Step.CREATE::hold);
+                    .forEach(SnapshotStep.CREATE::hold);
         }
         round.dropLog(leader);
-        Step.CREATE.hold(node);
+        SnapshotStep.CREATE.hold(node);
         node.thaw();
         if (!isDownloading(round, node)) {
             return false;
         }
-        if (accident.work() == Work.SEND) {
-            accident.step().hold(leader);
+        if (fault.work() == SnapshotActivity.SEND) {
+            fault.step().hold(leader);
             node.disk().repair();
             return isCaught(round, leader);
         }
-        if (accident.step() != Step.CREATE) {
-            accident.step().hold(node);
+        if (fault.step() != SnapshotStep.CREATE) {
+            fault.step().hold(node);
         }
         return isCaught(round, node);
     }
 
-    /** Waits until a node that is held at {@link Step#CREATE} begins a download. Lets its own snapshots pass. */
-    static boolean isDownloading(Round round, Node node) throws IOException, InterruptedException {
-        return round.patience().hope(REACH_MILLIS, () -> {
+    /** Waits until a node that is held at {@link SnapshotStep#CREATE} begins a download. Lets its own snapshots pass. */
+    static boolean isDownloading(FaultRound round, Node node) throws IOException, InterruptedException {
+        return round.retrier().tryAwait(REACH_MILLIS, () -> {
             if (!node.disk().hasCaught()) {
                 return false;
             }
             boolean isDownload = node.files().isNextSnapshotDescribed();
             if (!isDownload) {
-                Step.CREATE.hold(node);
+                SnapshotStep.CREATE.hold(node);
             }
             return isDownload;
         });
     }
 
-    private static boolean isCaught(Round round, Node node) throws IOException, InterruptedException {
-        return round.patience().hope(REACH_MILLIS, node.disk()::hasCaught);
+    private static boolean isCaught(FaultRound round, Node node) throws IOException, InterruptedException {
+        return round.retrier().tryAwait(REACH_MILLIS, node.disk()::hasCaught);
     }
 
-    private static void strike(Round round, Node leader, Node node, Case accident)
+    private static void applyInterruption(FaultRound round, Node leader, Node node, FaultCase fault)
             throws IOException, InterruptedException {
-        Node held = accident.work() == Work.SEND ? leader : node;
+        Node held = fault.work() == SnapshotActivity.SEND ? leader : node;
         round.server().note("the step is reached");
         // The node catches up in several steps, between which it may make a snapshot.
         node.disk().slowDown(20 + round.random().nextInt(80));
-        switch (accident.interruption()) {
+        switch (fault.interruption()) {
             case KILL -> round.kill(node);
             case KILL_LEADER -> {
                 round.kill(leader);
@@ -238,7 +238,7 @@ final class SnapshotAccidents {
                 Thread.sleep(FIRST_CALL_MILLIS);
                 catchUpSlowly(round, node);
             }
-            case HANGING_DISK -> Thread.sleep(ProcessAccidents.millis(round));
+            case HANGING_DISK -> Thread.sleep(ProcessFaultInjector.millis(round));
             case FULL_DISK -> fail(round, held, Errno.ENOSPC);
             case FAILING_DISK -> {
                 round.server().allowEnding(held);
@@ -248,21 +248,21 @@ final class SnapshotAccidents {
     }
 
     /** Lets a held node continue, while the others still keep their logs. */
-    private static void catchUpSlowly(Round round, Node node) throws IOException, InterruptedException {
+    private static void catchUpSlowly(FaultRound round, Node node) throws IOException, InterruptedException {
         node.disk().slowDown(SLOW_SYNC_MILLIS);
         node.disk().release();
-        round.patience()
-                .hope(
+        round.retrier()
+                .tryAwait(
                         REACH_MILLIS,
                         () -> round
-                                .patience()
-                                .get("the list of nodes", () -> round.server().ask(RemoteAdmin::nodeDetails))
+                                .retrier()
+                                .get("the list of nodes", () -> round.server().callAsAdmin(RemoteAdmin::nodeDetails))
                                 .stream()
                                 .anyMatch(row -> row.name().equals(node.name())
                                         && row.lag().orElse(1) == 0));
     }
 
-    private static void fail(Round round, Node node, Errno error) throws InterruptedException {
+    private static void fail(FaultRound round, Node node, Errno error) throws InterruptedException {
         node.disk().fail(error);
         Thread.sleep(100L + round.random().nextInt(1_000));
     }
@@ -270,23 +270,23 @@ final class SnapshotAccidents {
     // ------------------------------------------------------------------------------------------ damage
 
     /** Changes a byte in the leader's snapshot, when a follower needs it. All nodes must get a sound snapshot by themselves. */
-    static String damage(Round round) throws IOException, InterruptedException {
+    static String damage(FaultRound round) throws IOException, InterruptedException {
         Node leader = round.server().awaitAll();
         Node follower = round.otherThan(leader);
         follower.freeze();
-        round.stir();
+        round.burstRequests();
         round.dropLog(leader);
-        long index = round.patience().get("a snapshot of " + leader, () -> changeByte(round, leader));
+        long index = round.retrier().get("a snapshot of " + leader, () -> changeByte(round, leader));
         round.server().note("snapshot " + index + " of " + leader + " is damaged");
         follower.thaw();
         round.awaitGrant("damaged");
         round.fillLog(follower);
-        round.patience()
+        round.retrier()
                 .await("a sound snapshot of " + leader, () -> leader.files().snapshotIndex() > index);
         return "a damaged snapshot of the leader, " + leader + ", which " + follower + " needed";
     }
 
-    private static long changeByte(Round round, Node node) throws IOException {
+    private static long changeByte(FaultRound round, Node node) throws IOException {
         long index = node.files().snapshotIndex();
         Path file = node.files().snapshot(index);
         byte[] content = Files.readAllBytes(file);

@@ -9,10 +9,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures for how long a client gets no answers, whether an accident or a busy machine is the cause. That decides whether
- * the client may lose its locks. Thread-safe.
+ * Measures for how long a client gets no responses, whether a fault or a busy machine is the cause. That decides
+ * whether the client may lose its locks. Thread-safe.
  */
-final class Pulse implements AutoCloseable {
+final class AvailabilityProbe implements AutoCloseable {
     /** A lease or session of 15 s survives a silence of 9.7 s: it is renewed every 5 s, and its validity ends 0.3 s early. */
     private static final long HARMLESS_MILLIS = 8_500;
 
@@ -21,30 +21,30 @@ final class Pulse implements AutoCloseable {
 
     private static final long PAUSE_MILLIS = 400;
 
-    /** From the start of one answered call to the end of the next. */
+    /** From the start of one completed call to the end of the next. */
     private record Silence(long endNanos, long millis) {}
 
     private final Queue<Silence> silences = new ConcurrentLinkedQueue<>();
     private final Thread thread;
-    private volatile long askedNanos = System.nanoTime();
+    private volatile long requestedNanos = System.nanoTime();
     private volatile boolean closed;
 
-    Pulse(LockClient client) {
-        thread = new Thread(() -> beat(client), "pulse");
+    AvailabilityProbe(LockClient client) {
+        thread = new Thread(() -> probeRepeatedly(client), "pulse");
         thread.setDaemon(true);
         thread.start();
     }
 
-    private void beat(LockClient client) {
+    private void probeRepeatedly(LockClient client) {
         try {
             while (!closed) {
-                long asked = System.nanoTime();
-                if (isAnswered(client)) {
+                long startNanos = System.nanoTime();
+                if (getsResponse(client)) {
                     Silence silence = untilNow();
                     if (silence.millis() > 2 * PAUSE_MILLIS) {
                         silences.add(silence);
                     }
-                    askedNanos = asked;
+                    requestedNanos = startNanos;
                 }
                 Thread.sleep(PAUSE_MILLIS);
             }
@@ -53,7 +53,7 @@ final class Pulse implements AutoCloseable {
         }
     }
 
-    private static boolean isAnswered(LockClient client) {
+    private static boolean getsResponse(LockClient client) {
         try {
             client.keyValues().put("pulse", Value.text(""));
             return true;
@@ -65,16 +65,16 @@ final class Pulse implements AutoCloseable {
 
     private Silence untilNow() {
         long now = System.nanoTime();
-        return new Silence(now, TimeUnit.NANOSECONDS.toMillis(now - askedNanos));
+        return new Silence(now, TimeUnit.NANOSECONDS.toMillis(now - requestedNanos));
     }
 
-    /** Returns whether a call was answered that was made after this time. */
-    boolean hasAnswerSince(long nanos) {
-        return askedNanos - nanos > 0;
+    /** Returns whether a call that was made after this time got a response. */
+    boolean hasResponseSince(long nanos) {
+        return requestedNanos - nanos > 0;
     }
 
     /** Returns the longest silence that has ended after this time, or still lasts. */
-    long longestMillisSince(long nanos) {
+    long maxSilenceMillisSince(long nanos) {
         long present = untilNow().millis();
         return silences.stream()
                 .filter(silence -> silence.endNanos() - nanos > 0)
@@ -84,7 +84,7 @@ final class Pulse implements AutoCloseable {
 
     /** Returns whether a silence explains the loss of a lock after this time. */
     boolean explainsLossSince(long nanos) {
-        return longestMillisSince(nanos - AFTERMATH_NANOS) > HARMLESS_MILLIS;
+        return maxSilenceMillisSince(nanos - AFTERMATH_NANOS) > HARMLESS_MILLIS;
     }
 
     @Override

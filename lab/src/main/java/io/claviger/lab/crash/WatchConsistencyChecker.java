@@ -21,15 +21,15 @@ import java.util.Random;
 import java.util.function.Predicate;
 
 /**
- * Watches records and locks through all accidents. The events must be in order, and must lead to the state that queries return. A
- * counter shows each missing or repeated change (S13, W2, W3).
+ * Watches records and locks through all faults. The events must be in order, and must lead to the state that queries
+ * return. A counter shows each missing or repeated change (S13, W2, W3).
  */
-final class Watchers implements AutoCloseable {
+final class WatchConsistencyChecker implements AutoCloseable {
     private static final String PREFIX = "watched/";
     private static final String COUNTER = PREFIX + "counter";
     private static final int KEYS = 4;
 
-    private final CrashLoad load;
+    private final CrashWorkload load;
     private final LockClient client;
     private final List<Watch> watches;
 
@@ -45,7 +45,7 @@ final class Watchers implements AutoCloseable {
     private volatile boolean comparing;
 
     /** Starts the watches on a client of their own, and adds a writer to the load. */
-    Watchers(String uri, CrashLoad load) {
+    WatchConsistencyChecker(String uri, CrashWorkload load) {
         this.load = load;
         client = RemoteConfig.parse(uri).toBuilder().lazy(true).build().connect();
         watches = List.of(
@@ -67,7 +67,7 @@ final class Watchers implements AutoCloseable {
         Optional<Entry> seen = store.get(COUNTER);
         store.atomicPut(
                 COUNTER,
-                Value.text(Long.toString(seen.map(Watchers::number).orElse(0L) + 1)),
+                Value.text(Long.toString(seen.map(WatchConsistencyChecker::number).orElse(0L) + 1)),
                 seen.map(Entry::version).orElse(KeyValueStore.ABSENT));
         String key = PREFIX + random.nextInt(KEYS);
         switch (random.nextInt(3)) {
@@ -90,7 +90,7 @@ final class Watchers implements AutoCloseable {
             all.entries().forEach(entry -> versions.put(entry.key(), entry.version()));
             long now = all.entries().stream()
                     .filter(entry -> entry.key().equals(COUNTER))
-                    .mapToLong(Watchers::number)
+                    .mapToLong(WatchConsistencyChecker::number)
                     .sum();
             if (now < counter) {
                 load.violation("W2: a snapshot has the counter " + now + " after " + counter);
@@ -103,8 +103,8 @@ final class Watchers implements AutoCloseable {
                     change);
             newestVersion = entry.version();
             versions.put(entry.key(), newestVersion);
-        } else if (change instanceof RecordChange.Removed gone) {
-            expect(versions.remove(gone.key()) != null, change);
+        } else if (change instanceof RecordChange.Removed removed) {
+            expect(versions.remove(removed.key()) != null, change);
         }
     }
 
@@ -137,9 +137,9 @@ final class Watchers implements AutoCloseable {
     }
 
     /** Waits until the events have led to the records, and to the holders of the locks whose names are not in use by the load. */
-    void check(Patience patience, Predicate<String> quietLocks) throws IOException, InterruptedException {
+    void check(Retrier retrier, Predicate<String> quietLocks) throws IOException, InterruptedException {
         comparing = true;
-        patience.run("the watchers to reach the state (S13)", () -> {
+        retrier.run("the watchers to reach the state (S13)", () -> {
             Map<String, Long> stored = new HashMap<>();
             client.keyValues().entries(PREFIX).forEach(entry -> stored.put(entry.key(), entry.version()));
             compare(

@@ -5,13 +5,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
-/** Chooses from a list in a random order. Each element has its turn before any is repeated. */
-final class Deck<T> {
+/** Chooses from a list in a random order. Each element is chosen once before any is repeated. */
+final class ShuffleBag<T> {
     private final List<T> all;
     private final Random random;
     private final List<T> left = new ArrayList<>();
 
-    Deck(List<T> all, long seed) {
+    ShuffleBag(List<T> all, long seed) {
         this.all = List.copyOf(all);
         this.random = new Random(seed);
     }

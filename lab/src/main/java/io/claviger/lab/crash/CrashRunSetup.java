@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What {@code lab/crash} has prepared for a run.
+ * The environment that {@code lab/crash} has prepared for a run.
  *
  * @param program the launcher under test
  * @param nodes the size of the cluster; 1 = a single server
@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param timeLibrary libfaketime; empty = the wall clock cannot be moved
  * @param diskLibrary the compiled {@code lab/faulty-disk.c}; empty = disks cannot be slow or fail
  */
-record Setup(
+record CrashRunSetup(
         Path program,
         Path folder,
         int nodes,
@@ -27,8 +27,8 @@ record Setup(
 
     static final int MAX_NODES = 7;
 
-    static Setup of(NameValueArguments given) {
-        return new Setup(
+    static CrashRunSetup of(NameValueArguments given) {
+        return new CrashRunSetup(
                 Path.of(given.text("program")),
                 Path.of(given.text("folder")),
                 (int) given.number("nodes", 1, 1, MAX_NODES),

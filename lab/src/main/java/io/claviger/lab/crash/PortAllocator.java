@@ -8,10 +8,10 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A block of loopback ports for one run. It lies below the ports that the kernel assigns, so a port stays free while its
- * node is down. The run listens on the first port, which keeps other runs out of the block.
+ * Allocates loopback ports from one block for each run. The block lies below the ports that the kernel assigns, so a
+ * port stays free while its node is down. The run listens on the first port, which keeps other runs out of the block.
  */
-final class Ports {
+final class PortAllocator {
     private static final int LOWEST = 10_000;
     private static final int BLOCKS = 100;
     private static final int SIZE = 100;
@@ -20,7 +20,7 @@ final class Ports {
     private final Set<Integer> taken = new HashSet<>();
     private int last;
 
-    Ports() throws IOException {}
+    PortAllocator() throws IOException {}
 
     private static ServerSocket reserve() throws IOException {
         int first = ThreadLocalRandom.current().nextInt(BLOCKS);
@@ -39,7 +39,7 @@ final class Ports {
         return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
     }
 
-    /** Returns a free port. Ports that were given back have their turn last. */
+    /** Returns a free port. Released ports are reused last. */
     int take() throws IOException {
         for (int i = 0; i < SIZE; i++) {
             last = (last + 1) % SIZE;
@@ -51,7 +51,7 @@ final class Ports {
         throw new IOException("no port is free after " + guard.getLocalPort());
     }
 
-    void giveBack(int port) {
+    void release(int port) {
         taken.remove(port);
     }
 

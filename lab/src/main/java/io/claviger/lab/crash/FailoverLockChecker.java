@@ -15,12 +15,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Locks of the text protocol and of LDLM, with and without a lease, that are held while the server is disturbed. Another
- * client asks for them all the time, also in later rounds, and must not get one on which its holder may rely (S17, S18).
+ * Checks locks of the text protocol and of LDLM, with and without a lease, that are held during a fault. Another
+ * client requests them all the time, also in later rounds, and must not get one on which its holder may rely (S17,
+ * S18).
  *
  * <p>The holders connect to the leader. The end of a relaying follower would free their locks at once.
  */
-final class BoundLocks implements AutoCloseable {
+final class FailoverLockChecker implements AutoCloseable {
     /** The names of all locks that may outlast their round begin with this. */
     static final String PREFIX = "bound-";
 
@@ -29,14 +30,14 @@ final class BoundLocks implements AutoCloseable {
 
     private final String prefix;
     private final Node node;
-    private final long askedNanos = System.nanoTime();
+    private final long requestedNanos = System.nanoTime();
     private final List<Closeable> connections = new CopyOnWriteArrayList<>();
-    private final List<Held> locks = new CopyOnWriteArrayList<>();
+    private final List<HeldLock> locks = new CopyOnWriteArrayList<>();
 
-    private record Held(String name, String rule, BooleanSupplier isReliedOn) {}
+    private record HeldLock(String name, String rule, BooleanSupplier isReliedOn) {}
 
     /** Prepares the locks of a round. {@link #acquire} takes them from the node. */
-    BoundLocks(int number, Node node) {
+    FailoverLockChecker(int number, Node node) {
         prefix = PREFIX + number;
         this.node = node;
     }
@@ -46,7 +47,7 @@ final class BoundLocks implements AutoCloseable {
     }
 
     /** Takes the locks. A single server gets none without a lease, because its restart frees them at once. */
-    void acquire(CrashServer server) throws IOException, InterruptedException {
+    void acquire(ClusterUnderTest server) throws IOException, InterruptedException {
         lockWithText(server, prefix + "-text-lease", "S17", ",lease:" + KEPT.toSeconds());
         LdlmClient ldlm = server.connectLdlm(node);
         connections.add(ldlm::close);
@@ -62,29 +63,29 @@ final class BoundLocks implements AutoCloseable {
         return prefix + "-ldlm";
     }
 
-    /** This holder never looks at its connection, like the original clients. */
-    private void lockWithText(CrashServer server, String name, String rule, String options) throws IOException {
-        TextConnection connection = server.connectText(node);
+    /** This holder never checks its connection, like the original clients. */
+    private void lockWithText(ClusterUnderTest server, String name, String rule, String options) throws IOException {
+        TextProtocolClient connection = server.connectText(node);
         connections.add(connection);
         connection.lock(name, options);
-        locks.add(new Held(name, rule, () -> !isOld()));
+        locks.add(new HeldLock(name, rule, () -> !isOld()));
     }
 
     private void hold(LdlmLock lock, String rule) throws IOException {
         if (!lock.isLocked()) {
             throw new IOException("the free lock '" + lock.name() + "' was not granted");
         }
-        locks.add(new Held(lock.name(), rule, lock::isLocked));
+        locks.add(new HeldLock(lock.name(), rule, lock::isLocked));
     }
 
     /** Returns whether the time has passed for which the locks must outlast a failover. */
     boolean isOld() {
-        return System.nanoTime() - askedNanos >= KEPT.toNanos();
+        return System.nanoTime() - requestedNanos >= KEPT.toNanos();
     }
 
-    /** Asks for each lock once, and reports the violations. */
+    /** Requests each lock once, and reports the violations. */
     void contend(LockClient contender, Consumer<String> violations) {
-        for (Held held : List.copyOf(locks)) {
+        for (HeldLock held : List.copyOf(locks)) {
             Optional<Lease> taken = contender.lock(held.name()).tryAcquire();
             if (taken.isPresent()) {
                 if (held.isReliedOn().getAsBoolean() && locks.contains(held)) {

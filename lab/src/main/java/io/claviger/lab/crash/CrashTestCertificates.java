@@ -16,12 +16,12 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /** The files of {@code claviger certs init}, and the settings with which servers and clients use them. */
-final class Certificates {
+final class CrashTestCertificates {
     private final Path folder;
     private final SSLContext context;
 
     /** Makes the files. */
-    Certificates(Setup setup) throws IOException, InterruptedException {
+    CrashTestCertificates(CrashRunSetup setup) throws IOException, InterruptedException {
         folder = setup.folder().resolve("certificates");
         int status = new ProcessBuilder(
                         setup.program().toString(), "certs", "init", "--dir", folder.toString(), "127.0.0.1")
@@ -32,14 +32,14 @@ final class Certificates {
         if (status != 0) {
             throw new IOException("claviger certs init ended with status " + status);
         }
-        context = trusting(authority());
+        context = trusting(ca());
     }
 
-    private static SSLContext trusting(Path authority) throws IOException {
+    private static SSLContext trusting(Path ca) throws IOException {
         try {
             KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
             trusted.load(null, null);
-            trusted.setCertificateEntry("ca", Pem.read("CA", authority).certificates()[0]);
+            trusted.setCertificateEntry("ca", Pem.read("CA", ca).certificates()[0]);
             TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             trust.init(trusted);
             SSLContext context = SSLContext.getInstance("TLS");
@@ -50,13 +50,13 @@ final class Certificates {
         }
     }
 
-    private Path authority() {
+    private Path ca() {
         return folder.resolve("ca.pem");
     }
 
     List<String> serverOptions(boolean isNode) {
         List<String> options =
-                new ArrayList<>(isNode ? List.of("--node-ca", authority().toString()) : List.of());
+                new ArrayList<>(isNode ? List.of("--node-ca", ca().toString()) : List.of());
         options.addAll(List.of("--tls-cert", folder.resolve("server.pem").toString()));
         options.addAll(List.of("--tls-key", folder.resolve("server-key.pem").toString()));
         return options;
@@ -65,16 +65,16 @@ final class Certificates {
     /** Returns the end of a URI. */
     String query() {
         return "?ca="
-                + URLEncoder.encode(authority().toString(), StandardCharsets.UTF_8)
+                + URLEncoder.encode(ca().toString(), StandardCharsets.UTF_8)
                         .replace("+", "%20");
     }
 
     LdlmTls forLdlm() {
-        return LdlmTls.SYSTEM.withCa(authority());
+        return LdlmTls.SYSTEM.withCa(ca());
     }
 
     /** Returns TLS over a connection. Closing the result does not close the connection. */
-    Socket over(Socket plain) throws IOException {
+    Socket wrap(Socket plain) throws IOException {
         return context.getSocketFactory().createSocket(plain, "127.0.0.1", plain.getPort(), false);
     }
 }

@@ -5,23 +5,23 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The length and the seed of a run, and its last lines.
+ * The length and the seed of a run. Also prints the run's summary.
  *
  * @param count the number of rounds; 0 = no limit
  * @param minutes no round starts after this time; 0 = no limit
  */
-record Rounds(long count, long minutes, long seed) {
+record CrashRunLimits(long count, long minutes, long seed) {
     /** Maximum number of violations to print, because all clients may report the same defect again and again. */
     private static final int MAX_SHOWN = 20;
 
-    static Rounds of(NameValueArguments given) {
-        return new Rounds(
+    static CrashRunLimits of(NameValueArguments given) {
+        return new CrashRunLimits(
                 given.number("rounds", 0, 0, 1_000_000),
                 given.number("minutes", 0, 0, 100_000),
                 given.number("seed", System.nanoTime() % 1_000_000, 0, Long.MAX_VALUE));
     }
 
-    boolean goOn(int done, long beganNanos) {
+    boolean shouldContinue(int done, long beganNanos) {
         return (count == 0 || done < count)
                 && (minutes == 0 || System.nanoTime() - beganNanos < TimeUnit.MINUTES.toNanos(minutes));
     }

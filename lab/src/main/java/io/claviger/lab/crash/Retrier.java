@@ -5,17 +5,17 @@ import io.claviger.ldlm.LdlmException;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
-/** Repeats a step while the service is away. On a busy machine, a cluster can lose its leader at any moment. */
-final class Patience {
+/** Retries a step while the service is unavailable. On a busy machine, a cluster can lose its leader at any moment. */
+final class Retrier {
     /** Only a service that is stuck needs this long. So the result of a run does not depend on the machine's speed. */
-    static final long SECONDS = 120;
+    static final long TIMEOUT_SECONDS = 120;
 
-    static final Patience PLAIN = new Patience(() -> {});
+    static final Retrier PLAIN = new Retrier(() -> {});
 
-    private static final long FIRST_PAUSE_MILLIS = 10;
-    private static final long LONGEST_PAUSE_MILLIS = 250;
+    private static final long INITIAL_BACKOFF_MILLIS = 10;
+    private static final long MAX_BACKOFF_MILLIS = 250;
 
-    private final Step watch;
+    private final Step abortCheck;
 
     interface Step {
         void run() throws IOException, InterruptedException;
@@ -25,29 +25,29 @@ final class Patience {
         T run() throws IOException, InterruptedException;
     }
 
-    /** @param watch runs before each attempt, and throws if waiting is useless */
-    Patience(Step watch) {
-        this.watch = watch;
+    /** @param abortCheck runs before each attempt, and throws if waiting is useless */
+    Retrier(Step abortCheck) {
+        this.abortCheck = abortCheck;
     }
 
     /**
-     * Repeats an attempt until it does not fail.
+     * Retries an attempt until it succeeds.
      *
      * @param goal completes the sentence "waited for"
-     * @throws IOException after {@link #SECONDS}
+     * @throws IOException after {@link #TIMEOUT_SECONDS}
      */
     <T> T get(String goal, Attempt<T> attempt) throws IOException, InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-        for (long pause = FIRST_PAUSE_MILLIS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS)) {
-            watch.run();
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        for (long backoff = INITIAL_BACKOFF_MILLIS; ; backoff = Math.min(2 * backoff, MAX_BACKOFF_MILLIS)) {
+            abortCheck.run();
             try {
                 return attempt.run();
             } catch (IOException | ClavigerException | LdlmException notYet) {
                 if (System.nanoTime() - end > 0) {
-                    throw new IOException("waited " + SECONDS + " s for " + goal + ": " + notYet.getMessage(), notYet);
+                    throw new IOException("waited " + TIMEOUT_SECONDS + " s for " + goal + ": " + notYet.getMessage(), notYet);
                 }
             }
-            Thread.sleep(pause);
+            Thread.sleep(backoff);
         }
     }
 
@@ -69,14 +69,14 @@ final class Patience {
     }
 
     /** Waits for something that need not happen, and returns whether it did. */
-    boolean hope(long millis, Attempt<Boolean> condition) throws IOException, InterruptedException {
+    boolean tryAwait(long millis, Attempt<Boolean> condition) throws IOException, InterruptedException {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         while (!condition.run()) {
-            watch.run();
+            abortCheck.run();
             if (System.nanoTime() - end > 0) {
                 return false;
             }
-            Thread.sleep(FIRST_PAUSE_MILLIS);
+            Thread.sleep(INITIAL_BACKOFF_MILLIS);
         }
         return true;
     }

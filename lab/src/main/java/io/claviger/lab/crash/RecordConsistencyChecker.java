@@ -11,8 +11,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/** Records that several workers read and write. Each answer is compared with the writes that were confirmed before. Thread-safe. */
-final class CheckedRecords {
+/**
+ * Checks records that several workers read and write. Each response is compared with the writes that were confirmed
+ * before. Thread-safe.
+ */
+final class RecordConsistencyChecker {
     private static final int RECORDS = 3;
 
     private final String prefix;
@@ -28,7 +31,7 @@ final class CheckedRecords {
      * @param prefix the start of the keys
      * @param writes counts the confirmed writes
      */
-    CheckedRecords(String prefix, Consumer<String> violations, AtomicLong writes) {
+    RecordConsistencyChecker(String prefix, Consumer<String> violations, AtomicLong writes) {
         this.prefix = prefix;
         this.violations = violations;
         this.writes = writes;
@@ -104,12 +107,12 @@ final class CheckedRecords {
 
     /** Checks that each addition has counted once. The workers must have ended. */
     void checkCounter(KeyValueStore store) {
-        long most = counted.get() + perhapsCounted.get();
+        long max = counted.get() + perhapsCounted.get();
         long value = read(store, counter)
                 .map(entry -> Long.parseLong(entry.value().asText()))
                 .orElse(0L);
-        if ((value < counted.get() && !mayLoseWrites) || value > most) {
-            violations.accept("K4: the counter is " + value + " after " + counted + " to " + most + " additions");
+        if ((value < counted.get() && !mayLoseWrites) || value > max) {
+            violations.accept("K4: the counter is " + value + " after " + counted + " to " + max + " additions");
         }
     }
 }

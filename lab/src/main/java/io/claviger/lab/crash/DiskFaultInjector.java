@@ -4,13 +4,13 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.kv.Value;
-import io.claviger.lab.crash.FaultyDisk.Call;
+import io.claviger.lab.crash.FaultyDisk.LibcCall;
 import io.claviger.lab.crash.FaultyDisk.Errno;
 import java.io.IOException;
 import java.util.List;
 
-/** Accidents of a whole disk. Each method returns a description. */
-final class DiskAccidents {
+/** Injects faults of a whole disk. Each method returns a description. */
+final class DiskFaultInjector {
     /** Longer than all leases and sessions. They would expire if renewals were not confirmed while the disk is full. */
     private static final long FULL_DISK_MILLIS = 16_000;
 
@@ -19,26 +19,26 @@ final class DiskAccidents {
 
     private static final int FLOOD_BYTES = 384 << 10;
 
-    private DiskAccidents() {}
+    private DiskFaultInjector() {}
 
-    static String slowDown(Round round) throws IOException, InterruptedException {
+    static String slowDown(FaultRound round) throws IOException, InterruptedException {
         List<Node> nodes = round.random().nextInt(3) == 0 ? round.server().members() : List.of(round.victim());
         int delay = 20 + round.random().nextInt(500);
-        int millis = ProcessAccidents.millis(round);
+        int millis = ProcessFaultInjector.millis(round);
         nodes.forEach(node -> node.disk().slowDown(delay));
-        round.load().rush();
+        round.load().burst();
         Thread.sleep(millis);
         nodes.forEach(node -> node.disk().repair());
         return "each write to the disk of " + nodes + " took " + delay + " ms for " + millis + " ms";
     }
 
     /** Lets a disk hang. The other nodes must go on. */
-    static String hang(Round round) throws IOException, InterruptedException {
+    static String hang(FaultRound round) throws IOException, InterruptedException {
         Node node = round.victim();
-        int millis = ProcessAccidents.millis(round);
-        round.stir();
-        node.disk().trap(Call.SYNC, "*");
-        round.patience().await("a write of " + node, node.disk()::hasCaught);
+        int millis = ProcessFaultInjector.millis(round);
+        round.burstRequests();
+        node.disk().trap(LibcCall.SYNC, "*");
+        round.retrier().await("a write of " + node, node.disk()::hasCaught);
         Thread.sleep(millis);
         if (round.server().setup().isCluster()) {
             round.awaitGrant("hanging");
@@ -48,51 +48,51 @@ final class DiskAccidents {
     }
 
     /** Lets a disk fail. The node must end, and recover every confirmed change at its next start. */
-    static String fail(Round round) throws IOException, InterruptedException {
+    static String fail(FaultRound round) throws IOException, InterruptedException {
         Node node = round.victim();
-        Call call = round.oneOf(List.of(Call.WRITE, Call.SYNC));
+        LibcCall call = round.oneOf(List.of(LibcCall.WRITE, LibcCall.SYNC));
         round.server().allowEnding(node);
-        round.stir();
+        round.burstRequests();
         node.disk().trap(call, "*/disk-" + node.name() + "/data/*");
         node.disk().fail(Errno.EIO);
-        Patience.PLAIN.await(
+        Retrier.PLAIN.await(
                 "the end of " + node + ", whose disk fails", () -> node.ending().isPresent());
         node.disk().repair();
         return "each " + call + " of " + node + " failed, until it ended";
     }
 
-    static String fill(Round round) throws IOException, InterruptedException {
+    static String fill(FaultRound round) throws IOException, InterruptedException {
         Node node = round.victim();
-        CrashServer server = round.server();
+        ClusterUnderTest server = round.server();
         try {
             return "full disk of " + node
                     + (server.setup().isCluster() ? fillNode(round, node) : fillServer(round, node));
         } finally {
             node.files().freeDisk();
-            round.patience().await("space on the disk", () -> !isFull(server));
+            round.retrier().await("space on the disk", () -> !isFull(server));
         }
     }
 
-    private static boolean isFull(CrashServer server) {
+    private static boolean isFull(ClusterUnderTest server) {
         return server.setup().isCluster()
-                ? server.ask(RemoteAdmin::nodes).stream()
+                ? server.callAsAdmin(RemoteAdmin::nodes).stream()
                         .anyMatch(node -> node.state().contains("disk full"))
-                : server.ask(RemoteAdmin::fullResources).contains("disk");
+                : server.callAsAdmin(RemoteAdmin::fullResources).contains("disk");
     }
 
     /** The snapshots of the node need the space first. The other nodes must go on. */
-    private static String fillNode(Round round, Node node) throws IOException, InterruptedException {
+    private static String fillNode(FaultRound round, Node node) throws IOException, InterruptedException {
         node.files().fillDisk();
         for (int i = 0; i < 3; i++) {
             round.fillLog(round.otherThan(node));
             Thread.sleep(500);
         }
         round.awaitGrant("full");
-        return round.patience().get("the nodes", () -> isFull(round.server())) ? ", reported" : ", not noticed";
+        return round.retrier().get("the nodes", () -> isFull(round.server())) ? ", reported" : ", not noticed";
     }
 
-    private static String fillServer(Round round, Node node) throws IOException, InterruptedException {
-        try (LockClient client = round.patience()
+    private static String fillServer(FaultRound round, Node node) throws IOException, InterruptedException {
+        try (LockClient client = round.retrier()
                 .get("a session", () -> LockClient.connect(round.server().uri()))) {
             node.files().fillDisk();
             for (int i = 0; i < FLOOD_WRITES; i++) {

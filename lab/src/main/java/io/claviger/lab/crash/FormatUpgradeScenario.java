@@ -12,14 +12,14 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** Upgrades the nodes of a cluster from the release with format 1, and kills them while they convert their directories. */
-final class FormatUpgrade {
+final class FormatUpgradeScenario {
     /** So many writes make the release store a snapshot. */
     private static final int SNAPSHOT_WRITES = 24;
 
     private static final String REFUSAL = "reads only format 1";
 
     /** A step of the conversion, in their order. */
-    private enum Step {
+    private enum ConversionStep {
         BEGUN,
         JOURNAL,
         NEW_FORMAT;
@@ -35,42 +35,44 @@ final class FormatUpgrade {
         }
     }
 
-    private final Round round;
-    private final CrashServer cluster;
+    private final FaultRound round;
+    private final ClusterUnderTest cluster;
     private final Path release;
     private final List<String> kills = new ArrayList<>();
 
     /** Prepares the upgrade of a running cluster, with or without snapshots. */
-    FormatUpgrade(Round round, Path release) throws IOException, InterruptedException {
+    FormatUpgradeScenario(FaultRound round, Path release) throws IOException, InterruptedException {
         this.round = round;
         this.cluster = round.server();
         this.release = release;
         for (int i = round.random().nextBoolean() ? SNAPSHOT_WRITES : 0; i > 0; i--) {
-            round.patience()
+            round.retrier()
                     .run(
                             "a write",
                             () -> round.load()
                                     .client()
                                     .keyValues()
-                                    .put(Round.FILLER, Value.bytes(new byte[KeyValueStore.MAX_VALUE_BYTES])));
+                                    .put(FaultRound.FILLER, Value.bytes(new byte[KeyValueStore.MAX_VALUE_BYTES])));
         }
-        // The load must have written something, and the nodes look for a due snapshot once a second.
-        round.load().rush();
+        // The load must have written something, and the nodes check for a due snapshot once a second.
+        round.load().burst();
         Thread.sleep(1_500);
     }
 
-    /** Stops each node with SIGTERM, and upgrades it. A majority has one version after each step. Returns a description. */
+    /**
+     * Stops each node with SIGTERM, and upgrades it. A quorum has one version after each step. Returns a description.
+     */
     String nodeByNode() throws IOException, InterruptedException {
         Node interrupted = round.oneOf(cluster.members());
         for (Node node : cluster.members()) {
-            round.stir();
+            round.burstRequests();
             node.terminate();
             node.install(cluster.setup().program());
             if (node.equals(interrupted)) {
                 interrupt(List.of(node));
             }
             cluster.start();
-            round.patience().await("the conversion of " + node, () -> Step.NEW_FORMAT.isReached(node));
+            round.retrier().await("the conversion of " + node, () -> ConversionStep.NEW_FORMAT.isReached(node));
             round.awaitGrant("converted");
         }
         return "upgrade from format 1, node by node; kill -9 of " + String.join(", ", kills);
@@ -78,7 +80,7 @@ final class FormatUpgrade {
 
     /** Kills all nodes, and upgrades them. Returns a description. */
     String allAtOnce() throws IOException, InterruptedException {
-        round.stir();
+        round.burstRequests();
         cluster.killAll();
         cluster.members().forEach(node -> node.install(cluster.setup().program()));
         interrupt(cluster.members());
@@ -88,17 +90,17 @@ final class FormatUpgrade {
 
     /** Starts nodes, and kills each at a step of its conversion. The release must refuse a converted directory. */
     private void interrupt(List<Node> nodes) throws IOException, InterruptedException {
-        Map<Node, Step> waiting = new LinkedHashMap<>();
-        nodes.forEach(node -> waiting.put(node, round.oneOf(List.of(Step.values()))));
+        Map<Node, ConversionStep> waiting = new LinkedHashMap<>();
+        nodes.forEach(node -> waiting.put(node, round.oneOf(List.of(ConversionStep.values()))));
         cluster.start();
         List<Node> converted = new ArrayList<>();
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Patience.SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Retrier.TIMEOUT_SECONDS);
         while (!waiting.isEmpty()) {
             for (Node node : List.copyOf(waiting.keySet())) {
-                if (waiting.getOrDefault(node, Step.BEGUN).isReached(node)) {
+                if (waiting.getOrDefault(node, ConversionStep.BEGUN).isReached(node)) {
                     node.kill();
                     waiting.remove(node);
-                    boolean isConverted = Step.NEW_FORMAT.isReached(node);
+                    boolean isConverted = ConversionStep.NEW_FORMAT.isReached(node);
                     kills.add(node + (isConverted ? " after" : " before") + " its new format");
                     if (isConverted) {
                         converted.add(node);
@@ -120,7 +122,7 @@ final class FormatUpgrade {
         long before = converted.logged(REFUSAL).size();
         converted.install(release);
         cluster.start(converted);
-        Patience.PLAIN.await(
+        Retrier.PLAIN.await(
                 "the end of the release on a converted directory",
                 () -> converted.ending().isPresent());
         converted.kill();
