@@ -20,73 +20,73 @@ import java.util.concurrent.ConcurrentHashMap;
  * A {@link Dynalock} client that {@link DynamoDriver} controls. It stores records and locks under the names that the test suite gives them.
  * Thread-safe.
  */
-final class DrivenDynalock implements DynamoDriver.Driven {
+final class DrivenDynalock implements DynamoDriver.DrivenClient {
     private final Dynalock store;
-    private final DrivenLockers lockers;
-    private final DrivenRecords records;
+    private final DrivenDynalockLockers lockers;
+    private final DrivenKeyValueStore records;
     private final Map<String, Dynalock.KVPair> kept = new ConcurrentHashMap<>();
 
     private DrivenDynalock(Dynalock store) {
         this.store = store;
-        this.lockers = new DrivenLockers(store);
-        this.records = new DrivenRecords(store.client());
+        this.lockers = new DrivenDynalockLockers(store);
+        this.records = new DrivenKeyValueStore(store.client());
     }
 
-    static DrivenDynalock open(Ask ask) {
-        return new DrivenDynalock(Dynalock.newWithDefaults(ask.text("table"), ask.text("partition")));
+    static DrivenDynalock open(DriverRequest request) {
+        return new DrivenDynalock(Dynalock.newWithDefaults(request.text("table"), request.text("partition")));
     }
 
     @Override
-    public JsonObject run(String what, Ask ask) throws InterruptedException, IOException {
-        if (what.startsWith("kv_")) {
-            return records.run(what, ask);
+    public JsonObject run(String operation, DriverRequest request) throws InterruptedException, IOException {
+        if (operation.startsWith("kv_")) {
+            return records.run(operation, request);
         }
-        JsonObject answer = new JsonObject();
-        switch (what) {
-            case "put" -> store.put(ask.text("key"), options(ask));
+        JsonObject response = new JsonObject();
+        switch (operation) {
+            case "put" -> store.put(request.text("key"), options(request));
             case "get" -> {
-                return keep(ask, store.get(ask.text("key")));
+                return keep(request, store.get(request.text("key")));
             }
-            case "exists" -> answer.addProperty("exists", store.exists(ask.text("key")));
-            case "list" -> answer.add("list", list(ask.text("prefix")));
-            case "delete" -> store.delete(ask.text("key"));
+            case "exists" -> response.addProperty("exists", store.exists(request.text("key")));
+            case "list" -> response.add("list", list(request.text("prefix")));
+            case "delete" -> store.delete(request.text("key"));
             case "atomic_put" -> {
-                return keep(ask, store.atomicPut(ask.text("key"), options(ask)));
+                return keep(request, store.atomicPut(request.text("key"), options(request)));
             }
-            case "atomic_delete" -> store.atomicDelete(ask.text("key"), previous(ask));
+            case "atomic_delete" -> store.atomicDelete(request.text("key"), previous(request));
             default -> {
-                return lockers.run(what, ask);
+                return lockers.run(operation, request);
             }
         }
-        return answer;
+        return response;
     }
 
-    private Dynalock.WriteOption[] options(Ask ask) {
+    private Dynalock.WriteOption[] options(DriverRequest request) {
         List<Dynalock.WriteOption> options = new ArrayList<>();
-        if (ask.findText("previous").isPresent()) {
-            options.add(writeWithPreviousKV(previous(ask)));
+        if (request.findText("previous").isPresent()) {
+            options.add(writeWithPreviousKV(previous(request)));
         }
-        ask.findText("bytes")
+        request.findText("bytes")
                 .ifPresent(
                         bytes -> options.add(writeWithBytes(Base64.getDecoder().decode(bytes))));
-        ask.find("value").ifPresent(value -> options.add(writeWithAttributeValue(AttributeJson.read(value))));
-        ask.seconds("ttl").ifPresent(ttl -> options.add(writeWithTTL(ttl)));
-        if (ask.flag("no_expires")) {
+        request.find("value").ifPresent(value -> options.add(writeWithAttributeValue(AttributeJson.read(value))));
+        request.seconds("ttl").ifPresent(ttl -> options.add(writeWithTTL(ttl)));
+        if (request.flag("no_expires")) {
             options.add(writeWithNoExpires());
         }
         return options.toArray(new Dynalock.WriteOption[0]);
     }
 
-    private Dynalock.KVPair previous(Ask ask) {
-        Dynalock.KVPair pair = kept.get(ask.text("previous"));
+    private Dynalock.KVPair previous(DriverRequest request) {
+        Dynalock.KVPair pair = kept.get(request.text("previous"));
         if (pair == null) {
-            throw new IllegalArgumentException("no record " + ask.text("previous"));
+            throw new IllegalArgumentException("no record " + request.text("previous"));
         }
         return pair;
     }
 
-    private JsonObject keep(Ask ask, Dynalock.KVPair pair) {
-        ask.findText("keep").ifPresent(name -> kept.put(name, pair));
+    private JsonObject keep(DriverRequest request, Dynalock.KVPair pair) {
+        request.findText("keep").ifPresent(name -> kept.put(name, pair));
         return describe(pair);
     }
 
@@ -97,15 +97,15 @@ final class DrivenDynalock implements DynamoDriver.Driven {
     }
 
     private static JsonObject describe(Dynalock.KVPair pair) {
-        JsonObject answer = new JsonObject();
-        answer.addProperty("partition", pair.partition());
-        answer.addProperty("key", pair.key());
-        answer.addProperty("version", pair.version());
-        answer.addProperty("expires", pair.expires());
+        JsonObject response = new JsonObject();
+        response.addProperty("partition", pair.partition());
+        response.addProperty("key", pair.key());
+        response.addProperty("version", pair.version());
+        response.addProperty("expires", pair.expires());
         pair.bytesValue()
                 .ifPresent(
-                        bytes -> answer.addProperty("bytes", Base64.getEncoder().encodeToString(bytes)));
-        pair.attributeValue().ifPresent(value -> answer.add("value", AttributeJson.write(value)));
-        return answer;
+                        bytes -> response.addProperty("bytes", Base64.getEncoder().encodeToString(bytes)));
+        pair.attributeValue().ifPresent(value -> response.add("value", AttributeJson.write(value)));
+        return response;
     }
 }

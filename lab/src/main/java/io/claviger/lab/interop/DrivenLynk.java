@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** A {@link Lynk} client that {@link DynamoDriver} controls, with its locks. Thread-safe. */
-final class DrivenLynk implements DynamoDriver.Driven {
+final class DrivenLynk implements DynamoDriver.DrivenClient {
     private final Lynk.Session session;
 
     /** The locks, by the names that the test suite gave them. */
@@ -20,56 +20,56 @@ final class DrivenLynk implements DynamoDriver.Driven {
     }
 
     /** Opens a session. The request may set a lease, which applies to adopted locks, because the serialized text does not contain one. */
-    static DrivenLynk open(Ask ask) {
-        String table = ask.text("table");
-        return new DrivenLynk(ask.findText("lease")
+    static DrivenLynk open(DriverRequest request) {
+        String table = request.text("table");
+        return new DrivenLynk(request.findText("lease")
                 .map(seconds -> Lynk.over(LockClient.connect("dynamodb:" + table + "?layout=lynk&token=off&lease="
-                        + seconds + "s&label=" + ask.text("host"))))
-                .orElseGet(() -> Lynk.getSession(table, ask.text("host"))));
+                        + seconds + "s&label=" + request.text("host"))))
+                .orElseGet(() -> Lynk.getSession(table, request.text("host"))));
     }
 
     @Override
-    public JsonObject run(String what, Ask ask) throws InterruptedException, IOException {
-        JsonObject answer = new JsonObject();
-        switch (what) {
-            case "acquire" -> acquire(create(ask), ask);
-            case "refresh" -> lock(ask).refresh();
-            case "release" -> lock(ask).release();
-            case "serialize" -> answer.addProperty("text", lock(ask).serialize());
-            case "deserialize" -> locks.put(ask.text("lock"), session.deserializeLock(ask.text("text")));
-            case "contend" -> contend(ask);
-            default -> throw new IllegalArgumentException("cannot " + what);
+    public JsonObject run(String operation, DriverRequest request) throws InterruptedException, IOException {
+        JsonObject response = new JsonObject();
+        switch (operation) {
+            case "acquire" -> acquire(create(request), request);
+            case "refresh" -> lock(request).refresh();
+            case "release" -> lock(request).release();
+            case "serialize" -> response.addProperty("text", lock(request).serialize());
+            case "deserialize" -> locks.put(request.text("lock"), session.deserializeLock(request.text("text")));
+            case "contend" -> contend(request);
+            default -> throw new IllegalArgumentException("cannot " + operation);
         }
-        return answer;
+        return response;
     }
 
-    private Lynk.Lock create(Ask ask) {
+    private Lynk.Lock create(DriverRequest request) {
         return locks.computeIfAbsent(
-                ask.text("lock"),
-                lock -> ask.flag("no_refresh")
-                        ? session.createLockWithoutRefresh(ask.text("name"))
-                        : session.createLock(ask.text("name")));
+                request.text("lock"),
+                lock -> request.flag("no_refresh")
+                        ? session.createLockWithoutRefresh(request.text("name"))
+                        : session.createLock(request.text("name")));
     }
 
-    private static void acquire(Lynk.Lock lock, Ask ask) throws InterruptedException {
-        Duration lease = ask.seconds("lease_duration").orElse(Lynk.DEFAULT_LEASE);
-        lock.acquire(lease, ask.seconds("max_wait_seconds").orElse(Lynk.DEFAULT_MAX_WAIT));
+    private static void acquire(Lynk.Lock lock, DriverRequest request) throws InterruptedException {
+        Duration lease = request.seconds("lease_duration").orElse(Lynk.DEFAULT_LEASE);
+        lock.acquire(lease, request.seconds("max_wait_seconds").orElse(Lynk.DEFAULT_MAX_WAIT));
     }
 
-    private void contend(Ask ask) throws InterruptedException, IOException {
-        MarkedSection section = ask.section();
-        for (int i = 0; i < ask.whole("times"); i++) {
-            Lynk.Lock lock = session.createLock(ask.text("name"));
-            acquire(lock, ask);
+    private void contend(DriverRequest request) throws InterruptedException, IOException {
+        CheckedCriticalSection section = request.section();
+        for (int i = 0; i < request.integer("times"); i++) {
+            Lynk.Lock lock = session.createLock(request.text("name"));
+            acquire(lock, request);
             section.pass();
             lock.release();
         }
     }
 
-    private Lynk.Lock lock(Ask ask) {
-        Lynk.Lock lock = locks.get(ask.text("lock"));
+    private Lynk.Lock lock(DriverRequest request) {
+        Lynk.Lock lock = locks.get(request.text("lock"));
         if (lock == null) {
-            throw new IllegalArgumentException("no lock " + ask.text("lock"));
+            throw new IllegalArgumentException("no lock " + request.text("lock"));
         }
         return lock;
     }

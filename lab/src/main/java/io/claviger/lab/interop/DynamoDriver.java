@@ -6,49 +6,49 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets a test suite control the clients for DynamoDB tables through {@link DriverLines}. {@code open} creates a client of the kind {@code
+ * Lets a test suite control the clients for DynamoDB tables through {@link JsonLinesDriver}. {@code open} creates a client of the kind {@code
  * lynk} or {@code dynalock}, which handles the following requests. Region, credentials and endpoint come from the environment.
  */
-public final class DynamoDriver implements DriverLines.Program {
-    private final Map<String, Driven> clients = new ConcurrentHashMap<>();
+public final class DynamoDriver implements JsonLinesDriver.RequestHandler {
+    private final Map<String, DrivenClient> clients = new ConcurrentHashMap<>();
 
     private DynamoDriver() {}
 
     /** A controlled client. */
-    interface Driven {
-        /** Runs a request and returns the answer. <b>Blocks</b> until it is done. */
-        JsonObject run(String what, Ask ask) throws InterruptedException, IOException;
+    interface DrivenClient {
+        /** Runs a request and returns the response. <b>Blocks</b> until it is done. */
+        JsonObject run(String operation, DriverRequest request) throws InterruptedException, IOException;
     }
 
     /** Handles requests from standard input until its end. */
-    public static void main(String[] words) throws IOException {
-        DriverLines.serve(new DynamoDriver());
+    public static void main(String[] args) throws IOException {
+        JsonLinesDriver.serve(new DynamoDriver());
     }
 
     @Override
-    public JsonObject run(JsonObject request) throws InterruptedException, IOException {
-        Ask ask = new Ask(request);
-        String what = ask.text("do");
-        if (what.equals("open")) {
-            clients.put(ask.text("client"), open(ask));
+    public JsonObject run(JsonObject json) throws InterruptedException, IOException {
+        DriverRequest request = new DriverRequest(json);
+        String operation = request.text("do");
+        if (operation.equals("open")) {
+            clients.put(request.text("client"), open(request));
             return new JsonObject();
         }
-        Driven client = clients.get(ask.text("client"));
+        DrivenClient client = clients.get(request.text("client"));
         if (client == null) {
-            throw new IllegalArgumentException("no client " + ask.text("client"));
+            throw new IllegalArgumentException("no client " + request.text("client"));
         }
-        return client.run(what, ask);
+        return client.run(operation, request);
     }
 
-    private static Driven open(Ask ask) {
-        return ask.text("kind").equals("lynk") ? DrivenLynk.open(ask) : DrivenDynalock.open(ask);
+    private static DrivenClient open(DriverRequest request) {
+        return request.text("kind").equals("lynk") ? DrivenLynk.open(request) : DrivenDynalock.open(request);
     }
 
     @Override
     public JsonObject describe(Exception failed) {
-        JsonObject answer = new JsonObject();
-        answer.addProperty("raised", failed.getClass().getSimpleName());
-        answer.addProperty("message", String.valueOf(failed.getMessage()));
-        return answer;
+        JsonObject response = new JsonObject();
+        response.addProperty("raised", failed.getClass().getSimpleName());
+        response.addProperty("message", String.valueOf(failed.getMessage()));
+        return response;
     }
 }

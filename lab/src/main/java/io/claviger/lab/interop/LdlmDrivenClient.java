@@ -35,80 +35,80 @@ final class LdlmDrivenClient {
         this.client = client;
     }
 
-    static LdlmDrivenClient open(JsonObject ask) {
-        LdlmClientBuilder builder = LdlmClient.builder(ask.get("address").getAsString())
-                .retries(ask.get("retries").getAsInt())
-                .autoRenewLocks(ask.has("auto_renew") && ask.get("auto_renew").getAsBoolean());
-        seconds(ask, "retry_delay_seconds").ifPresent(builder::retryDelay);
-        seconds(ask, "lock_timeout_seconds").ifPresent(builder::lockTimeout);
-        if (ask.has("password")) {
-            builder.password(ask.get("password").getAsString());
+    static LdlmDrivenClient open(JsonObject request) {
+        LdlmClientBuilder builder = LdlmClient.builder(request.get("address").getAsString())
+                .retries(request.get("retries").getAsInt())
+                .autoRenewLocks(request.has("auto_renew") && request.get("auto_renew").getAsBoolean());
+        seconds(request, "retry_delay_seconds").ifPresent(builder::retryDelay);
+        seconds(request, "lock_timeout_seconds").ifPresent(builder::lockTimeout);
+        if (request.has("password")) {
+            builder.password(request.get("password").getAsString());
         }
-        if (ask.has("tls")) {
-            builder.tls(tls(ask.getAsJsonObject("tls")));
+        if (request.has("tls")) {
+            builder.tls(tls(request.getAsJsonObject("tls")));
         }
         return new LdlmDrivenClient(builder.connect());
     }
 
     /**
-     * Runs a request and returns the answer. A request that enters a context has two answers: one after it has entered, and one at the end
-     * of the context.
+     * Runs a request and returns the response. A request that enters a context has two responses: one after it has
+     * entered, and one at the end of the context.
      */
-    JsonObject run(String what, JsonObject ask, Consumer<JsonObject> entered) throws InterruptedException {
-        switch (what) {
+    JsonObject run(String operation, JsonObject request, Consumer<JsonObject> entered) throws InterruptedException {
+        switch (operation) {
             case "lock", "try_lock" -> {
-                return kept(ask, lock(what, ask));
+                return kept(request, lock(operation, request));
             }
             case "renew" -> {
-                return describe(client.renew(name(ask), ask.get("key").getAsString(), renewal(ask)));
+                return describe(client.renew(name(request), request.get("key").getAsString(), renewal(request)));
             }
             case "renew_object" -> {
-                LdlmLock lock = of(ask);
-                lock.renew(renewal(ask));
+                LdlmLock lock = of(request);
+                lock.renew(renewal(request));
                 return describe(lock);
             }
             case "context" -> {
-                return context(ask, entered);
+                return context(request, entered);
             }
-            case "unlock" -> client.unlock(name(ask), ask.get("key").getAsString());
-            case "unlock_object" -> of(ask).unlock();
-            case "leave" -> left(ask.get("of").getAsLong()).countDown();
+            case "unlock" -> client.unlock(name(request), request.get("key").getAsString());
+            case "unlock_object" -> of(request).unlock();
+            case "leave" -> left(request.get("of").getAsLong()).countDown();
             case "close" -> client.close();
-            default -> throw new IllegalArgumentException("cannot " + what);
+            default -> throw new IllegalArgumentException("cannot " + operation);
         }
         JsonObject done = new JsonObject();
-        done.addProperty("unlocked", what.startsWith("unlock"));
+        done.addProperty("unlocked", operation.startsWith("unlock"));
         return done;
     }
 
-    private LdlmLock lock(String what, JsonObject ask) throws InterruptedException {
-        boolean tries = what.equals("try_lock");
-        if (ask.has("async")) {
+    private LdlmLock lock(String operation, JsonObject request) throws InterruptedException {
+        boolean tries = operation.equals("try_lock");
+        if (request.has("async")) {
             try {
                 return (tries
-                                ? client.tryLockAsync(name(ask), options(ask))
-                                : client.lockAsync(name(ask), options(ask)))
+                                ? client.tryLockAsync(name(request), options(request))
+                                : client.lockAsync(name(request), options(request)))
                         .get();
             } catch (ExecutionException failed) {
                 throw new CompletionException(failed.getCause());
             }
         }
-        return tries ? client.tryLock(name(ask), options(ask)) : client.lock(name(ask), options(ask));
+        return tries ? client.tryLock(name(request), options(request)) : client.lock(name(request), options(request));
     }
 
-    private JsonObject kept(JsonObject ask, LdlmLock lock) {
-        locks.put(ask.get("id").getAsLong(), lock);
+    private JsonObject kept(JsonObject request, LdlmLock lock) {
+        locks.put(request.get("id").getAsLong(), lock);
         return describe(lock);
     }
 
-    private JsonObject context(JsonObject ask, Consumer<JsonObject> entered) throws InterruptedException {
-        CountDownLatch left = left(ask.get("id").getAsLong());
-        try (LdlmLockContext lock = ask.has("try") && ask.get("try").getAsBoolean()
-                ? client.tryLockContext(name(ask), options(ask))
-                : client.lockContext(name(ask), options(ask))) {
-            entered.accept(kept(ask, lock));
+    private JsonObject context(JsonObject request, Consumer<JsonObject> entered) throws InterruptedException {
+        CountDownLatch left = left(request.get("id").getAsLong());
+        try (LdlmLockContext lock = request.has("try") && request.get("try").getAsBoolean()
+                ? client.tryLockContext(name(request), options(request))
+                : client.lockContext(name(request), options(request))) {
+            entered.accept(kept(request, lock));
             left.await();
-            if (ask.has("body_fails") && ask.get("body_fails").getAsBoolean()) {
+            if (request.has("body_fails") && request.get("body_fails").getAsBoolean()) {
                 throw new BodyFailed();
             }
         }
@@ -122,8 +122,8 @@ final class LdlmDrivenClient {
         return leaving.computeIfAbsent(context, entered -> new CountDownLatch(1));
     }
 
-    private LdlmLock of(JsonObject ask) {
-        LdlmLock lock = locks.get(ask.get("of").getAsLong());
+    private LdlmLock of(JsonObject request) {
+        LdlmLock lock = locks.get(request.get("of").getAsLong());
         if (lock == null) {
             throw new IllegalArgumentException("no lock of that request");
         }
@@ -131,54 +131,54 @@ final class LdlmDrivenClient {
     }
 
     private static JsonObject describe(LdlmLock lock) {
-        JsonObject answer = new JsonObject();
-        answer.addProperty("locked", lock.isLocked());
-        answer.addProperty("true", lock.isLocked());
-        answer.addProperty("name", lock.name());
-        answer.addProperty("key", lock.key());
-        lock.fencingToken().ifPresent(token -> answer.addProperty("token", token));
-        return answer;
+        JsonObject response = new JsonObject();
+        response.addProperty("locked", lock.isLocked());
+        response.addProperty("true", lock.isLocked());
+        response.addProperty("name", lock.name());
+        response.addProperty("key", lock.key());
+        lock.fencingToken().ifPresent(token -> response.addProperty("token", token));
+        return response;
     }
 
     /** Returns the description of a failure for the test suite, with LDLM's error code or gRPC's status if it has one. */
     static JsonObject describe(Exception thrown) {
         Throwable failed = UserCallbacks.cause(thrown);
-        JsonObject answer = new JsonObject();
-        answer.addProperty("raised", failed.getClass().getSimpleName());
-        answer.addProperty("message", String.valueOf(failed.getMessage()));
+        JsonObject response = new JsonObject();
+        response.addProperty("raised", failed.getClass().getSimpleName());
+        response.addProperty("message", String.valueOf(failed.getMessage()));
         if (failed instanceof LdlmUnavailableException) {
-            answer.addProperty("status", "UNAVAILABLE");
+            response.addProperty("status", "UNAVAILABLE");
         } else if (failed instanceof LdlmRefusedException) {
-            answer.addProperty("status", "UNAUTHENTICATED");
+            response.addProperty("status", "UNAUTHENTICATED");
         } else if (failed instanceof LdlmException coded && coded.code() != LdlmException.NO_CODE) {
-            answer.addProperty("code", coded.code());
+            response.addProperty("code", coded.code());
         }
-        return answer;
+        return response;
     }
 
-    private static String name(JsonObject ask) {
-        return ask.get("name").getAsString();
+    private static String name(JsonObject request) {
+        return request.get("name").getAsString();
     }
 
-    private static LdlmOptions options(JsonObject ask) {
+    private static LdlmOptions options(JsonObject request) {
         LdlmOptions options = LdlmOptions.DEFAULT;
-        Optional<Duration> wait = seconds(ask, "wait_timeout_seconds");
+        Optional<Duration> wait = seconds(request, "wait_timeout_seconds");
         if (wait.isPresent()) {
             options = options.withWaitTimeout(wait.get());
         }
-        Optional<Duration> timeout = seconds(ask, "lock_timeout_seconds");
+        Optional<Duration> timeout = seconds(request, "lock_timeout_seconds");
         if (timeout.isPresent()) {
             options = options.withLockTimeout(timeout.get());
         }
-        return ask.has("size") ? options.withSize(ask.get("size").getAsInt()) : options;
+        return request.has("size") ? options.withSize(request.get("size").getAsInt()) : options;
     }
 
-    private static Duration renewal(JsonObject ask) {
-        return Duration.ofSeconds(ask.get("lock_timeout_seconds").getAsLong());
+    private static Duration renewal(JsonObject request) {
+        return Duration.ofSeconds(request.get("lock_timeout_seconds").getAsLong());
     }
 
-    private static Optional<Duration> seconds(JsonObject ask, String field) {
-        return Optional.ofNullable(ask.get(field)).map(JsonElement::getAsLong).map(Duration::ofSeconds);
+    private static Optional<Duration> seconds(JsonObject request, String field) {
+        return Optional.ofNullable(request.get(field)).map(JsonElement::getAsLong).map(Duration::ofSeconds);
     }
 
     private static LdlmTls tls(JsonObject files) {
@@ -191,7 +191,7 @@ final class LdlmDrivenClient {
                 .map(Path::of);
     }
 
-    /** Thrown by the body of a context if the request says so. */
+    /** Thrown by the body of a context if the request specifies it. */
     private static final class BodyFailed extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

@@ -14,8 +14,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Gives tests in other languages the {@link FaultProxy}. It reads commands until its input ends, and answers each with
- * the port of the proxy, when the command is in effect. {@code dropIdle} answers with its result instead.
+ * Gives tests in other languages the {@link FaultProxy}. It reads commands until its input ends, and responds to each
+ * with the port of the proxy, when the command is in effect. {@code dropIdle} responds with its result instead.
  *
  * <p>{@code open PORT} opens a proxy to that port of loopback. The other commands are methods of the proxy, followed by
  * its port and their arguments, such as {@code delay 40123 TO_CLIENT 500}.

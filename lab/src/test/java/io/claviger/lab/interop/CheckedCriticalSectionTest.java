@@ -10,13 +10,13 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class MarkedSectionTest {
+class CheckedCriticalSectionTest {
     @TempDir
     private Path folder;
 
     @Test
     void oneAfterTheOtherAreCounted() throws IOException, InterruptedException {
-        MarkedSection section = new MarkedSection(folder.resolve("count"), 0);
+        CheckedCriticalSection section = new CheckedCriticalSection(folder.resolve("count"), 0);
         section.pass();
         section.pass();
         assertThat(folder.resolve("count")).hasContent("2");
@@ -26,7 +26,7 @@ class MarkedSectionTest {
     @Test
     void whoMeetsAnotherInItFails() throws IOException {
         Files.createFile(folder.resolve("count.in"));
-        MarkedSection section = new MarkedSection(folder.resolve("count"), 0);
+        CheckedCriticalSection section = new CheckedCriticalSection(folder.resolve("count"), 0);
         assertThatThrownBy(section::pass).isInstanceOf(FileAlreadyExistsException.class);
         assertThat(folder.resolve("count")).doesNotExist();
     }

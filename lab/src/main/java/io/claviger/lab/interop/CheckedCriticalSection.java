@@ -8,7 +8,7 @@ import java.nio.file.Path;
  * A critical section that detects a broken lock. Each visitor creates a marker file, which must not exist yet, and increments a number in
  * another file without any protection. So two visitors at a time are detected at once, and a lost increment is visible at the end.
  */
-record MarkedSection(Path counter, long millis) {
+record CheckedCriticalSection(Path counter, long millis) {
 
     /**
      * Visits the section once.

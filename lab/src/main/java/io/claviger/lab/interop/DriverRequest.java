@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Reads the fields of a request to a driver. */
-record Ask(JsonObject json) {
+record DriverRequest(JsonObject json) {
     private static final int NANO_DIGITS = 9;
 
     String text(String field) {
@@ -19,7 +19,7 @@ record Ask(JsonObject json) {
         return find(field).map(JsonElement::getAsString);
     }
 
-    int whole(String field) {
+    int integer(String field) {
         return Integer.parseInt(text(field));
     }
 
@@ -39,9 +39,9 @@ record Ask(JsonObject json) {
     }
 
     /** Returns the critical section that all contenders share. */
-    MarkedSection section() {
+    CheckedCriticalSection section() {
         BigDecimal seconds = new BigDecimal(text("section"));
-        return new MarkedSection(
+        return new CheckedCriticalSection(
                 Path.of(text("file")), seconds.movePointRight(3).longValue());
     }
 }
