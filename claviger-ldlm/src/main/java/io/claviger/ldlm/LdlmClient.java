@@ -1,6 +1,6 @@
 package io.claviger.ldlm;
 
-import static io.claviger.ldlm.LdlmCalls.LOG;
+import static io.claviger.ldlm.LdlmCallDispatcher.LOG;
 
 import io.claviger.ServerAddress;
 import io.claviger.backend.GrantFuture;
@@ -27,25 +27,25 @@ import java.util.concurrent.CompletableFuture;
  * is idle. When the connection ends, the server unlocks the client's locks. The client has daemon threads only, so it
  * does not keep the process running.
  *
- * <p><b>A lock is lost</b> when the server says that it is not held any more, when its timeout passes without a
+ * <p><b>A lock is lost</b> when the server reports that it is not held any more, when its timeout passes without a
  * successful renewal, or when its connection ends (but see {@link LdlmClientBuilder#locksOutliveConnection}). Then its
- * listeners are told, {@link LdlmLock#isLocked} is false, and a warning is logged. When the connection breaks, the
+ * listeners are notified, {@link LdlmLock#isLocked} is false, and a warning is logged. When the connection breaks, the
  * server may grant the lock to another client before this client notices. Only a fencing token protects against that.
  * A lock is also lost when a Claviger server is silent for 30 s, or for 13 s if the lock has no timeout, because another
  * server may have taken over.
  *
  * <p><b>Failures.</b> If the server refuses a request, the call fails with an {@link LdlmException} that has the
  * server's error code. Such a call is not retried. While the server is unavailable, a call is retried up to
- * {@link LdlmClientBuilder#retries} times. If the server is still unavailable, or does not answer in time, the call
- * fails with {@link LdlmUnavailableException}, which says whether the request perhaps took effect. If the server does
- * not accept this client, the call fails at once with {@link LdlmRefusedException}. Blocking methods also wait during
- * retries. After {@link #close} all calls throw {@link IllegalStateException}.
+ * {@link LdlmClientBuilder#retries} times. If the server is still unavailable, or does not respond in time, the call
+ * fails with {@link LdlmUnavailableException}, which indicates whether the request may have taken effect. If the server
+ * does not accept this client, the call fails at once with {@link LdlmRefusedException}. Blocking methods also wait
+ * during retries. After {@link #close} all calls throw {@link IllegalStateException}.
  */
 public final class LdlmClient implements AutoCloseable {
-    private final LdlmSettings settings;
-    private final LdlmLocks locks;
+    private final LdlmClientSettings settings;
+    private final LdlmLockOperations locks;
 
-    LdlmClient(LdlmSettings settings, LdlmLocks locks) {
+    LdlmClient(LdlmClientSettings settings, LdlmLockOperations locks) {
         this.settings = settings;
         this.locks = locks;
     }
@@ -81,22 +81,22 @@ public final class LdlmClient implements AutoCloseable {
      * arrival, original servers almost in that order.
      *
      * <p><b>Effect.</b> If the response is lost, the request is retried, although the first attempt may have got the lock.
-     * This client tells a Claviger server to unlock that lock, unless the client is closed first. Any server unlocks it
-     * when the connection of the first attempt ends, except with {@code no_clear_on_disconnect} or in a restart with a
-     * state file. Use a lock timeout with these options. The wait timeout starts again with each retry. If a request
-     * with a lock timeout had to wait, the lock is renewed once before it is returned. So the client knows for how long
-     * the lock is held.
+     * This client requests a Claviger server to unlock that lock, unless the client is closed first. Any server unlocks
+     * it when the connection of the first attempt ends, except with {@code no_clear_on_disconnect} or in a restart with
+     * a state file. Use a lock timeout with these options. The wait timeout restarts with each retry. If a request with
+     * a lock timeout had to wait, the lock is renewed once before it is returned. So the client knows for how long the
+     * lock is held.
      *
      * <p><b>Cancelling.</b> An interrupt withdraws the request, and unlocks the lock if it was granted meanwhile. If
      * the grant and the withdrawal cross on the wire, an original server may keep the lock until the connection ends.
      *
      * @return a lock that is locked, or a lock that is not locked if the wait timeout has passed
      * @throws LockSizeMismatchException if the name is in use with another size; the request had no effect
-     * @throws LdlmException if the server refuses for another reason, or does not answer: see the class
+     * @throws LdlmException if the server refuses for another reason, or does not respond: see the class
      * @throws IllegalArgumentException if the name is not well-formed Unicode; the request had no effect
      */
     public LdlmLock lock(String name, LdlmOptions options) throws InterruptedException {
-        return Waiting.interruptibly(locks.lock(checked(name), options, LdlmLock::new));
+        return FutureAwaiter.awaitLock(locks.lock(checked(name), options, LdlmLock::new));
     }
 
     /** Locks as {@link #lock(String)} does, without blocking. */
@@ -111,7 +111,7 @@ public final class LdlmClient implements AutoCloseable {
      * <p><b>Cancelling.</b> Cancelling the future withdraws the request, as an interrupt does.
      */
     public CompletableFuture<LdlmLock> lockAsync(String name, LdlmOptions options) {
-        return handedOver(locks.lock(checked(name), options, LdlmLock::new));
+        return toCallerFuture(locks.lock(checked(name), options, LdlmLock::new));
     }
 
     /** Tries as {@link #tryLock(String, LdlmOptions)} does with {@link LdlmOptions#DEFAULT}. */
@@ -122,17 +122,17 @@ public final class LdlmClient implements AutoCloseable {
     /**
      * Locks if the lock is free, without waiting for it.
      *
-     * <p><b>Blocks</b> until the server answers. Retries and cancelling work as in {@link #lock(String, LdlmOptions)}.
+     * <p><b>Blocks</b> until the server responds. Retries and cancelling work as in {@link #lock(String, LdlmOptions)}.
      *
      * @param options must have no wait timeout
      * @return a lock that is locked, or a lock that is not locked if other clients hold it
      * @throws LockSizeMismatchException if the name is in use with another size; the request had no effect
-     * @throws LdlmException if the server refuses for another reason, or does not answer: see the class
+     * @throws LdlmException if the server refuses for another reason, or does not respond: see the class
      * @throws IllegalArgumentException if there is a wait timeout, or the name is not well-formed Unicode; the request
      *     had no effect
      */
     public LdlmLock tryLock(String name, LdlmOptions options) throws InterruptedException {
-        return Waiting.interruptibly(locks.tryLock(checked(name), withoutWait(options), LdlmLock::new));
+        return FutureAwaiter.awaitLock(locks.tryLock(checked(name), withoutWait(options), LdlmLock::new));
     }
 
     /** Tries as {@link #tryLock(String)} does, without blocking. */
@@ -145,7 +145,7 @@ public final class LdlmClient implements AutoCloseable {
      * {@code tryLock}.
      */
     public CompletableFuture<LdlmLock> tryLockAsync(String name, LdlmOptions options) {
-        return handedOver(locks.tryLock(checked(name), withoutWait(options), LdlmLock::new));
+        return toCallerFuture(locks.tryLock(checked(name), withoutWait(options), LdlmLock::new));
     }
 
     /**
@@ -161,7 +161,7 @@ public final class LdlmClient implements AutoCloseable {
      * statement unlocks the lock if it was locked.
      */
     public LdlmLockContext lockContext(String name, LdlmOptions options) throws InterruptedException {
-        return Waiting.interruptibly(locks.lock(checked(name), options, LdlmLockContext::new));
+        return FutureAwaiter.awaitLock(locks.lock(checked(name), options, LdlmLockContext::new));
     }
 
     /**
@@ -169,7 +169,7 @@ public final class LdlmClient implements AutoCloseable {
      * {@link #lockAsync}.
      */
     public CompletableFuture<LdlmLockContext> lockContextAsync(String name, LdlmOptions options) {
-        return handedOver(locks.lock(checked(name), options, LdlmLockContext::new));
+        return toCallerFuture(locks.lock(checked(name), options, LdlmLockContext::new));
     }
 
     /** Tries as {@link #tryLockContext(String, LdlmOptions)} does with {@link LdlmOptions#DEFAULT}. */
@@ -182,7 +182,7 @@ public final class LdlmClient implements AutoCloseable {
      * statement unlocks the lock if it was locked.
      */
     public LdlmLockContext tryLockContext(String name, LdlmOptions options) throws InterruptedException {
-        return Waiting.interruptibly(locks.tryLock(checked(name), withoutWait(options), LdlmLockContext::new));
+        return FutureAwaiter.awaitLock(locks.tryLock(checked(name), withoutWait(options), LdlmLockContext::new));
     }
 
     /**
@@ -190,14 +190,14 @@ public final class LdlmClient implements AutoCloseable {
      * {@link #lockAsync}.
      */
     public CompletableFuture<LdlmLockContext> tryLockContextAsync(String name, LdlmOptions options) {
-        return handedOver(locks.tryLock(checked(name), withoutWait(options), LdlmLockContext::new));
+        return toCallerFuture(locks.tryLock(checked(name), withoutWait(options), LdlmLockContext::new));
     }
 
     /**
      * Unlocks a lock by its key. The lock may belong to this client or to another one. If this client renews the lock,
      * the renewals stop.
      *
-     * <p><b>Blocks</b> until the server answers, but does not wait for a renewal. An interrupted thread waits at most
+     * <p><b>Blocks</b> until the server responds, but does not wait for a renewal. An interrupted thread waits at most
      * two more seconds.
      *
      * <p><b>Effect.</b> If the response is lost and the retry finds no such lock, the call succeeds: the first attempt
@@ -208,22 +208,22 @@ public final class LdlmClient implements AutoCloseable {
      * @throws LockDoesNotExistException if the lock is free; the request had no effect
      * @throws InvalidLockKeyException if the lock is not, or no longer, held under that key; the request had no effect
      * @throws NotLockedException if a server of version 1.0 reports one of these cases; the request had no effect
-     * @throws LdlmException if the server refuses for another reason, or does not answer: see the class
+     * @throws LdlmException if the server refuses for another reason, or does not respond: see the class
      */
     public void unlock(String name, String key) {
-        Waiting.seenThrough(locks.unlock(new LockKey(checked(name), key)));
+        FutureAwaiter.awaitSent(locks.unlock(new LockNameAndKey(checked(name), key)));
     }
 
     /** Unlocks as {@link #unlock} does, without blocking. The future fails with the exceptions of {@code unlock}. */
     public CompletableFuture<Void> unlockAsync(String name, String key) {
-        return UserCallbacks.onExecutor(settings.executor(), locks.unlock(new LockKey(checked(name), key)));
+        return UserCallbacks.onExecutor(settings.executor(), locks.unlock(new LockNameAndKey(checked(name), key)));
     }
 
     /**
      * Restarts the timeout of a lock, with another value. The lock may belong to this client or to another one. If this
      * client renews the lock in the background, it uses the new value from then on.
      *
-     * <p><b>Blocks</b> until the server answers. An interrupted thread waits at most two more seconds.
+     * <p><b>Blocks</b> until the server responds. An interrupted thread waits at most two more seconds.
      *
      * @param name the name of the lock
      * @param key the key of the lock, see {@link LdlmLock#key}
@@ -231,17 +231,17 @@ public final class LdlmClient implements AutoCloseable {
      * @return the lock; it is renewed in the background only if this client locked it
      * @throws LockDoesNotExistOrInvalidKeyException if the lock is no longer held under that key, or has no lock
      *     timeout; the request had no effect
-     * @throws LdlmException if the server refuses for another reason, or does not answer: see the class
+     * @throws LdlmException if the server refuses for another reason, or does not respond: see the class
      * @throws IllegalArgumentException if the lock timeout is out of range; the request had no effect
      */
     public LdlmLock renew(String name, String key, Duration lockTimeout) {
-        return Waiting.seenThrough(locks.renew(new LockKey(checked(name), key), aboveZero(lockTimeout)));
+        return FutureAwaiter.awaitSent(locks.renew(new LockNameAndKey(checked(name), key), aboveZero(lockTimeout)));
     }
 
     /** Renews as {@link #renew} does, without blocking. The future fails with the exceptions of {@code renew}. */
     public CompletableFuture<LdlmLock> renewAsync(String name, String key, Duration lockTimeout) {
         return UserCallbacks.onExecutor(
-                settings.executor(), locks.renew(new LockKey(checked(name), key), aboveZero(lockTimeout)));
+                settings.executor(), locks.renew(new LockNameAndKey(checked(name), key), aboveZero(lockTimeout)));
     }
 
     /** Does the same as {@link #renew}. LDLM's clients before version 1.1 use this name. */
@@ -256,7 +256,7 @@ public final class LdlmClient implements AutoCloseable {
 
     /**
      * Closes the connection, so that the server unlocks the locks of this client. Pending calls fail, and listeners are
-     * told that their locks are lost. Closing twice is harmless.
+     * notified that their locks are lost. Closing twice is harmless.
      *
      * <p><b>Blocks</b> until the connection is closed, at most for two seconds.
      */
@@ -271,7 +271,7 @@ public final class LdlmClient implements AutoCloseable {
         return "LdlmClient[" + settings.server() + "]";
     }
 
-    private <L extends LdlmLock> CompletableFuture<L> handedOver(CompletableFuture<L> source) {
+    private <L extends LdlmLock> CompletableFuture<L> toCallerFuture(CompletableFuture<L> source) {
         GrantFuture<L> target = GrantFuture.withdrawnBy(() -> {
             // The caller no longer waits for the lock. If it was granted already, unlock it.
             if (!source.cancel(true)) {
@@ -280,7 +280,7 @@ public final class LdlmClient implements AutoCloseable {
         });
         source.whenComplete((lock, failure) -> UserCallbacks.run(settings.executor(), () -> {
             if (failure != null) {
-                target.completeExceptionally(LdlmLocks.unwrapped(failure));
+                target.completeExceptionally(LdlmLockOperations.unwrapped(failure));
             } else if (!target.deliver(lock)) {
                 lock.abandon();
             }
@@ -304,14 +304,14 @@ public final class LdlmClient implements AutoCloseable {
     }
 
     static Duration aboveZero(Duration lockTimeout) {
-        Duration time = WholeSeconds.checked("a lock timeout", lockTimeout);
+        Duration time = WholeSecondsConverter.checked("a lock timeout", lockTimeout);
         if (time.isZero()) {
             throw new IllegalArgumentException("a lock is renewed for a lock timeout above 0, but this is 0");
         }
         return time;
     }
 
-    static void warnOfOpenPassword(LdlmSettings settings) {
+    static void warnOfPlainTextPassword(LdlmClientSettings settings) {
         if (settings.password().isPresent() && settings.tls().isEmpty() && !isThisMachine(settings.server())) {
             LOG.log(
                     System.Logger.Level.WARNING,

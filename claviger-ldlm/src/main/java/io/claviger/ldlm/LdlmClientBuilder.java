@@ -21,7 +21,7 @@ public final class LdlmClientBuilder {
     /** The default time between two attempts of a call: 5 s. */
     public static final Duration DEFAULT_RETRY_DELAY = Duration.ofSeconds(5);
 
-    private static final Duration LONGEST = Duration.ofDays(1);
+    private static final Duration MAX_DURATION = Duration.ofDays(1);
 
     private final ServerAddress server;
     private Optional<String> password = Optional.empty();
@@ -114,7 +114,7 @@ public final class LdlmClientBuilder {
      * @throws IllegalArgumentException if it is negative, above 2,147,483,647 s, or not in whole seconds
      */
     public LdlmClientBuilder lockTimeout(Duration time) {
-        this.lockTimeout = WholeSeconds.checked("a lock timeout", time);
+        this.lockTimeout = WholeSecondsConverter.checked("a lock timeout", time);
         return this;
     }
 
@@ -142,8 +142,8 @@ public final class LdlmClientBuilder {
     }
 
     /**
-     * Sets a listener that is told of each lost lock, in addition to the lock's own listeners. It runs on the client's
-     * executor.
+     * Sets a listener that is notified of each lost lock, in addition to the lock's own listeners. It runs on the
+     * client's executor.
      */
     public LdlmClientBuilder onLost(BiConsumer<LdlmLock, LossReason> listener) {
         this.onLost = listener;
@@ -170,13 +170,13 @@ public final class LdlmClientBuilder {
                 RequiredModule.GUAVA,
                 RequiredModule.NETTY_HTTP2,
                 RequiredModule.NETTY_EPOLL);
-        LdlmSettings settings = settings();
-        LdlmClient.warnOfOpenPassword(settings);
-        return new LdlmClient(settings, new LdlmLocks(settings, new GrpcWire(settings), SystemTime.INSTANCE));
+        LdlmClientSettings settings = settings();
+        LdlmClient.warnOfPlainTextPassword(settings);
+        return new LdlmClient(settings, new LdlmLockOperations(settings, new GrpcLdlmTransport(settings), SystemTime.INSTANCE));
     }
 
-    LdlmSettings settings() {
-        return new LdlmSettings(
+    LdlmClientSettings settings() {
+        return new LdlmClientSettings(
                 server,
                 password,
                 tls,
@@ -192,7 +192,7 @@ public final class LdlmClientBuilder {
     }
 
     private static Duration limited(String what, Duration time) {
-        if (time.isNegative() || time.isZero() || time.compareTo(LONGEST) > 0) {
+        if (time.isNegative() || time.isZero() || time.compareTo(MAX_DURATION) > 0) {
             throw new IllegalArgumentException(what + " is above 0 and at most a day, but this is " + time);
         }
         return time;

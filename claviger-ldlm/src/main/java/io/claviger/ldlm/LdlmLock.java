@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed class LdlmLock permits LdlmLockContext {
     private final String name;
-    private final @Nullable Holding holding;
+    private final @Nullable HeldLdlmLock held;
 
-    LdlmLock(String name, @Nullable Holding holding) {
+    LdlmLock(String name, @Nullable HeldLdlmLock held) {
         this.name = name;
-        this.holding = holding;
+        this.held = held;
     }
 
     /** Returns the name of the lock. */
@@ -28,7 +28,7 @@ public sealed class LdlmLock permits LdlmLockContext {
 
     /** Returns the secret key that proves to the server that the lock is held. Empty if the lock was never locked. */
     public final String key() {
-        return holding == null ? "" : holding.key().key();
+        return held == null ? "" : held.key().key();
     }
 
     /**
@@ -36,7 +36,7 @@ public sealed class LdlmLock permits LdlmLockContext {
      * {@link #validity()} is not zero.
      */
     public final boolean isLocked() {
-        return holding != null && holding.isHeld();
+        return held != null && held.isHeld();
     }
 
     /**
@@ -45,7 +45,7 @@ public sealed class LdlmLock permits LdlmLockContext {
      * Claviger.
      */
     public final OptionalLong fencingToken() {
-        return holding == null ? OptionalLong.empty() : holding.token();
+        return held == null ? OptionalLong.empty() : held.token();
     }
 
     /**
@@ -57,23 +57,23 @@ public sealed class LdlmLock permits LdlmLockContext {
      * {@link LdlmClientBuilder#locksOutliveConnection}, a lock without a timeout has {@link Long#MAX_VALUE} nanoseconds.
      */
     public final Duration validity() {
-        return holding == null ? Duration.ZERO : holding.validity();
+        return held == null ? Duration.ZERO : held.validity();
     }
 
     /**
-     * Adds a listener, which is told once if the lock is lost, or now if it is lost already. Unlocking does not call
-     * it. It runs on the client's executor.
+     * Adds a listener, which is notified once if the lock is lost, or now if it is lost already. Unlocking does not
+     * call it. It runs on the client's executor.
      */
     public final void onLost(Consumer<LossReason> listener) {
-        if (holding != null) {
-            holding.onLost(listener);
+        if (held != null) {
+            held.onLost(listener);
         }
     }
 
     /**
      * Unlocks. From now on the lock counts as not locked and is not renewed, whatever the outcome.
      *
-     * <p><b>Blocks</b> until the server answers, but does not wait for a renewal. An interrupted thread waits at most
+     * <p><b>Blocks</b> until the server responds, but does not wait for a renewal. An interrupted thread waits at most
      * two more seconds.
      *
      * @throws IllegalStateException if the lock is not locked; the call had no effect
@@ -83,35 +83,35 @@ public sealed class LdlmLock permits LdlmLockContext {
      *     {@link LdlmUnavailableException} the call may be repeated
      */
     public final void unlock() {
-        Waiting.seenThrough(release());
+        FutureAwaiter.awaitSent(release());
     }
 
     /** Unlocks as {@link #unlock()} does, without blocking. The future fails with the exceptions of {@code unlock}. */
     public final CompletableFuture<Void> unlockAsync() {
-        return holding == null ? release() : UserCallbacks.onExecutor(holding.executor(), release());
+        return held == null ? release() : UserCallbacks.onExecutor(held.executor(), release());
     }
 
     /**
      * Restarts the lock timeout with another value. Renewals in the background use the new value from then on.
      *
-     * <p><b>Blocks</b> until the server answers. An interrupted thread waits at most two more seconds.
+     * <p><b>Blocks</b> until the server responds. An interrupted thread waits at most two more seconds.
      *
      * @param lockTimeout in whole seconds, above zero
      * @throws IllegalArgumentException if the lock timeout is out of range; the call had no effect
      * @throws IllegalStateException if the lock is not locked; the call had no effect
      * @throws LockLostException if the lock was lost before; the call had no effect
-     * @throws LockDoesNotExistOrInvalidKeyException if the server says that the lock is lost, or that it has no lock
+     * @throws LockDoesNotExistOrInvalidKeyException if the server reports that the lock is lost, or that it has no lock
      *     timeout; the call had no effect
      * @throws LdlmException for the same reasons as {@link LdlmClient#renew}
      */
     public final void renew(Duration lockTimeout) {
-        Waiting.seenThrough(restart(lockTimeout));
+        FutureAwaiter.awaitSent(restart(lockTimeout));
     }
 
     /** Renews as {@link #renew} does, without blocking. The future fails with the exceptions of {@code renew}. */
     public final CompletableFuture<Void> renewAsync(Duration lockTimeout) {
         CompletableFuture<Void> restarted = restart(lockTimeout);
-        return holding == null ? restarted : UserCallbacks.onExecutor(holding.executor(), restarted);
+        return held == null ? restarted : UserCallbacks.onExecutor(held.executor(), restarted);
     }
 
     /** Does the same as {@link #renew}. LDLM's clients before version 1.1 use this name. */
@@ -125,17 +125,17 @@ public sealed class LdlmLock permits LdlmLockContext {
     }
 
     final CompletableFuture<Void> release() {
-        return holding == null ? CompletableFuture.failedFuture(notLocked("unlock")) : holding.release();
+        return held == null ? CompletableFuture.failedFuture(notLocked("unlock")) : held.release();
     }
 
     private CompletableFuture<Void> restart(Duration lockTimeout) {
         Duration checked = LdlmClient.aboveZero(lockTimeout);
-        return holding == null ? CompletableFuture.failedFuture(notLocked("renew")) : holding.renew(checked);
+        return held == null ? CompletableFuture.failedFuture(notLocked("renew")) : held.renew(checked);
     }
 
     /** Returns whether there is nothing to unlock and no loss to report. */
     final boolean isSettled() {
-        return holding == null || holding.isSettled();
+        return held == null || held.isSettled();
     }
 
     /** Unlocks a lock whose caller has stopped waiting for it. */

@@ -8,9 +8,9 @@ public final class LdlmLockContext extends LdlmLock implements AutoCloseable {
     private final boolean wasLocked;
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    LdlmLockContext(String name, @Nullable Holding holding) {
-        super(name, holding);
-        this.wasLocked = holding != null;
+    LdlmLockContext(String name, @Nullable HeldLdlmLock held) {
+        super(name, held);
+        this.wasLocked = held != null;
     }
 
     /**

@@ -26,8 +26,8 @@ public record LdlmOptions(Optional<Duration> waitTimeout, Optional<Duration> loc
      * @throws InvalidLockSizeException if the size is not above 0
      */
     public LdlmOptions {
-        waitTimeout.ifPresent(time -> WholeSeconds.checked("a wait timeout", time));
-        lockTimeout.ifPresent(time -> WholeSeconds.checked("a lock timeout", time));
+        waitTimeout.ifPresent(time -> WholeSecondsConverter.checked("a wait timeout", time));
+        lockTimeout.ifPresent(time -> WholeSecondsConverter.checked("a lock timeout", time));
         if (size.isPresent() && size.getAsInt() <= 0) {
             throw new InvalidLockSizeException("a lock size is above 0, but this is " + size.getAsInt());
         }

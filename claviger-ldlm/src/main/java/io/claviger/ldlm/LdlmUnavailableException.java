@@ -19,8 +19,8 @@ public final class LdlmUnavailableException extends LdlmException {
     }
 
     /**
-     * Returns whether the request had been sent, so that it perhaps took effect and only its response was lost. Otherwise
-     * it had no effect.
+     * Returns whether the request had been sent, so that it may have taken effect although its response was lost.
+     * Otherwise it had no effect.
      */
     public boolean isPerhapsDone() {
         return perhapsDone;

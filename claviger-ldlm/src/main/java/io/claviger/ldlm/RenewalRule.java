@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /** Decides when a lock with a timeout is renewed in the background. */
 public enum RenewalRule {
-    /** Renews when a third of the lock timeout has passed. This leaves time to repeat a failed renewal. */
+    /** Renews when a third of the lock timeout has passed. This leaves time to retry a failed renewal. */
     EVERY_THIRD {
         @Override
         Duration interval(Duration lockTimeout) {
@@ -18,14 +18,14 @@ public enum RenewalRule {
     ORIGINAL {
         @Override
         Duration interval(Duration lockTimeout) {
-            Duration early = lockTimeout.minus(ORIGINAL_REST);
-            return early.compareTo(ORIGINAL_LEAST) > 0 ? early : ORIGINAL_LEAST;
+            Duration early = lockTimeout.minus(ORIGINAL_MARGIN);
+            return early.compareTo(ORIGINAL_MIN_INTERVAL) > 0 ? early : ORIGINAL_MIN_INTERVAL;
         }
     };
 
     private static final int THIRDS = 3;
-    private static final Duration ORIGINAL_REST = Duration.ofSeconds(30);
-    private static final Duration ORIGINAL_LEAST = Duration.ofSeconds(10);
+    private static final Duration ORIGINAL_MARGIN = Duration.ofSeconds(30);
+    private static final Duration ORIGINAL_MIN_INTERVAL = Duration.ofSeconds(10);
 
     /** Returns the time between the sending of one renewal and of the next. */
     abstract Duration interval(Duration lockTimeout);

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A call with its retries. It is retried only while the server is unavailable. */
 final class RetriedCall<Q, R> {
-    private final LdlmCalls calls;
-    private final Rpc<Q, R> rpc;
-    private final LdlmCalls.Undo<R> undo;
-    private final CompletableFuture<Reply<R>> result = new CompletableFuture<>();
+    private final LdlmCallDispatcher calls;
+    private final RpcSpec<Q, R> rpc;
+    private final LdlmCallDispatcher.AttemptUndoAction<R> undo;
+    private final CompletableFuture<RpcResponse<R>> result = new CompletableFuture<>();
 
     /** This object guards all fields below. */
     private @Nullable Attempt current;
@@ -23,18 +23,18 @@ final class RetriedCall<Q, R> {
     private int failures;
     private boolean perhapsDone;
 
-    RetriedCall(LdlmCalls calls, Rpc<Q, R> rpc, LdlmCalls.Undo<R> undo) {
+    RetriedCall(LdlmCallDispatcher calls, RpcSpec<Q, R> rpc, LdlmCallDispatcher.AttemptUndoAction<R> undo) {
         this.calls = calls;
         this.rpc = rpc;
         this.undo = undo;
-        result.whenComplete((reply, failure) -> {
+        result.whenComplete((response, failure) -> {
             if (failure != null) {
-                giveUp();
+                abort();
             }
         });
     }
 
-    CompletableFuture<Reply<R>> result() {
+    CompletableFuture<RpcResponse<R>> result() {
         return result;
     }
 
@@ -54,7 +54,7 @@ final class RetriedCall<Q, R> {
         result.completeExceptionally(failure);
     }
 
-    private void giveUp() {
+    private void abort() {
         Attempt abandoned;
         synchronized (this) {
             abandoned = current;
@@ -67,9 +67,9 @@ final class RetriedCall<Q, R> {
         }
     }
 
-    private void answered(Attempt attempt, R message, long connection) {
-        Reply<R> reply = new Reply<>(message, connection, attempt.sent, wasPerhapsDone());
-        if (!result.complete(reply)) {
+    private void onResponse(Attempt attempt, R message, long connection) {
+        RpcResponse<R> response = new RpcResponse<>(message, connection, attempt.sent, wasPerhapsDone());
+        if (!result.complete(response)) {
             undo.undo(attempt.key, message);
         }
     }
@@ -89,23 +89,23 @@ final class RetriedCall<Q, R> {
             attempt();
             return;
         }
-        int failed = count(sent);
+        int failed = countFailure(sent);
         int retries = rpc.retries();
-        if (!calls.isWorthRetrying(status) || (retries >= 0 && failed > retries)) {
+        if (!calls.isRetryable(status) || (retries >= 0 && failed > retries)) {
             fail(calls.failure(rpc, status, wasPerhapsDone()));
             return;
         }
         Duration delay = calls.settings().retryDelay();
-        LdlmCalls.log(
+        LdlmCallDispatcher.log(
                 calls.settings(),
                 System.Logger.Level.WARNING,
                 () -> "could not " + rpc.what() + ": "
-                        + CallFailure.of(calls.settings().server(), status).message() + "; retry " + failed
+                        + GrpcCallFailure.of(calls.settings().server(), status).message() + "; retry " + failed
                         + (retries < 0 ? "" : " of " + retries) + " in " + delay);
         scheduleRetry(delay);
     }
 
-    private synchronized int count(boolean sent) {
+    private synchronized int countFailure(boolean sent) {
         perhapsDone |= sent;
         return ++failures;
     }
@@ -116,7 +116,7 @@ final class RetriedCall<Q, R> {
         }
     }
 
-    private final class Attempt implements LdlmWire.Outcome<R> {
+    private final class Attempt implements LdlmTransport.AttemptCallback<R> {
         private final MethodDescriptor<Q, R> method;
         private final String key = UUID.randomUUID().toString();
         private final SendTime sent = SendTime.now(calls.time());
@@ -134,7 +134,7 @@ final class RetriedCall<Q, R> {
         }
 
         void start() {
-            Runnable canceller = calls.wire().start(method, rpc.request().apply(key), this);
+            Runnable canceller = calls.transport().start(method, rpc.request().apply(key), this);
             boolean late;
             synchronized (this) {
                 cancel = canceller;
@@ -177,9 +177,9 @@ final class RetriedCall<Q, R> {
         }
 
         @Override
-        public void answered(R reply, long connection) {
+        public void responded(R response, long connection) {
             end();
-            RetriedCall.this.answered(this, reply, connection);
+            RetriedCall.this.onResponse(this, response, connection);
         }
 
         @Override

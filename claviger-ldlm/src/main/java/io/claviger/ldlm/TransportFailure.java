@@ -2,7 +2,10 @@ package io.claviger.ldlm;
 
 import java.util.Locale;
 
-/** A failure of a connection that gRPC and Netty tell only by their messages, which are read here alone. */
+/**
+ * The kind of a connection failure that gRPC and Netty report only in the text of their messages. No other class parses
+ * these texts.
+ */
 enum TransportFailure {
     /** The server does not speak HTTP/2, or responds with a web page. */
     OTHER_PROTOCOL,
@@ -14,18 +17,18 @@ enum TransportFailure {
     /**
      * Translates the messages of a failed call. Each is the description of its status if there is no such exception.
      *
-     * @param ofHttp2 the message of the {@code Http2Exception}
-     * @param ofSocket the message of the {@code IOException}
+     * @param http2Message the message of the {@code Http2Exception}
+     * @param socketMessage the message of the {@code IOException}
      */
-    static TransportFailure of(String ofHttp2, String ofSocket) {
-        String http = ofHttp2.toLowerCase(Locale.ROOT);
+    static TransportFailure of(String http2Message, String socketMessage) {
+        String http = http2Message.toLowerCase(Locale.ROOT);
         if (http.contains("first received frame was not settings")
                 || http.contains("http/1.")
                 || http.contains("http status code")) {
             return OTHER_PROTOCOL;
         }
         boolean broken =
-                ofSocket.startsWith("Network closed") || ofSocket.contains("reset") || ofSocket.contains("roken");
+                socketMessage.startsWith("Network closed") || socketMessage.contains("reset") || socketMessage.contains("roken");
         return broken ? BROKEN : OTHER;
     }
 }

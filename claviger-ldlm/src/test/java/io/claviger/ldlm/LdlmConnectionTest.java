@@ -66,21 +66,21 @@ class LdlmConnectionTest {
                 .build();
     }
 
-    private static void lock(LockRequest request, StreamObserver<LockResponse> answer) {
-        answer(request.getName(), "k", answer);
+    private static void lock(LockRequest request, StreamObserver<LockResponse> response) {
+        answer(request.getName(), "k", response);
     }
 
-    private static void refresh(RefreshLockRequest request, StreamObserver<LockResponse> answer) {
-        answer(request.getName(), request.getKey() + request.getLockTimeoutSeconds(), answer);
+    private static void refresh(RefreshLockRequest request, StreamObserver<LockResponse> response) {
+        answer(request.getName(), request.getKey() + request.getLockTimeoutSeconds(), response);
     }
 
-    private static void answer(String name, String key, StreamObserver<LockResponse> answer) {
-        answer.onNext(LockResponse.newBuilder()
+    private static void answer(String name, String key, StreamObserver<LockResponse> response) {
+        response.onNext(LockResponse.newBuilder()
                 .setLocked(true)
                 .setName(name)
                 .setKey(key)
                 .build());
-        answer.onCompleted();
+        response.onCompleted();
     }
 
     private final class Notes implements ServerInterceptor {

@@ -377,9 +377,9 @@ class LdlmRenewalTest extends ScriptedFixture {
     @Test
     void S7_theTimersLeaveTheLogToTheExecutor() throws Exception {
         List<Runnable> tasks = new ArrayList<>();
-        LdlmSettings settings =
+        LdlmClientSettings settings =
                 LdlmClient.builder("localhost").executor(tasks::add).settings();
-        try (LdlmClient own = new LdlmClient(settings, new LdlmLocks(settings, server, time))) {
+        try (LdlmClient own = new LdlmClient(settings, new LdlmLockOperations(settings, server, time))) {
             LdlmLock lock = own.lock("x", lockTimeout(30));
             server.thenAnswer(ScriptedServer.refusal(0, "lock does not exist or invalid key"));
             pass(10);

@@ -39,14 +39,14 @@ class LdlmRetriesTest extends ScriptedFixture {
     @Test
     void aPasswordInPlainTextIsWarnedAbout_beyondThisMachine() {
         for (String address : List.of("localhost", "127.0.0.1:1", "[::1]:1")) {
-            LdlmClient.warnOfOpenPassword(
+            LdlmClient.warnOfPlainTextPassword(
                     LdlmClient.builder(address).password("sesame").settings());
         }
-        LdlmClient.warnOfOpenPassword(LdlmClient.builder("h").settings());
-        LdlmClient.warnOfOpenPassword(
+        LdlmClient.warnOfPlainTextPassword(LdlmClient.builder("h").settings());
+        LdlmClient.warnOfPlainTextPassword(
                 LdlmClient.builder("h").password("sesame").tls(LdlmTls.SYSTEM).settings());
         assertThat(logged()).isEmpty();
-        LdlmClient.warnOfOpenPassword(LdlmClient.builder("h").password("sesame").settings());
+        LdlmClient.warnOfPlainTextPassword(LdlmClient.builder("h").password("sesame").settings());
         assertThat(logged()).containsExactly("WARNING the password for h:3144 is sent in plain text; use TLS");
     }
 

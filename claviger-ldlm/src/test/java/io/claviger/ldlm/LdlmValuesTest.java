@@ -38,7 +38,7 @@ class LdlmValuesTest {
     @Test
     void theLongestTimeCanBeSent() {
         Duration longest = Duration.ofSeconds(Integer.MAX_VALUE);
-        assertThat(WholeSeconds.of(LdlmOptions.DEFAULT
+        assertThat(WholeSecondsConverter.of(LdlmOptions.DEFAULT
                         .withLockTimeout(longest)
                         .lockTimeout()
                         .orElseThrow()))
@@ -102,9 +102,9 @@ class LdlmValuesTest {
 
     @Test
     void secretsAreNotShown() {
-        LdlmSettings settings = LdlmClient.builder("h").password("sesame").settings();
+        LdlmClientSettings settings = LdlmClient.builder("h").password("sesame").settings();
         assertThat(settings.toString()).doesNotContain("sesame");
-        assertThat(new LockKey("x", "sesame").toString()).doesNotContain("sesame");
+        assertThat(new LockNameAndKey("x", "sesame").toString()).doesNotContain("sesame");
     }
 
     @ParameterizedTest
@@ -135,7 +135,7 @@ class LdlmValuesTest {
         "99, LdlmException",
     })
     void codesAndTheirExceptions(int code, String name) {
-        LdlmException thrown = ErrorTable.of(
+        LdlmException thrown = LdlmErrorTranslator.of(
                 Error.newBuilder().setCodeValue(code).setMessage("why").build());
         assertThat(thrown.getClass().getSimpleName()).isEqualTo(name);
         assertThat(thrown.code()).isEqualTo(code);

@@ -27,10 +27,10 @@ abstract class ScriptedFixture {
     final LdlmClient client = client(LdlmClient.builder("localhost"));
 
     final LdlmClient client(LdlmClientBuilder builder) {
-        LdlmSettings settings = builder.onLost((lock, reason) -> lost.add(lock.name() + " " + reason))
+        LdlmClientSettings settings = builder.onLost((lock, reason) -> lost.add(lock.name() + " " + reason))
                 .executor(Runnable::run)
                 .settings();
-        return new LdlmClient(settings, new LdlmLocks(settings, server, time));
+        return new LdlmClient(settings, new LdlmLockOperations(settings, server, time));
     }
 
     @BeforeEach

@@ -30,7 +30,7 @@ class LockTimeoutsTest {
     private final VirtualTime time = new VirtualTime();
     private final ObservedServer server = new ObservedServer(Security.none(), time::nanoTime);
     private final List<LdlmClient> clients = new ArrayList<>();
-    private final List<Probes> probes = new ArrayList<>();
+    private final List<ServerLivenessProber> probes = new ArrayList<>();
     private final LdlmClient other = connect(builder());
 
     private LdlmClientBuilder builder() {
@@ -38,9 +38,9 @@ class LockTimeoutsTest {
     }
 
     private LdlmClient connect(LdlmClientBuilder builder) {
-        LdlmSettings settings = builder.settings();
-        LdlmLocks locks = new LdlmLocks(settings, new GrpcWire(settings), time);
-        probes.add(locks.probes());
+        LdlmClientSettings settings = builder.settings();
+        LdlmLockOperations locks = new LdlmLockOperations(settings, new GrpcLdlmTransport(settings), time);
+        probes.add(locks.prober());
         LdlmClient client = new LdlmClient(settings, locks);
         clients.add(client);
         return client;
@@ -52,7 +52,7 @@ class LockTimeoutsTest {
             time.advance(Duration.ofSeconds(1));
             server.locks();
             // The network takes real time, which must not look like silence of the server.
-            TestWait.until(() -> probes.stream().noneMatch(Probes::isUnderWay));
+            TestWait.until(() -> probes.stream().noneMatch(ServerLivenessProber::isPending));
         }
     }
 

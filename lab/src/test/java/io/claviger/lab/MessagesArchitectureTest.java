@@ -49,7 +49,7 @@ class MessagesArchitectureTest {
             // JRaft, LDLM and the driver of PostgreSQL
             "DownloadFailure.java",
             "StepDownFilter.java",
-            "ErrorTable.java",
+            "LdlmErrorTranslator.java",
             "Failures.java");
 
     /** Looks for the names of options in an error, in any wording, to add where each was set. */

@@ -6,7 +6,7 @@ package io.claviger.ldlm;
  * @param name the name of the lock
  * @param key the secret key that proves that the lock is held
  */
-record LockKey(String name, String key) {
+record LockNameAndKey(String name, String key) {
     /** Returns the name, without the key. */
     @Override
     public String toString() {

@@ -8,76 +8,79 @@ import io.claviger.spi.Validity;
 import java.time.Duration;
 
 /**
- * Counts for how long a lock is certainly held. Guarded by its {@link Holding}.
+ * Tracks for how long a lock is certainly held. Guarded by its {@link HeldLdlmLock}.
  *
  * <p>The time starts when the newest successful renewal was sent, not when its response came. The server may apply
  * overlapping renewals in any order, so the shorter of their timeouts counts. A renewal that overlaps no other one then
  * sets the timeout anew.
  */
-final class HeldTime {
+final class LockValidityTracker {
     /** If the wall clock is ahead of the monotonic clock by this much, the machine was suspended. */
-    private static final long SLEPT_NANOS = 1_000_000_000L;
+    private static final long SUSPEND_THRESHOLD_NANOS = 1_000_000_000L;
 
-    /** How long a lock with a timeout outlasts silence. By default, the server closes a silent connection after 40 s. */
+    /**
+     * How long a lock with a timeout stays valid while the server is silent. By default, the server closes a silent
+     * connection after 40 s.
+     */
     private static final Duration LEASED_SILENCE_LIMIT = Duration.ofSeconds(30);
 
     private final TimeSource time;
 
-    /** The timeout that the server certainly applies, and the timeout that renewals ask for; zero = no timeout. */
-    private Duration sure = Duration.ZERO;
+    /** The timeout that the server certainly applies, and the timeout that renewals request; zero = no timeout. */
+    private Duration confirmedTimeout = Duration.ZERO;
 
-    private Duration wanted = Duration.ZERO;
+    private Duration requestedTimeout = Duration.ZERO;
     private SendTime base = new SendTime(0, 0);
-    private boolean isUnanswered;
+    private boolean isRenewalUnconfirmed;
 
-    HeldTime(TimeSource time) {
+    LockValidityTracker(TimeSource time) {
         this.time = time;
     }
 
     /** Starts the time at the given moment; a lock timeout of zero means no timeout. */
     void begin(Duration lockTimeout, SendTime since) {
-        wanted = lockTimeout;
+        requestedTimeout = lockTimeout;
         hold(lockTimeout, since);
     }
 
     private void hold(Duration lockTimeout, SendTime since) {
-        sure = lockTimeout;
+        confirmedTimeout = lockTimeout;
         base = since;
-        isUnanswered = false;
+        isRenewalUnconfirmed = false;
     }
 
     /** Restarts the time after a successful renewal. */
-    void renewed(Renewal renewal, SendTime sent) {
-        if (renewal.by() == Renewal.By.USER) {
-            wanted = renewal.lockTimeout();
+    void renewed(PendingLdlmRenewal renewal, SendTime sent) {
+        if (renewal.initiator() == PendingLdlmRenewal.Initiator.USER) {
+            requestedTimeout = renewal.lockTimeout();
         }
-        boolean isShorter = hasTimeout() && sure.compareTo(renewal.lockTimeout()) < 0;
+        boolean isShorter = hasTimeout() && confirmedTimeout.compareTo(renewal.lockTimeout()) < 0;
         boolean isNewer = sent.nanos() - base.nanos() > 0;
-        hold(renewal.overlaps() && isShorter ? sure : renewal.lockTimeout(), isNewer ? sent : base);
+        hold(renewal.overlaps() && isShorter ? confirmedTimeout : renewal.lockTimeout(), isNewer ? sent : base);
     }
 
     /** Records that a renewal got no response. */
-    void unanswered() {
-        isUnanswered = true;
+    void renewalUnconfirmed() {
+        isRenewalUnconfirmed = true;
     }
 
     boolean hasTimeout() {
-        return !sure.isZero();
+        return !confirmedTimeout.isZero();
     }
 
     Duration lockTimeout() {
-        return sure;
+        return confirmedTimeout;
     }
 
-    Duration wantedTimeout() {
-        return wanted;
+    Duration requestedTimeout() {
+        return requestedTimeout;
     }
 
     long leftNanos() {
         if (!hasTimeout()) {
             return Long.MAX_VALUE;
         }
-        long length = sure.toNanos();
+        long length = confirmedTimeout.toNanos();
         return length - Validity.marginNanos(length) - base.elapsedNanos(time);
     }
 
@@ -95,24 +98,24 @@ final class HeldTime {
     }
 
     /** Returns whether the lock timeout alone would let the holder rely on a silent server for too long. */
-    boolean outlastsSilence() {
-        return !silenceLimit(sure).equals(sure);
+    boolean exceedsSilenceLimit() {
+        return !silenceLimit(confirmedTimeout).equals(confirmedTimeout);
     }
 
     long untilSilentNanos(SendTime lastContact) {
-        return silenceLimit(sure).toNanos() - lastContact.elapsedNanos(time);
+        return silenceLimit(confirmedTimeout).toNanos() - lastContact.elapsedNanos(time);
     }
 
     /** Returns the time until the next renewal is due; negative if it is overdue. */
     long untilRenewalNanos(RenewalRule rule) {
-        return rule.interval(sure).toNanos() - base.elapsedNanos(time);
+        return rule.interval(confirmedTimeout).toNanos() - base.elapsedNanos(time);
     }
 
     /** Returns the reason why no time is left. */
-    LossReason overdue() {
-        if (base.hasSlept(time, SLEPT_NANOS)) {
+    LossReason lossReason() {
+        if (base.hasSlept(time, SUSPEND_THRESHOLD_NANOS)) {
             return LossReason.SUSPENDED;
         }
-        return isUnanswered ? LossReason.SERVER_UNREACHABLE : LossReason.EXPIRED;
+        return isRenewalUnconfirmed ? LossReason.SERVER_UNREACHABLE : LossReason.EXPIRED;
     }
 }

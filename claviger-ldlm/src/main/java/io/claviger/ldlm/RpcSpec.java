@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A gRPC call with its request.
+ * Describes a gRPC call: its method, request, deadline and retries.
  *
  * @param method the gRPC method
  * @param olderMethod the method to use if the server does not know {@code method}; its request has the same bytes
@@ -22,7 +22,7 @@ import java.util.function.Function;
  * @param deadline how long an attempt may take; empty = no limit
  * @param retries how many retries are allowed; -1 = no limit
  */
-record Rpc<Q, R>(
+record RpcSpec<Q, R>(
         MethodDescriptor<Q, R> method,
         Optional<MethodDescriptor<Q, R>> olderMethod,
         Function<String, Q> request,
@@ -35,13 +35,13 @@ record Rpc<Q, R>(
                     .setFullMethodName(LDLMGrpc.getRefreshLockMethod().getFullMethodName())
                     .build();
 
-    static Rpc<LockRequest, LockResponse> lock(LockRequest request, LdlmSettings settings) {
-        // The server may answer as late as the wait timeout, and without a wait timeout at any time.
+    static RpcSpec<LockRequest, LockResponse> lock(LockRequest request, LdlmClientSettings settings) {
+        // The server may respond as late as the wait timeout, and without a wait timeout at any time.
         boolean limited = request.getWaitTimeoutSeconds() > 0;
         Optional<Duration> deadline = limited
                 ? settings.rpcDeadline().map(extra -> extra.plusSeconds(request.getWaitTimeoutSeconds()))
                 : Optional.empty();
-        return new Rpc<>(
+        return new RpcSpec<>(
                 LDLMGrpc.getLockMethod(),
                 Optional.empty(),
                 key -> request.toBuilder().setKey(key).build(),
@@ -50,8 +50,8 @@ record Rpc<Q, R>(
                 settings.retries());
     }
 
-    static Rpc<TryLockRequest, LockResponse> tryLock(TryLockRequest request, LdlmSettings settings) {
-        return new Rpc<>(
+    static RpcSpec<TryLockRequest, LockResponse> tryLock(TryLockRequest request, LdlmClientSettings settings) {
+        return new RpcSpec<>(
                 LDLMGrpc.getTryLockMethod(),
                 Optional.empty(),
                 key -> request.toBuilder().setKey(key).build(),
@@ -60,8 +60,8 @@ record Rpc<Q, R>(
                 settings.retries());
     }
 
-    static Rpc<UnlockRequest, UnlockResponse> unlock(LockKey lock, LdlmSettings settings) {
-        return new Rpc<>(
+    static RpcSpec<UnlockRequest, UnlockResponse> unlock(LockNameAndKey lock, LdlmClientSettings settings) {
+        return new RpcSpec<>(
                 LDLMGrpc.getUnlockMethod(),
                 Optional.empty(),
                 any -> UnlockRequest.newBuilder()
@@ -73,15 +73,15 @@ record Rpc<Q, R>(
                 settings.retries());
     }
 
-    static Rpc<RenewRequest, LockResponse> renew(
-            LockKey lock, Duration lockTimeout, Optional<Duration> deadline, int retries) {
-        return new Rpc<>(
+    static RpcSpec<RenewRequest, LockResponse> renew(
+            LockNameAndKey lock, Duration lockTimeout, Optional<Duration> deadline, int retries) {
+        return new RpcSpec<>(
                 LDLMGrpc.getRenewMethod(),
                 Optional.of(REFRESH_LOCK),
                 any -> RenewRequest.newBuilder()
                         .setName(lock.name())
                         .setKey(lock.key())
-                        .setLockTimeoutSeconds(WholeSeconds.of(lockTimeout))
+                        .setLockTimeoutSeconds(WholeSecondsConverter.of(lockTimeout))
                         .build(),
                 "renew '" + lock.name() + "'",
                 deadline,

@@ -19,51 +19,51 @@ import org.jspecify.annotations.Nullable;
  *     protocol
  * @param message the description, which names the server
  */
-record CallFailure(boolean refused, String message) {
-    static CallFailure of(ServerAddress server, Status status) {
+record GrpcCallFailure(boolean refused, String message) {
+    static GrpcCallFailure of(ServerAddress server, Status status) {
         return switch (status.getCode()) {
             case UNAUTHENTICATED, PERMISSION_DENIED ->
-                new CallFailure(true, server + " refuses this client: " + line(status.getDescription()));
+                new GrpcCallFailure(true, server + " refuses this client: " + firstLine(status.getDescription()));
             case UNAVAILABLE, UNKNOWN, INTERNAL -> ofConnection(server, status);
             default ->
-                new CallFailure(
-                        false, server + " ended the stream: " + status.getCode() + " " + line(status.getDescription()));
+                new GrpcCallFailure(
+                        false, server + " ended the stream: " + status.getCode() + " " + firstLine(status.getDescription()));
         };
     }
 
-    private static CallFailure ofConnection(ServerAddress server, Status status) {
+    private static GrpcCallFailure ofConnection(ServerAddress server, Status status) {
         Throwable cause = status.getCause();
-        String text = line(status.getDescription());
+        String text = firstLine(status.getDescription());
         if (find(cause, UnknownHostException.class) != null || find(cause, UnresolvedAddressException.class) != null) {
-            return new CallFailure(false, server + ": unknown host");
+            return new GrpcCallFailure(false, server + ": unknown host");
         }
         if (find(cause, ConnectException.class) != null) {
-            return new CallFailure(false, server + " refuses connections; is a server running there?");
+            return new GrpcCallFailure(false, server + " refuses connections; is a server running there?");
         }
         Throwable tls = find(cause, SSLException.class);
         if (tls != null) {
-            return new CallFailure(true, server + ": TLS failed: " + ofTls(tls) + RequiredModule.adviceForTls());
+            return new GrpcCallFailure(true, server + ": TLS failed: " + describeTls(tls) + RequiredModule.adviceForTls());
         }
         Throwable http = find(cause, Http2Exception.class);
-        String detail = http == null ? text : line(http.getMessage());
+        String detail = http == null ? text : firstLine(http.getMessage());
         Throwable broken = find(cause, IOException.class);
-        String how = broken == null ? text : line(broken.getMessage());
+        String how = broken == null ? text : firstLine(broken.getMessage());
         return switch (TransportFailure.of(detail, how)) {
             case OTHER_PROTOCOL ->
-                new CallFailure(true, server + " does not speak gRPC; is that the port of something else, or of TLS?");
+                new GrpcCallFailure(true, server + " does not speak gRPC; is that the port of something else, or of TLS?");
             case BROKEN ->
-                new CallFailure(false, server + " broke the connection; if it speaks TLS, so must this client");
+                new GrpcCallFailure(false, server + " broke the connection; if it speaks TLS, so must this client");
             case OTHER ->
-                new CallFailure(false, server + " is unavailable: " + (how.isEmpty() ? status.getCode() : how));
+                new GrpcCallFailure(false, server + " is unavailable: " + (how.isEmpty() ? status.getCode() : how));
         };
     }
 
-    private static String ofTls(Throwable tls) {
+    private static String describeTls(Throwable tls) {
         Throwable root = tls;
         while (root.getCause() != null) {
             root = root.getCause();
         }
-        String text = line(root.getMessage());
+        String text = firstLine(root.getMessage());
         return switch (TlsFailure.of(root)) {
             case PLAIN_TEXT -> "the server does not speak TLS there";
             case UNTRUSTED_CERTIFICATE -> "the server's certificate is not trusted; pass its CA";
@@ -80,7 +80,7 @@ record CallFailure(boolean refused, String message) {
         return null;
     }
 
-    private static String line(@Nullable String text) {
+    private static String firstLine(@Nullable String text) {
         return text == null ? "" : text.lines().findFirst().orElse("").strip();
     }
 }

@@ -7,13 +7,13 @@ import io.grpc.Status;
  * Makes single attempts of calls to one server. Connects when necessary, and reconnects after a connection broke.
  * Thread-safe.
  */
-interface LdlmWire {
+interface LdlmTransport {
     /**
      * Sends a request. The outcome is reported once, perhaps within this method, in a thread that must not be blocked.
      *
      * @return cancels the call; the outcome is still reported
      */
-    <Q, R> Runnable start(MethodDescriptor<Q, R> method, Q request, Outcome<R> outcome);
+    <Q, R> Runnable start(MethodDescriptor<Q, R> method, Q request, AttemptCallback<R> callback);
 
     /** Returns whether a connection is still open. Connections are numbered from 1. */
     boolean isLive(long connection);
@@ -22,20 +22,20 @@ interface LdlmWire {
      * Sets the listener for the end of connections, which runs in a thread that must not be blocked. Called once,
      * before any request.
      */
-    void onConnectionEnd(ConnectionEnd listener);
+    void onConnectionEnd(ConnectionEndListener listener);
 
     /** Cancels all calls and closes the connection. Waits a short time until it is closed. */
     void close();
 
     /** Listens for the end of connections. */
-    interface ConnectionEnd {
+    interface ConnectionEndListener {
         void ended(long connection);
     }
 
     /** Receives the outcome of an attempt. */
-    interface Outcome<R> {
+    interface AttemptCallback<R> {
         /** Reports a response and the connection over which it came. */
-        void answered(R reply, long connection);
+        void responded(R response, long connection);
 
         /**
          * Reports that there is no response.

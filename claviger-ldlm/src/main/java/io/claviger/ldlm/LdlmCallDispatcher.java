@@ -12,19 +12,19 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pending calls of one client. Decides which failures are worth a retry, and translates the others into exceptions.
- * Thread-safe.
+ * Starts and tracks the calls of one client. Decides which failures are retried, and translates the others into
+ * exceptions. Thread-safe.
  */
-final class LdlmCalls {
+final class LdlmCallDispatcher {
     /** The limit of pending calls of one client, including requests that wait for a lock. */
     static final int MAX_CALLS = 65_536;
 
     static final System.Logger LOG = System.getLogger("io.claviger.ldlm");
 
-    private final LdlmSettings settings;
-    private final LdlmWire wire;
+    private final LdlmClientSettings settings;
+    private final LdlmTransport transport;
     private final TimeSource time;
-    private final Set<RetriedCall<?, ?>> underWay = ConcurrentHashMap.newKeySet();
+    private final Set<RetriedCall<?, ?>> pending = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
     /**
@@ -34,13 +34,13 @@ final class LdlmCalls {
     private volatile boolean isOldServer;
 
     /** Logs on the client's executor. A handler can block, and the calling thread may have losses to report (S7). */
-    static void log(LdlmSettings settings, System.Logger.Level level, Supplier<String> message) {
+    static void log(LdlmClientSettings settings, System.Logger.Level level, Supplier<String> message) {
         UserCallbacks.run(settings.executor(), () -> LOG.log(level, message));
     }
 
-    LdlmCalls(LdlmSettings settings, LdlmWire wire, TimeSource time) {
+    LdlmCallDispatcher(LdlmClientSettings settings, LdlmTransport transport, TimeSource time) {
         this.settings = settings;
-        this.wire = wire;
+        this.transport = transport;
         this.time = time;
     }
 
@@ -49,12 +49,12 @@ final class LdlmCalls {
      * It fails with an {@link LdlmException}, or with an {@link IllegalStateException} if the client is closed or has
      * too many pending calls.
      */
-    <Q, R> CompletableFuture<Reply<R>> start(Rpc<Q, R> rpc) {
+    <Q, R> CompletableFuture<RpcResponse<R>> start(RpcSpec<Q, R> rpc) {
         return start(rpc, (key, late) -> {});
     }
 
-    /** Undoes what an attempt perhaps did, although its response is lost or no longer wanted. */
-    interface Undo<R> {
+    /** Undoes the possible effect of an attempt, although its response is lost or no longer needed. */
+    interface AttemptUndoAction<R> {
         /**
          * Undoes an attempt that was sent.
          *
@@ -64,18 +64,18 @@ final class LdlmCalls {
         void undo(String key, @Nullable R late);
     }
 
-    /** Starts a call as {@link #start(Rpc)} does, and undoes each attempt that perhaps succeeded unnoticed. */
-    <Q, R> CompletableFuture<Reply<R>> start(Rpc<Q, R> rpc, Undo<R> undo) {
+    /** Starts a call as {@link #start(RpcSpec)} does, and undoes each attempt that may have succeeded unnoticed. */
+    <Q, R> CompletableFuture<RpcResponse<R>> start(RpcSpec<Q, R> rpc, AttemptUndoAction<R> undo) {
         if (closed) {
             return CompletableFuture.failedFuture(new IllegalStateException("the client is closed"));
         }
-        if (underWay.size() >= MAX_CALLS) {
+        if (pending.size() >= MAX_CALLS) {
             return CompletableFuture.failedFuture(
                     new IllegalStateException("the client has " + MAX_CALLS + " calls under way, which is the limit"));
         }
         RetriedCall<Q, R> call = new RetriedCall<>(this, rpc, undo);
-        underWay.add(call);
-        call.result().whenComplete((reply, failure) -> underWay.remove(call));
+        pending.add(call);
+        call.result().whenComplete((response, failure) -> pending.remove(call));
         call.attempt();
         if (closed) {
             call.fail(closedMeanwhile());
@@ -86,7 +86,7 @@ final class LdlmCalls {
     /** Fails all pending calls. */
     void close() {
         closed = true;
-        List.copyOf(underWay).forEach(call -> call.fail(closedMeanwhile()));
+        List.copyOf(pending).forEach(call -> call.fail(closedMeanwhile()));
     }
 
     private static LdlmUnavailableException closedMeanwhile() {
@@ -106,12 +106,12 @@ final class LdlmCalls {
         return isOldServer;
     }
 
-    LdlmSettings settings() {
+    LdlmClientSettings settings() {
         return settings;
     }
 
-    LdlmWire wire() {
-        return wire;
+    LdlmTransport transport() {
+        return transport;
     }
 
     TimeSource time() {
@@ -119,9 +119,9 @@ final class LdlmCalls {
     }
 
     /** Returns whether a retry may succeed after this failure although nothing changes at the client. */
-    boolean isWorthRetrying(Status status) {
+    boolean isRetryable(Status status) {
         return status.getCode() == Status.Code.UNAVAILABLE
-                && (!CallFailure.of(settings.server(), status).refused() || isCutOff(status.getCause()));
+                && (!GrpcCallFailure.of(settings.server(), status).refused() || isCutOff(status.getCause()));
     }
 
     /**
@@ -140,25 +140,25 @@ final class LdlmCalls {
     }
 
     /** Returns the exception for the last failure of a call. */
-    LdlmException failure(Rpc<?, ?> rpc, Status status, boolean perhapsDone) {
-        String told = status.getCode() == Status.Code.DEADLINE_EXCEEDED
+    LdlmException failure(RpcSpec<?, ?> rpc, Status status, boolean perhapsDone) {
+        String description = status.getCode() == Status.Code.DEADLINE_EXCEEDED
                 ? settings.server() + " gave " + status.getDescription()
-                : CallFailure.of(settings.server(), status).message();
+                : GrpcCallFailure.of(settings.server(), status).message();
         return switch (status.getCode()) {
-            case UNAUTHENTICATED, PERMISSION_DENIED -> new LdlmRefusedException(told);
+            case UNAUTHENTICATED, PERMISSION_DENIED -> new LdlmRefusedException(description);
             case UNIMPLEMENTED ->
                 new LdlmRefusedException(settings.server() + " speaks gRPC, but does not know "
                         + rpc.method().getFullMethodName() + "; is it a server of LDLM?");
             default -> {
-                if (status.getCode() == Status.Code.UNAVAILABLE && !isWorthRetrying(status)) {
-                    yield new LdlmRefusedException(told);
+                if (status.getCode() == Status.Code.UNAVAILABLE && !isRetryable(status)) {
+                    yield new LdlmRefusedException(description);
                 }
                 LdlmUnavailableException.Outcome outcome = perhapsDone
                         ? LdlmUnavailableException.Outcome.PERHAPS_DONE
                         : LdlmUnavailableException.Outcome.NOT_DONE;
                 yield new LdlmUnavailableException(
                         outcome,
-                        "could not " + rpc.what() + ": " + told + (perhapsDone ? "; perhaps it was done" : ""));
+                        "could not " + rpc.what() + ": " + description + (perhapsDone ? "; perhaps it was done" : ""));
             }
         };
     }

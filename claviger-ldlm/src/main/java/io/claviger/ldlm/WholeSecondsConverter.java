@@ -3,8 +3,8 @@ package io.claviger.ldlm;
 import java.time.Duration;
 
 /** Converts durations to LDLM's format, which is whole seconds in 32 bits. */
-final class WholeSeconds {
-    private WholeSeconds() {}
+final class WholeSecondsConverter {
+    private WholeSecondsConverter() {}
 
     /**
      * Checks a duration and returns it unchanged.

@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 
 /** The settings of a client. {@link LdlmClientBuilder} documents each of them. */
-record LdlmSettings(
+record LdlmClientSettings(
         ServerAddress server,
         Optional<String> password,
         Optional<LdlmTls> tls,

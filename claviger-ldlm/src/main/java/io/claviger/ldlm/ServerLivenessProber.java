@@ -12,39 +12,41 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a Claviger server still answers, while locks depend on that (S18). A probe renews a lock that does not
- * exist. It changes nothing, and only a server that still leads can refuse it. Thread-safe.
+ * Checks that a Claviger server still responds, while locks depend on that (S18). A probe renews a lock that does not
+ * exist. It changes nothing, and only a server that is still the leader can refuse it. Thread-safe.
  */
-final class Probes {
-    private static final LockKey NO_LOCK = new LockKey("", "");
+final class ServerLivenessProber {
+    private static final LockNameAndKey NO_LOCK = new LockNameAndKey("", "");
 
-    private final LdlmCalls calls;
+    private final LdlmCallDispatcher calls;
 
     /** This object guards all fields below. */
-    private final Set<LockKey> watched = new HashSet<>();
+    private final Set<LockNameAndKey> watched = new HashSet<>();
 
-    private @Nullable Reply<?> newest;
+    private @Nullable RpcResponse<?> newest;
     private @Nullable Timer next;
-    private boolean isUnderWay;
+    private boolean isPending;
 
-    Probes(LdlmCalls calls) {
+    ServerLivenessProber(LdlmCallDispatcher calls) {
         this.calls = calls;
     }
 
     /** Sends probes until this lock and all others are forgotten. */
-    synchronized void watch(LockKey lock) {
+    synchronized void watch(LockNameAndKey lock) {
         watched.add(lock);
         schedule(BoundSessionTimeouts.PROBE_INTERVAL.toNanos());
     }
 
-    synchronized void forget(LockKey lock) {
+    synchronized void forget(LockNameAndKey lock) {
         if (watched.remove(lock) && watched.isEmpty() && next != null) {
             next.cancel();
             next = null;
         }
     }
 
-    /** Returns when the newest probe was sent that was answered over a connection, or {@code other} if that is later. */
+    /**
+     * Returns when the newest probe was sent that got a response over a connection, or {@code other} if that is later.
+     */
     synchronized SendTime lastContact(long connection, SendTime other) {
         return newest != null
                         && newest.connection() == connection
@@ -53,26 +55,26 @@ final class Probes {
                 : other;
     }
 
-    /** Returns whether a probe of the timer is unanswered. */
-    synchronized boolean isUnderWay() {
-        return isUnderWay;
+    /** Returns whether a probe of the timer is pending. */
+    synchronized boolean isPending() {
+        return isPending;
     }
 
     /** Sends a probe now. The future completes in a thread that must not be blocked. */
-    CompletableFuture<Reply<LockResponse>> send() {
-        return calls.start(Rpc.renew(NO_LOCK, Duration.ofSeconds(1), Optional.of(BoundSessionTimeouts.SILENCE_LIMIT), 0))
-                .thenApply(this::answered);
+    CompletableFuture<RpcResponse<LockResponse>> send() {
+        return calls.start(RpcSpec.renew(NO_LOCK, Duration.ofSeconds(1), Optional.of(BoundSessionTimeouts.SILENCE_LIMIT), 0))
+                .thenApply(this::recordResponse);
     }
 
-    private synchronized Reply<LockResponse> answered(Reply<LockResponse> reply) {
-        if (newest == null || reply.sent().nanos() - newest.sent().nanos() >= 0) {
-            newest = reply;
+    private synchronized RpcResponse<LockResponse> recordResponse(RpcResponse<LockResponse> response) {
+        if (newest == null || response.sent().nanos() - newest.sent().nanos() >= 0) {
+            newest = response;
         }
-        return reply;
+        return response;
     }
 
     private void schedule(long delayNanos) {
-        if (next == null && !isUnderWay && !watched.isEmpty()) {
+        if (next == null && !isPending && !watched.isEmpty()) {
             next = calls.time().schedule(this::sendInBackground, Math.max(0, delayNanos));
         }
     }
@@ -80,12 +82,12 @@ final class Probes {
     private void sendInBackground() {
         synchronized (this) {
             next = null;
-            isUnderWay = true;
+            isPending = true;
         }
         SendTime sent = SendTime.now(calls.time());
-        send().whenComplete((reply, failure) -> {
+        send().whenComplete((response, failure) -> {
             synchronized (this) {
-                isUnderWay = false;
+                isPending = false;
                 schedule(BoundSessionTimeouts.PROBE_INTERVAL.toNanos() - sent.elapsedNanos(calls.time()));
             }
         });

@@ -26,17 +26,17 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the gRPC channels of clients. */
-final class GrpcChannels {
+final class GrpcChannelFactory {
     private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
     private static final int MAX_INBOUND_BYTES = 4 * 1024 * 1024;
 
-    private GrpcChannels() {}
+    private GrpcChannelFactory() {}
 
     /**
      * Holds the event loop that all clients of this JVM share. It has one daemon thread, which starts with the first
      * client.
      */
-    private static final class Loops {
+    private static final class SharedEventLoop {
         static final EventLoopGroup GROUP = group(new DefaultThreadFactory("claviger-ldlm", true));
 
         // The replacement of these classes is missing in Netty 4.1, which applications may bring.
@@ -51,11 +51,11 @@ final class GrpcChannels {
      *
      * @throws IllegalArgumentException if a TLS file cannot be used
      */
-    static NettyChannelBuilder builder(LdlmSettings settings) {
+    static NettyChannelBuilder builder(LdlmClientSettings settings) {
         registerMissingProviders();
         NettyChannelBuilder builder = NettyChannelBuilder.forAddress(
                         settings.server().host(), settings.server().port())
-                .eventLoopGroup(Loops.GROUP.next())
+                .eventLoopGroup(SharedEventLoop.GROUP.next())
                 .channelType(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .directExecutor()
@@ -85,14 +85,14 @@ final class GrpcChannels {
     private static SslContext sslContext(LdlmTls tls) {
         try {
             SslContextBuilder builder = GrpcSslContexts.forClient();
-            tls.caFile().map(GrpcChannels::readable).ifPresent(builder::trustManager);
+            tls.caFile().map(GrpcChannelFactory::readable).ifPresent(builder::trustManager);
             if (tls.certFile().isPresent() && tls.keyFile().isPresent()) {
                 builder.keyManager(
                         readable(tls.certFile().get()), readable(tls.keyFile().get()));
             }
             return builder.build();
         } catch (SSLException | IllegalArgumentException bad) {
-            throw new IllegalArgumentException("TLS cannot be used with " + named(tls) + ": " + reason(bad), bad);
+            throw new IllegalArgumentException("TLS cannot be used with " + describeFiles(tls) + ": " + reason(bad), bad);
         }
     }
 
@@ -103,7 +103,7 @@ final class GrpcChannels {
         return file.toFile();
     }
 
-    private static String named(LdlmTls tls) {
+    private static String describeFiles(LdlmTls tls) {
         return "ca " + tls.caFile().map(Path::toString).orElse("of this Java")
                 + tls.certFile().map(cert -> ", cert " + cert).orElse("")
                 + tls.keyFile().map(key -> ", key " + key).orElse("");

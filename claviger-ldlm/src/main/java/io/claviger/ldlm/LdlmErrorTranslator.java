@@ -3,10 +3,10 @@ package io.claviger.ldlm;
 import io.claviger.protocol.ldlm.Error;
 
 /** Translates the error codes of LDLM into exceptions. */
-final class ErrorTable {
+final class LdlmErrorTranslator {
     private static final String NOT_RENEWED = "lock does not exist or invalid key";
 
-    private ErrorTable() {}
+    private LdlmErrorTranslator() {}
 
     /** Returns the exception for an error; an unknown code gives a plain {@link LdlmException}. */
     static LdlmException of(Error error) {
@@ -31,10 +31,10 @@ final class ErrorTable {
                 : of(error);
     }
 
-    /** Returns whether the error says that the lock is not held under the key. */
-    static boolean isNotHeld(LdlmException answer) {
-        return answer instanceof LockDoesNotExistException
-                || answer instanceof InvalidLockKeyException
-                || answer instanceof NotLockedException;
+    /** Returns whether the error indicates that the lock is not held under the key. */
+    static boolean isNotHeld(LdlmException failure) {
+        return failure instanceof LockDoesNotExistException
+                || failure instanceof InvalidLockKeyException
+                || failure instanceof NotLockedException;
     }
 }

@@ -20,18 +20,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock that this client holds. Renews the lock, counts its validity, and tells listeners if it is lost. A holding
- * begins with the grant and ends once, by release or loss. Thread-safe.
+ * A lock that this client holds. Renews the lock, tracks its validity, and notifies listeners if it is lost. It begins
+ * with the grant and ends once, by release or loss. Thread-safe.
  */
-final class Holding {
+final class HeldLdlmLock {
     /**
-     * A renewal without a response is repeated after a tenth of the lock timeout, or after the retry delay if that is
+     * A renewal without a response is retried after a tenth of the lock timeout, or after the retry delay if that is
      * shorter.
      */
-    private static final int RETRY_PART = 10;
+    private static final int RETRY_DIVISOR = 10;
 
     /** How long the renewal after the end of a connection may take: 3 s, in which a cluster elects its leader. */
-    private static final long DOUBT_NANOS = 3_000_000_000L;
+    private static final long RECONNECT_RENEWAL_NANOS = 3_000_000_000L;
 
     /** Means that the connection that locked the lock is unknown. */
     private static final long NO_CONNECTION = 0;
@@ -39,22 +39,22 @@ final class Holding {
     private enum State {
         HELD,
         RELEASING,
-        /** The release got no response. The user may try again. */
+        /** The release got no response. The user may retry. */
         IN_DOUBT,
         RELEASED,
         LOST
     }
 
-    private final LdlmLocks locks;
-    private final LockKey key;
+    private final LdlmLockOperations locks;
+    private final LockNameAndKey key;
     private final long token;
     private volatile LdlmLock lock;
 
     /** This object guards all fields below. */
     private final List<Consumer<LossReason>> listeners = new ArrayList<>(1);
 
-    private final HeldTime held;
-    private final Set<Renewal> renewals = new HashSet<>();
+    private final LockValidityTracker validity;
+    private final Set<PendingLdlmRenewal> renewals = new HashSet<>();
     private State state = State.HELD;
 
     private long connection = NO_CONNECTION;
@@ -62,21 +62,21 @@ final class Holding {
     private boolean isRenewing;
     private boolean isConnectionInDoubt;
     private boolean isRetriedAtOnce;
-    private @Nullable Timer next;
-    private @Nullable Timer end;
+    private @Nullable Timer renewalTimer;
+    private @Nullable Timer expiryTimer;
     private @Nullable LossReason loss;
     private CompletableFuture<Void> release = new CompletableFuture<>();
 
-    Holding(LdlmLocks locks, LockKey key, long token) {
+    HeldLdlmLock(LdlmLockOperations locks, LockNameAndKey key, long token) {
         this.locks = locks;
         this.key = key;
         this.token = token;
-        this.held = new HeldTime(locks.time());
+        this.validity = new LockValidityTracker(locks.time());
         this.lock = new LdlmLock(key.name(), this);
     }
 
     /** Sets the lock object that the user gets. Called before {@link #begin}. */
-    void belongsTo(LdlmLock owner) {
+    void setLock(LdlmLock owner) {
         lock = owner;
     }
 
@@ -84,7 +84,7 @@ final class Holding {
         return lock;
     }
 
-    LockKey key() {
+    LockNameAndKey key() {
         return key;
     }
 
@@ -97,17 +97,17 @@ final class Holding {
     }
 
     /** Begins with a lock that was requested at the given moment and granted over the given connection. */
-    synchronized void begin(Duration timeout, SendTime since, long over) {
+    synchronized void begin(Duration timeout, SendTime since, long grantConnection) {
         isRenewedHere = locks.settings().autoRenewLocks() && !timeout.isZero();
-        connection = over;
-        held.begin(timeout, since);
+        connection = grantConnection;
+        validity.begin(timeout, since);
         scheduleAll();
     }
 
     /** Restarts the time after {@link LdlmClient#renew} for a key that this client did not lock itself. */
     synchronized void renewedFor(Duration timeout, SendTime since) {
         if (state == State.HELD) {
-            held.begin(timeout, since);
+            validity.begin(timeout, since);
             scheduleAll();
         }
     }
@@ -131,43 +131,43 @@ final class Holding {
     }
 
     private long leftNanos() {
-        return Math.min(held.leftNanos(), untilSilentNanos());
+        return Math.min(validity.leftNanos(), untilSilentNanos());
     }
 
     private long untilSilentNanos() {
         return dependsOnProbes()
-                ? held.untilSilentNanos(locks.probes().lastContact(connection, held.base()))
+                ? validity.untilSilentNanos(locks.prober().lastContact(connection, validity.base()))
                 : Long.MAX_VALUE;
     }
 
     private boolean dependsOnProbes() {
-        return locks.endsWithConnection(token) && held.outlastsSilence();
+        return locks.endsWithConnection(token) && validity.exceedsSilenceLimit();
     }
 
-    private LossReason overdue() {
-        return held.leftNanos() > 0 ? LossReason.SERVER_UNREACHABLE : held.overdue();
+    private LossReason lossReason() {
+        return validity.leftNanos() > 0 ? LossReason.SERVER_UNREACHABLE : validity.lossReason();
     }
 
     private void scheduleAll() {
         if (dependsOnProbes()) {
-            locks.probes().watch(key);
+            locks.prober().watch(key);
         }
-        if (held.hasTimeout() || dependsOnProbes()) {
-            scheduleEnd();
+        if (validity.hasTimeout() || dependsOnProbes()) {
+            scheduleExpiry();
         }
         if (isRenewedHere) {
-            scheduleNext(held.untilRenewalNanos(locks.settings().renewalRule()));
+            scheduleRenewal(validity.untilRenewalNanos(locks.settings().renewalRule()));
         }
     }
 
-    private void scheduleEnd() {
-        if (end != null) {
-            end.cancel();
+    private void scheduleExpiry() {
+        if (expiryTimer != null) {
+            expiryTimer.cancel();
         }
-        end = locks.time().schedule(this::endIfOver, leftNanos());
+        expiryTimer = locks.time().schedule(this::loseIfExpired, leftNanos());
     }
 
-    private void endIfOver() {
+    private void loseIfExpired() {
         LossReason reason;
         boolean endsByItself;
         synchronized (this) {
@@ -175,11 +175,11 @@ final class Holding {
                 return;
             }
             if (leftNanos() > 0) {
-                scheduleEnd();
+                scheduleExpiry();
                 return;
             }
-            reason = overdue();
-            endsByItself = held.hasTimeout();
+            reason = lossReason();
+            endsByItself = validity.hasTimeout();
         }
         lose(reason);
         if (!endsByItself) {
@@ -190,11 +190,11 @@ final class Holding {
 
     // ------------------------------------------------------------------------------------------ renewals
 
-    private void scheduleNext(long delayNanos) {
-        if (next != null) {
-            next.cancel();
+    private void scheduleRenewal(long delayNanos) {
+        if (renewalTimer != null) {
+            renewalTimer.cancel();
         }
-        next = locks.time().schedule(this::renewInBackground, Math.max(0, delayNanos));
+        renewalTimer = locks.time().schedule(this::renewInBackground, Math.max(0, delayNanos));
     }
 
     private void renewInBackground() {
@@ -205,13 +205,13 @@ final class Holding {
                 return;
             }
             isRenewing = true;
-            timeout = held.wantedTimeout();
-            long third = RenewalRule.EVERY_THIRD.interval(held.lockTimeout()).toNanos();
-            long limit = isPerhapsFree() ? Math.min(third, DOUBT_NANOS) : third;
+            timeout = validity.requestedTimeout();
+            long third = RenewalRule.EVERY_THIRD.interval(validity.lockTimeout()).toNanos();
+            long limit = mayBeFreed() ? Math.min(third, RECONNECT_RENEWAL_NANOS) : third;
             deadline = Duration.ofNanos(Math.max(1, Math.min(limit, leftNanos())));
         }
-        // The call has no retries of its own: {@link #renewLater} repeats the renewal while time remains.
-        send(new Renewal(Renewal.By.TIMER, timeout), Rpc.renew(key, timeout, Optional.of(deadline), 0));
+        // The call has no retries of its own: {@link #renewLater} retries the renewal while time remains.
+        send(new PendingLdlmRenewal(PendingLdlmRenewal.Initiator.TIMER, timeout), RpcSpec.renew(key, timeout, Optional.of(deadline), 0));
     }
 
     /** Renews the lock for the user. The future completes in a thread that must not be blocked. */
@@ -224,22 +224,22 @@ final class Holding {
                 return CompletableFuture.failedFuture(LdlmLock.notLocked("renew"));
             }
         }
-        return send(new Renewal(Renewal.By.USER, timeout), locks.renewal(key, timeout));
+        return send(new PendingLdlmRenewal(PendingLdlmRenewal.Initiator.USER, timeout), locks.renewal(key, timeout));
     }
 
-    private CompletableFuture<Void> send(Renewal renewal, Rpc<RenewRequest, LockResponse> rpc) {
+    private CompletableFuture<Void> send(PendingLdlmRenewal renewal, RpcSpec<RenewRequest, LockResponse> rpc) {
         synchronized (this) {
-            renewals.forEach(Renewal::overlap);
+            renewals.forEach(PendingLdlmRenewal::markOverlapping);
             if (!renewals.isEmpty()) {
-                renewal.overlap();
+                renewal.markOverlapping();
             }
             renewals.add(renewal);
         }
         CompletableFuture<Void> done = new CompletableFuture<>();
-        locks.calls().start(rpc).whenComplete((reply, failure) -> {
+        locks.calls().start(rpc).whenComplete((response, failure) -> {
             RuntimeException refused =
-                    failure != null ? LdlmLocks.unwrapped(failure) : LdlmLocks.refusal(reply.message());
-            ended(renewal, reply, refused);
+                    failure != null ? LdlmLockOperations.unwrapped(failure) : LdlmLockOperations.errorOf(response.message());
+            renewalCompleted(renewal, response, refused);
             if (refused == null) {
                 done.complete(null);
             } else {
@@ -249,23 +249,23 @@ final class Holding {
         return done;
     }
 
-    private void ended(Renewal renewal, @Nullable Reply<LockResponse> reply, @Nullable RuntimeException refused) {
+    private void renewalCompleted(PendingLdlmRenewal renewal, @Nullable RpcResponse<LockResponse> response, @Nullable RuntimeException refused) {
         LossReason lost = null;
         synchronized (this) {
             renewals.remove(renewal);
-            if (renewal.by() == Renewal.By.TIMER) {
+            if (renewal.initiator() == PendingLdlmRenewal.Initiator.TIMER) {
                 isRenewing = false;
             }
             if (state != State.HELD) {
                 return;
             }
             if (refused == null) {
-                confirmed(renewal, Objects.requireNonNull(reply));
+                confirmed(renewal, Objects.requireNonNull(response));
             } else if (refused instanceof LdlmException known && known.code() != LdlmException.NO_CODE) {
                 lost = afterRefusal();
-            } else if (renewal.by() == Renewal.By.TIMER && isPerhapsFree() && !isRetriedAtOnce) {
+            } else if (renewal.initiator() == PendingLdlmRenewal.Initiator.TIMER && mayBeFreed() && !isRetriedAtOnce) {
                 lost = LossReason.SESSION_LOST;
-            } else if (renewal.by() == Renewal.By.TIMER) {
+            } else if (renewal.initiator() == PendingLdlmRenewal.Initiator.TIMER) {
                 renewLater(refused);
             }
         }
@@ -275,15 +275,15 @@ final class Holding {
     }
 
     /** Returns whether the server may have freed the lock with its connection, for example when a follower was killed. */
-    private boolean isPerhapsFree() {
+    private boolean mayBeFreed() {
         return isConnectionInDoubt && locks.endsWithConnection(token);
     }
 
-    private void confirmed(Renewal renewal, Reply<LockResponse> reply) {
-        connection = connection == NO_CONNECTION ? NO_CONNECTION : reply.connection();
+    private void confirmed(PendingLdlmRenewal renewal, RpcResponse<LockResponse> response) {
+        connection = connection == NO_CONNECTION ? NO_CONNECTION : response.connection();
         isConnectionInDoubt = false;
         isRetriedAtOnce = false;
-        held.renewed(renewal, reply.sent());
+        validity.renewed(renewal, response.sent());
         scheduleAll();
     }
 
@@ -292,25 +292,25 @@ final class Holding {
      * renewed.
      */
     private @Nullable LossReason afterRefusal() {
-        if (!held.hasTimeout()) {
+        if (!validity.hasTimeout()) {
             return null;
         }
         if (leftNanos() <= 0) {
-            return overdue();
+            return lossReason();
         }
         return isConnectionInDoubt ? LossReason.SESSION_LOST : LossReason.RELEASED;
     }
 
     private void renewLater(RuntimeException failure) {
-        held.unanswered();
+        validity.renewalUnconfirmed();
         long delay = Math.min(
                 locks.settings().retryDelay().toNanos(),
-                held.lockTimeout().dividedBy(RETRY_PART).toNanos());
-        LdlmCalls.log(
+                validity.lockTimeout().dividedBy(RETRY_DIVISOR).toNanos());
+        LdlmCallDispatcher.log(
                 locks.settings(),
                 System.Logger.Level.WARNING,
                 () -> failure.getMessage() + "; tried again while time remains");
-        scheduleNext(isRetriedAtOnce ? 0 : delay);
+        scheduleRenewal(isRetriedAtOnce ? 0 : delay);
         isRetriedAtOnce = false;
     }
 
@@ -329,7 +329,7 @@ final class Holding {
                 isConnectionInDoubt = true;
                 isRetriedAtOnce = isRenewing;
                 if (!isRenewing) {
-                    scheduleNext(0);
+                    scheduleRenewal(0);
                 }
                 return;
             }
@@ -340,7 +340,7 @@ final class Holding {
         lose(LossReason.SESSION_LOST);
     }
 
-    /** Adds a listener, which is told once when the lock is lost, or now if it is lost already. */
+    /** Adds a listener, which is notified once when the lock is lost, or now if it is lost already. */
     void onLost(Consumer<LossReason> listener) {
         LossReason reason;
         synchronized (this) {
@@ -350,11 +350,11 @@ final class Holding {
                 return;
             }
         }
-        tell(listener, reason);
+        notifyListener(listener, reason);
     }
 
     void lose(LossReason reason) {
-        List<Consumer<LossReason>> told;
+        List<Consumer<LossReason>> toNotify;
         boolean isExpected;
         synchronized (this) {
             if (state != State.HELD) {
@@ -363,20 +363,20 @@ final class Holding {
             state = State.LOST;
             loss = reason;
             stopTimers();
-            told = List.copyOf(listeners);
+            toNotify = List.copyOf(listeners);
             listeners.clear();
             isExpected = reason == LossReason.CLIENT_CLOSED || (reason == LossReason.EXPIRED && !isRenewedHere);
         }
         locks.forget(this);
-        told.forEach(listener -> tell(listener, reason));
-        tell(why -> locks.settings().onLost().accept(lock, why), reason);
-        LdlmCalls.log(
+        toNotify.forEach(listener -> notifyListener(listener, reason));
+        notifyListener(why -> locks.settings().onLost().accept(lock, why), reason);
+        LdlmCallDispatcher.log(
                 locks.settings(),
                 isExpected ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
                 () -> "the lock '" + key.name() + "' is lost: " + reason);
     }
 
-    private void tell(Consumer<LossReason> listener, LossReason reason) {
+    private void notifyListener(Consumer<LossReason> listener, LossReason reason) {
         UserCallbacks.run(locks.settings().executor(), () -> listener.accept(reason));
     }
 
@@ -385,11 +385,11 @@ final class Holding {
     }
 
     private void stopTimers() {
-        if (next != null) {
-            next.cancel();
+        if (renewalTimer != null) {
+            renewalTimer.cancel();
         }
-        if (end != null) {
-            end.cancel();
+        if (expiryTimer != null) {
+            expiryTimer.cancel();
         }
     }
 
@@ -428,11 +428,11 @@ final class Holding {
     }
 
     private void released(CompletableFuture<Void> outcome, @Nullable Throwable failure) {
-        RuntimeException refused = failure == null ? null : LdlmLocks.unwrapped(failure);
+        RuntimeException refused = failure == null ? null : LdlmLockOperations.unwrapped(failure);
         synchronized (this) {
-            boolean isAnswered = refused == null
+            boolean hasResponse = refused == null
                     || (refused instanceof LdlmException known && known.code() != LdlmException.NO_CODE);
-            state = isAnswered ? State.RELEASED : State.IN_DOUBT;
+            state = hasResponse ? State.RELEASED : State.IN_DOUBT;
         }
         if (refused == null) {
             outcome.complete(null);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Sends calls over gRPC. Each client has a connection of its own, because the server unlocks all locks of a connection
  * when that connection ends.
  */
-final class GrpcWire implements LdlmWire {
+final class GrpcLdlmTransport implements LdlmTransport {
     /**
      * After this long without data, the client pings the server. LDLM's servers reject clients that ping more often
      * than every 10 s.
@@ -41,22 +41,22 @@ final class GrpcWire implements LdlmWire {
     private final Metadata headers = new Metadata();
     private final Set<Long> live = ConcurrentHashMap.newKeySet();
     private final AtomicLong connections = new AtomicLong();
-    private volatile ConnectionEnd listener = connection -> {};
+    private volatile ConnectionEndListener listener = connection -> {};
 
-    GrpcWire(LdlmSettings settings) {
+    GrpcLdlmTransport(LdlmClientSettings settings) {
         settings.password().ifPresent(password -> headers.put(AUTHORIZATION, password));
-        channel = GrpcChannels.builder(settings)
+        channel = GrpcChannelFactory.builder(settings)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 // A client may hold a lock for hours without a call.
                 .keepAliveWithoutCalls(true)
-                .addTransportFilter(new ConnectionCount())
+                .addTransportFilter(new ConnectionTracker())
                 .build();
     }
 
     @Override
-    public void onConnectionEnd(ConnectionEnd told) {
-        listener = told;
+    public void onConnectionEnd(ConnectionEndListener endListener) {
+        listener = endListener;
     }
 
     @Override
@@ -65,7 +65,7 @@ final class GrpcWire implements LdlmWire {
     }
 
     @Override
-    public <Q, R> Runnable start(MethodDescriptor<Q, R> method, Q request, Outcome<R> outcome) {
+    public <Q, R> Runnable start(MethodDescriptor<Q, R> method, Q request, AttemptCallback<R> callback) {
         if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
             // Connect at once. Otherwise the call would fail with the error of the last attempt, although the server
             // may be back.
@@ -74,7 +74,7 @@ final class GrpcWire implements LdlmWire {
         ClientCall<Q, R> call = channel.newCall(method, CallOptions.DEFAULT);
         Metadata own = new Metadata();
         own.merge(headers);
-        call.start(new Answer<>(call, outcome), own);
+        call.start(new ResponseListener<>(call, callback), own);
         call.request(2);
         call.sendMessage(request);
         call.halfClose();
@@ -91,7 +91,7 @@ final class GrpcWire implements LdlmWire {
         }
     }
 
-    private final class ConnectionCount extends ClientTransportFilter {
+    private final class ConnectionTracker extends ClientTransportFilter {
         @Override
         public Attributes transportReady(Attributes attributes) {
             long connection = connections.incrementAndGet();
@@ -108,29 +108,29 @@ final class GrpcWire implements LdlmWire {
         }
     }
 
-    private static final class Answer<R> extends ClientCall.Listener<R> {
+    private static final class ResponseListener<R> extends ClientCall.Listener<R> {
         private final ClientCall<?, R> call;
-        private final Outcome<R> outcome;
-        private @Nullable R reply;
+        private final AttemptCallback<R> callback;
+        private @Nullable R response;
 
-        Answer(ClientCall<?, R> call, Outcome<R> outcome) {
+        ResponseListener(ClientCall<?, R> call, AttemptCallback<R> callback) {
             this.call = call;
-            this.outcome = outcome;
+            this.callback = callback;
         }
 
         @Override
         public void onMessage(R message) {
-            reply = message;
+            response = message;
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
             Long connection = call.getAttributes().get(CONNECTION);
-            if (reply != null && connection != null) {
-                // Pass on the response even if the caller gave up meanwhile, so that a granted lock can be unlocked.
-                outcome.answered(reply, connection);
+            if (response != null && connection != null) {
+                // Forward the response even if the caller gave up meanwhile, so that a granted lock can be unlocked.
+                callback.responded(response, connection);
             } else {
-                outcome.failed(
+                callback.failed(
                         status.isOk() ? Status.INTERNAL.withDescription("no response") : status, connection != null);
             }
         }

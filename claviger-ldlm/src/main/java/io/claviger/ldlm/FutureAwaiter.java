@@ -7,19 +7,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Blocks until a future completes. */
-final class Waiting {
+final class FutureAwaiter {
     /** How long an interrupted thread still waits for a request that should not be cancelled. */
-    private static final long INTERRUPTED_SECONDS = 2;
+    private static final long INTERRUPT_GRACE_SECONDS = 2;
 
-    private Waiting() {}
+    private FutureAwaiter() {}
 
     /** Waits for a lock. An interrupt cancels the request. */
-    static <L extends LdlmLock> L interruptibly(CompletableFuture<L> asked) throws InterruptedException {
+    static <L extends LdlmLock> L awaitLock(CompletableFuture<L> request) throws InterruptedException {
         try {
-            return UserCallbacks.get(asked);
+            return UserCallbacks.get(request);
         } catch (InterruptedException interrupted) {
-            if (!asked.cancel(true)) {
-                asked.thenAccept(LdlmLock::abandon);
+            if (!request.cancel(true)) {
+                request.thenAccept(LdlmLock::abandon);
             }
             throw interrupted;
         } catch (ExecutionException failed) {
@@ -31,22 +31,22 @@ final class Waiting {
      * Waits for a request that was already sent. After an interrupt the wait is short, since the server may be down for
      * hours.
      */
-    static <T> T seenThrough(CompletableFuture<T> sent) {
+    static <T> T awaitSent(CompletableFuture<T> sent) {
         try {
             return UserCallbacks.get(sent);
         } catch (InterruptedException interrupted) {
-            return seenThroughInterrupted(sent);
+            return awaitAfterInterrupt(sent);
         } catch (ExecutionException failed) {
             throw thrown(failed);
         }
     }
 
-    private static <T> T seenThroughInterrupted(CompletableFuture<T> sent) {
+    private static <T> T awaitAfterInterrupt(CompletableFuture<T> sent) {
         try {
-            return sent.get(INTERRUPTED_SECONDS, TimeUnit.SECONDS);
+            return sent.get(INTERRUPT_GRACE_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException failed) {
             throw thrown(failed);
-        } catch (InterruptedException | TimeoutException impatient) {
+        } catch (InterruptedException | TimeoutException timedOut) {
             throw new LdlmUnavailableException(
                     LdlmUnavailableException.Outcome.PERHAPS_DONE,
                     "interrupted before the server answered; it goes on in the background");
@@ -56,6 +56,6 @@ final class Waiting {
     }
 
     private static RuntimeException thrown(ExecutionException failed) {
-        return LdlmLocks.unwrapped(failed.getCause() == null ? failed : failed.getCause());
+        return LdlmLockOperations.unwrapped(failed.getCause() == null ? failed : failed.getCause());
     }
 }

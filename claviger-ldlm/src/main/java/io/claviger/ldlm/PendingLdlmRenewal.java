@@ -2,25 +2,25 @@ package io.claviger.ldlm;
 
 import java.time.Duration;
 
-/** A pending renewal. Guarded by its {@link Holding}. */
-final class Renewal {
+/** A pending renewal. Guarded by its {@link HeldLdlmLock}. */
+final class PendingLdlmRenewal {
     /** Whether the timer or the user started the renewal. */
-    enum By {
+    enum Initiator {
         TIMER,
         USER
     }
 
-    private final By by;
+    private final Initiator initiator;
     private final Duration lockTimeout;
     private boolean overlaps;
 
-    Renewal(By by, Duration lockTimeout) {
-        this.by = by;
+    PendingLdlmRenewal(Initiator initiator, Duration lockTimeout) {
+        this.initiator = initiator;
         this.lockTimeout = lockTimeout;
     }
 
-    By by() {
-        return by;
+    Initiator initiator() {
+        return initiator;
     }
 
     Duration lockTimeout() {
@@ -30,7 +30,7 @@ final class Renewal {
     /**
      * Records that another renewal was pending at the same time. The order in which the server applied them is unknown.
      */
-    void overlap() {
+    void markOverlapping() {
         overlaps = true;
     }
 
