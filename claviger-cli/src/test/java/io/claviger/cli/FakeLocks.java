@@ -6,7 +6,7 @@ import io.claviger.Holder;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
@@ -81,7 +81,7 @@ public final class FakeLocks implements LockBackend {
 
     @Override
     public TimeSource time() {
-        return SystemTime.INSTANCE;
+        return SystemTimeSource.INSTANCE;
     }
 
     @Override

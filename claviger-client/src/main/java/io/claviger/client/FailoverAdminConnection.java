@@ -7,7 +7,7 @@ import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.client.AdminConnection.ConnectionEndedException;
 import io.claviger.client.Connector.Ending;
 import io.claviger.engine.Event;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.List;
@@ -58,7 +58,7 @@ final class FailoverAdminConnection {
         this.settings = settings;
         this.connector = connector;
         this.multipleServers = settings.servers().size() > 1;
-        this.servers = new ServerSelector(settings.servers(), SystemTime.INSTANCE);
+        this.servers = new ServerSelector(settings.servers(), SystemTimeSource.INSTANCE);
         this.connection = connect();
     }
 

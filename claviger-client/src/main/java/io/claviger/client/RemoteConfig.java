@@ -5,7 +5,7 @@ import io.claviger.ServerAddress;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.EngineLimits;
 import io.claviger.internal.ClientLabel;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -128,7 +128,7 @@ public final class RemoteConfig {
     }
 
     RemoteBackend connectBackend() {
-        return RemoteBackend.connect(settings(), SystemTime.INSTANCE, newConnector());
+        return RemoteBackend.connect(settings(), SystemTimeSource.INSTANCE, newConnector());
     }
 
     ClientSettings settings() {

@@ -2,7 +2,7 @@ package io.claviger.client;
 
 import io.claviger.ServerAddress;
 import io.claviger.engine.ByteReader;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.wire.Protocol;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -400,7 +400,7 @@ final class SocketStream implements Connector.Stream, BackgroundIoThread.Selecta
             open.shutdownOutput();
             // The thread that reads this socket continues with the next connection.
             stopReader();
-            SystemTime.INSTANCE.schedule(this::close, LINGER_NANOS);
+            SystemTimeSource.INSTANCE.schedule(this::close, LINGER_NANOS);
         } catch (IOException broken) {
             close();
         }

@@ -6,7 +6,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.spi.SendTime;
 import io.claviger.test.VirtualTime;
 import io.claviger.wire.Request;
@@ -18,7 +18,7 @@ class SendQueueTest {
     @Test
     void S7_aRequestOfARefusedConnectionCountsFromItsNextSending() {
         SendQueue queue = new SendQueue((frame, time) -> {}, 2, new RequestBatchingPolicy(new VirtualTime(), () -> false));
-        SendTime first = SendTime.now(SystemTime.INSTANCE);
+        SendTime first = SendTime.now(SystemTimeSource.INSTANCE);
         queue.opening(new Request.Open("", 1, ""), first);
         queue.prepareResend(List.of());
         PendingRequest renewal = new PendingRequest(
@@ -28,7 +28,7 @@ class SendQueueTest {
         queue.connectionRefused();
         assertThat(renewal.sent).isNull();
         queue.prepareResend(List.of());
-        SendTime second = SendTime.now(SystemTime.INSTANCE);
+        SendTime second = SendTime.now(SystemTimeSource.INSTANCE);
         queue.next(second);
         assertThat(renewal.sent).isSameAs(second);
     }

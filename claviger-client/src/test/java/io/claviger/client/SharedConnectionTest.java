@@ -9,7 +9,7 @@ import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.kv.Value;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -145,7 +145,7 @@ class SharedConnectionTest {
     void anAsynchronousCallAfterBlockingOnesReturnsTheSocketToTheBackgroundThread() throws Exception {
         RemoteConfig config = RemoteConfig.parse("claviger://" + RunningServer.address(server.socket()));
         SocketConnector connector = config.newConnector();
-        RemoteBackend backend = new RemoteBackend(config.settings(), SystemTime.INSTANCE, connector);
+        RemoteBackend backend = new RemoteBackend(config.settings(), SystemTimeSource.INSTANCE, connector);
         backend.open().join();
         try (LockClient client = LockClient.over(backend)) {
             List<Supplier<CompletableFuture<?>>> calls = List.of(
@@ -337,7 +337,7 @@ class SharedConnectionTest {
     void anErrorWhileAFrameIsSentCostsOnlyTheConnection() throws Exception {
         RemoteConfig config = RemoteConfig.parse("claviger://" + RunningServer.address(server.socket()));
         FailingConnector connector = new FailingConnector(config.newConnector());
-        RemoteBackend backend = new RemoteBackend(config.settings(), SystemTime.INSTANCE, connector);
+        RemoteBackend backend = new RemoteBackend(config.settings(), SystemTimeSource.INSTANCE, connector);
         backend.open().join();
         try (LockClient client = LockClient.over(backend)) {
             for (int round = 0; round < 3; round++) {

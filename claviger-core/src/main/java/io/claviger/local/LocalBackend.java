@@ -41,18 +41,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/** A client of a {@link LocalSpace}, with its session, its pending requests and its leases. */
+/** A client of a {@link LocalLockSpace}, with its session, its pending requests and its leases. */
 public final class LocalBackend implements LockBackend {
     private static final AtomicLong SESSIONS = new AtomicLong();
 
-    private final LocalSpace space;
+    private final LocalLockSpace space;
     private final Executor executor;
     private final Runnable onClose;
     private final Origin origin = Origin.unnumbered(SESSIONS.incrementAndGet());
     private final Map<OwnerKey, LocalGrant> leases = new ConcurrentHashMap<>();
     private final AtomicBoolean closed = new AtomicBoolean();
-    private final LocalKeyValues keyValues;
-    private final LocalWatches watches;
+    private final LocalKeyValueBackend keyValues;
+    private final LocalWatchRegistry watches;
 
     /**
      * Opens a session in a space.
@@ -61,17 +61,17 @@ public final class LocalBackend implements LockBackend {
      * @param executor the executor for the listeners and dependent stages of users
      * @param onClose called once, after this client has been closed
      */
-    public LocalBackend(LocalSpace space, Executor executor, Runnable onClose) {
+    public LocalBackend(LocalLockSpace space, Executor executor, Runnable onClose) {
         this.space = space;
         this.executor = executor;
         this.onClose = onClose;
-        this.keyValues = new LocalKeyValues(this, space);
-        this.watches = new LocalWatches(space);
-        space.host(origin.session(), this::observe);
+        this.keyValues = new LocalKeyValueBackend(this, space);
+        this.watches = new LocalWatchRegistry(space);
+        space.addObserver(origin.session(), this::observe);
         Event.Reply opened = space.submit(new Command.OpenSession(
                 origin.session(), SessionKind.CONNECTION, 0, newKey(), "local client " + origin.session()));
         if (!(opened instanceof Event.SessionOpened)) {
-            space.leave(origin.session());
+            space.removeObserver(origin.session());
             throw new IllegalStateException("no session could be opened: " + opened);
         }
     }
@@ -94,7 +94,7 @@ public final class LocalBackend implements LockBackend {
         if (closed.get()) {
             grant.clientClosed();
         } else {
-            grant.ask();
+            grant.acquire();
         }
         return grant.outcome();
     }
@@ -156,7 +156,7 @@ public final class LocalBackend implements LockBackend {
     }
 
     private static Holder holder(ClaimView grant) {
-        Optional<String> actor = Optional.of(grant.actor()).filter(told -> !told.isEmpty());
+        Optional<String> actor = Optional.of(grant.actor()).filter(text -> !text.isEmpty());
         return new Holder(new FencingToken(grant.token()), grant.permits(), actor, grant.label());
     }
 
@@ -169,7 +169,7 @@ public final class LocalBackend implements LockBackend {
         List.copyOf(leases.values()).forEach(LocalGrant::clientClosed);
         watches.close();
         space.submit(new Command.EndSession(origin));
-        space.leave(origin.session());
+        space.removeObserver(origin.session());
         onClose.run();
     }
 
@@ -193,7 +193,7 @@ public final class LocalBackend implements LockBackend {
 
     /**
      * Ends all grants, minimum hold times and hand-offs of the space, and deletes all its records. Waiting requests stay, and so are granted.
-     * Tokens and versions go on growing.
+     * Tokens and versions keep increasing.
      */
     public void clearSpace() {
         List<LockView> locks = space.query(machine -> machine.locks("", "", Integer.MAX_VALUE, 0));

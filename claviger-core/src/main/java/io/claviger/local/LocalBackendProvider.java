@@ -14,11 +14,11 @@ import java.util.concurrent.TimeUnit;
  * its last client closes, unless a lock is still taken in it.
  */
 public final class LocalBackendProvider implements LockBackendProvider {
-    private static final Map<String, Shared> SPACES = new HashMap<>();
+    private static final Map<String, SharedSpace> SPACES = new HashMap<>();
 
     /**
-     * The highest number that a dropped space has reached. New spaces count on from it, so tokens and versions never go
-     * back (S3, K1).
+     * The highest number that a dropped space has reached. New spaces continue from it, so tokens and versions never
+     * decrease (S3, K1).
      */
     private static long highestNumber;
 
@@ -45,16 +45,16 @@ public final class LocalBackendProvider implements LockBackendProvider {
 
     private static LockBackend open(String rest, boolean endsSpace) {
         synchronized (SPACES) {
-            Shared shared = SPACES.computeIfAbsent(rest, name -> new Shared(newSpace()));
+            SharedSpace shared = SPACES.computeIfAbsent(rest, name -> new SharedSpace(newSpace()));
             shared.clients++;
             return new LocalBackend(
                     shared.space, UserCallbacks.defaultExecutor(), () -> closed(rest, shared, endsSpace));
         }
     }
 
-    private static void closed(String name, Shared shared, boolean endsSpace) {
+    private static void closed(String name, SharedSpace shared, boolean endsSpace) {
         synchronized (SPACES) {
-            // Without clients, only a hand-off or a minimum time can keep a lock taken.
+            // Without clients, only a hand-off or a minimum hold time can keep a lock taken.
             if (--shared.clients == 0 && (endsSpace || shared.space.query(LockMachine::claimCount) == 0)) {
                 SPACES.remove(name);
                 long last = shared.space.query(machine -> Math.max(machine.lastToken(), machine.lastIndex()));
@@ -63,16 +63,16 @@ public final class LocalBackendProvider implements LockBackendProvider {
         }
     }
 
-    private static LocalSpace newSpace() {
+    private static LocalLockSpace newSpace() {
         long wallMicros = TimeUnit.MILLISECONDS.toMicros(System.currentTimeMillis());
-        return new LocalSpace(SystemTime.INSTANCE, Math.max(wallMicros, highestNumber), new SecureRandom().nextLong());
+        return new LocalLockSpace(SystemTimeSource.INSTANCE, Math.max(wallMicros, highestNumber), new SecureRandom().nextLong());
     }
 
-    private static final class Shared {
-        final LocalSpace space;
+    private static final class SharedSpace {
+        final LocalLockSpace space;
         int clients;
 
-        Shared(LocalSpace space) {
+        SharedSpace(LocalLockSpace space) {
             this.space = space;
         }
     }

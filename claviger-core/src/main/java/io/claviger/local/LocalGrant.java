@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A request for a lock and, after that, its grant. The same object has both roles, because a loss may arrive before the
- * answer with the grant.
+ * reply with the grant.
  *
  * <p>The state changes under this object's monitor. Commands are submitted and callbacks are called outside it.
  */
 final class LocalGrant implements Grant {
     /** The number of automatic renewals in each length of a lease. */
-    private static final long RENEWAL_PART = 3;
+    private static final long RENEWALS_PER_LEASE = 3;
 
     private final LocalBackend backend;
     private final OwnerKey key;
@@ -42,7 +42,7 @@ final class LocalGrant implements Grant {
     private @Nullable LossReason lostBeforeGrant;
     private @Nullable BackendLease lease;
 
-    /** The timer for the limit of the wait, and later for the next renewal. */
+    /** The timer for the timeout of the wait, and later for the next renewal. */
     private TimeSource.@Nullable Timer timer;
 
     LocalGrant(LocalBackend backend, OwnerKey key, AcquireRequest request) {
@@ -68,13 +68,13 @@ final class LocalGrant implements Grant {
     // ------------------------------------------------------------------------------------------ the request
 
     /** Requests the lock. */
-    void ask() {
+    void acquire() {
         long sentNanos = backend.time().nanoTime();
         Event.Reply reply = backend.submit(request.toCommand(backend.origin(), key));
         if (reply instanceof Event.Granted granted) {
             granted(granted, sentNanos);
         } else if (reply instanceof Event.Queued) {
-            request.waitLimit().ifPresent(limit -> setLimit(limit.toNanos()));
+            request.waitLimit().ifPresent(limit -> scheduleTimeout(limit.toNanos()));
         } else if (reply instanceof Event.Rejected || reply instanceof Event.Deadlock) {
             fail(EngineErrorTranslator.of(request, reply));
         } else if (stopWaiting()) {
@@ -149,14 +149,14 @@ final class LocalGrant implements Grant {
         }
     }
 
-    private synchronized void setLimit(long limitNanos) {
+    private synchronized void scheduleTimeout(long limitNanos) {
         if (waiting) {
-            timer = backend.time().schedule(this::limitPassed, limitNanos);
+            timer = backend.time().schedule(this::onTimeout, limitNanos);
         }
     }
 
     /** Handles the timeout of the wait. The outcome is empty only if the lock was not granted first (L5, S9). */
-    private void limitPassed() {
+    private void onTimeout() {
         Event.Reply reply = backend.submit(new Command.Withdraw(backend.origin(), key));
         if (!(reply instanceof Event.Granted) && stopWaiting()) {
             outcome.complete(Optional.empty());
@@ -241,7 +241,7 @@ final class LocalGrant implements Grant {
     private synchronized void scheduleRenewal() {
         cancelTimer();
         if (lease != null && lease.isHeld() && leaseNanos != 0 && !request.isManual()) {
-            timer = backend.time().schedule(lease::renewAsync, leaseNanos / RENEWAL_PART);
+            timer = backend.time().schedule(lease::renewAsync, leaseNanos / RENEWALS_PER_LEASE);
         }
     }
 

@@ -22,7 +22,7 @@ import io.claviger.dynamodb.sdk.NetworkErrorFormatter;
 import io.claviger.dynamodb.sdk.SdkExceptionClassifier;
 import io.claviger.dynamodb.sdk.SdkKeyValueTable;
 import io.claviger.dynamodb.sdk.SdkLockTable;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.spi.SendTime;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -50,7 +50,7 @@ final class DynamoTableConnector {
         SdkLockTable table = config.client()
                 .map(own -> SdkLockTable.borrowing(own, config.table(), keyMapper(config), MAX_ATTEMPTS))
                 .orElseGet(() -> openWithOwnClient(config));
-        SendTime sent = SendTime.now(SystemTime.INSTANCE);
+        SendTime sent = SendTime.now(SystemTimeSource.INSTANCE);
         DescribeTableResponse described;
         try {
             described = describeWithRetry(config, table);
@@ -77,7 +77,7 @@ final class DynamoTableConnector {
                 settings,
                 table,
                 layout(config),
-                SystemTime.INSTANCE,
+                SystemTimeSource.INSTANCE,
                 new DaemonThreadEventLoop(),
                 RandomSource.REAL,
                 records.map(DynamoKeyValueBackend::over));
@@ -103,9 +103,9 @@ final class DynamoTableConnector {
 
     private static LockItemLayout layout(DynamoConfig config) {
         return switch (config.layout()) {
-            case NATIVE -> new NativeItemLayout(SystemTime.INSTANCE);
-            case LYNK -> new LynkItemLayout(SystemTime.INSTANCE, config.tokens());
-            case DYNALOCK -> new DynalockItemLayout(SystemTime.INSTANCE, config.tokens());
+            case NATIVE -> new NativeItemLayout(SystemTimeSource.INSTANCE);
+            case LYNK -> new LynkItemLayout(SystemTimeSource.INSTANCE, config.tokens());
+            case DYNALOCK -> new DynalockItemLayout(SystemTimeSource.INSTANCE, config.tokens());
         };
     }
 

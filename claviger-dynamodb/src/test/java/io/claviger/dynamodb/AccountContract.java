@@ -6,7 +6,7 @@ import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 import java.io.BufferedReader;
@@ -184,21 +184,21 @@ final class AccountContract {
     static final class NativeTable extends LockClientContract {
         @Override
         protected ContractBackend openBackend() {
-            return space(DynamoLayout.NATIVE, new NativeItemLayout(SystemTime.INSTANCE));
+            return space(DynamoLayout.NATIVE, new NativeItemLayout(SystemTimeSource.INSTANCE));
         }
     }
 
     static final class LynkTable extends LockClientContract {
         @Override
         protected ContractBackend openBackend() {
-            return space(DynamoLayout.LYNK, new LynkItemLayout(SystemTime.INSTANCE, true));
+            return space(DynamoLayout.LYNK, new LynkItemLayout(SystemTimeSource.INSTANCE, true));
         }
     }
 
     static final class DynalockTable extends LockClientContract {
         @Override
         protected ContractBackend openBackend() {
-            return space(DynamoLayout.DYNALOCK, new DynalockItemLayout(SystemTime.INSTANCE, true));
+            return space(DynamoLayout.DYNALOCK, new DynalockItemLayout(SystemTimeSource.INSTANCE, true));
         }
     }
 }

@@ -13,7 +13,7 @@ import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.sdk.SdkLockTable;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -48,7 +48,7 @@ class CostE2eTest {
     private LockClient client() {
         CountingTable counting = new CountingTable(new SdkLockTable(emulator.client(), table, () -> {}));
         tables.add(counting);
-        return client(counting, new NativeItemLayout(SystemTime.INSTANCE));
+        return client(counting, new NativeItemLayout(SystemTimeSource.INSTANCE));
     }
 
     private static LockClient client(CountingTable counting, LockItemLayout layout) {
@@ -58,18 +58,18 @@ class CostE2eTest {
                 DynamoConfig.DEFAULT_REQUESTS_PER_SECOND,
                 UserCallbacks.defaultExecutor());
         return LockClient.over(new DynamoBackend(
-                settings, counting, layout, SystemTime.INSTANCE, new DaemonThreadEventLoop(), RandomSource.REAL));
+                settings, counting, layout, SystemTimeSource.INSTANCE, new DaemonThreadEventLoop(), RandomSource.REAL));
     }
 
     @Test
     void cycleIsTwoWritesAndNoRead() {
-        assertCycleCosts("native", new NativeItemLayout(SystemTime.INSTANCE), 2);
+        assertCycleCosts("native", new NativeItemLayout(SystemTimeSource.INSTANCE), 2);
     }
 
     @Test
     void cycleInTheLayoutOfLynkIsThreeWritesAndTwoWithoutTokens() {
-        assertCycleCosts("lynk", new LynkItemLayout(SystemTime.INSTANCE, true), 3);
-        assertCycleCosts("lynk without tokens", new LynkItemLayout(SystemTime.INSTANCE, false), 2);
+        assertCycleCosts("lynk", new LynkItemLayout(SystemTimeSource.INSTANCE, true), 3);
+        assertCycleCosts("lynk without tokens", new LynkItemLayout(SystemTimeSource.INSTANCE, false), 2);
     }
 
     private void assertCycleCosts(String what, LockItemLayout layout, int writes) {

@@ -13,7 +13,7 @@ import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.sdk.SdkKeyValueTable;
 import io.claviger.dynamodb.sdk.SdkLockTable;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.CountingExecutor;
 import java.time.Duration;
@@ -69,7 +69,7 @@ class EmulatedSpace implements ContractBackend {
                 settings,
                 counting,
                 layout,
-                SystemTime.INSTANCE,
+                SystemTimeSource.INSTANCE,
                 new DaemonThreadEventLoop(),
                 RandomSource.REAL,
                 records.map(DynamoKeyValueBackend::over));

@@ -1,7 +1,7 @@
 package io.claviger.dynamodb;
 
 import io.claviger.dynamodb.items.NativeItemLayout;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 import org.junit.jupiter.api.BeforeAll;
@@ -17,6 +17,6 @@ class EmulatorContractTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new EmulatedSpace(Emulator.running(), table, new NativeItemLayout(SystemTime.INSTANCE));
+        return new EmulatedSpace(Emulator.running(), table, new NativeItemLayout(SystemTimeSource.INSTANCE));
     }
 }

@@ -2,7 +2,7 @@ package io.claviger.dynamodb;
 
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 import org.junit.jupiter.api.BeforeAll;
@@ -23,6 +23,6 @@ class EmulatorDynalockContractE2eTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new EmulatedSpace(Emulator.running(), table, new DynalockItemLayout(SystemTime.INSTANCE, true));
+        return new EmulatedSpace(Emulator.running(), table, new DynalockItemLayout(SystemTimeSource.INSTANCE, true));
     }
 }

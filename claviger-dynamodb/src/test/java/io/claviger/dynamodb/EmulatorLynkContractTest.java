@@ -1,7 +1,7 @@
 package io.claviger.dynamodb;
 
 import io.claviger.dynamodb.items.LynkItemLayout;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 import org.junit.jupiter.api.BeforeAll;
@@ -19,6 +19,6 @@ class EmulatorLynkContractTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new EmulatedSpace(Emulator.running(), table, new LynkItemLayout(SystemTime.INSTANCE, true));
+        return new EmulatedSpace(Emulator.running(), table, new LynkItemLayout(SystemTimeSource.INSTANCE, true));
     }
 }

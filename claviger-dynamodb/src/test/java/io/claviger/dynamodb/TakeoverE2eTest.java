@@ -21,7 +21,7 @@ import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.sdk.SdkLockTable;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -47,7 +47,7 @@ class TakeoverE2eTest {
         DynamoSettings settings = new DynamoSettings(
                 "client", LEASE.toNanos(), DynamoConfig.DEFAULT_REQUESTS_PER_SECOND, UserCallbacks.defaultExecutor());
         return LockClient.over(
-                new DynamoBackend(settings, wire, layout, SystemTime.INSTANCE, new DaemonThreadEventLoop(), RandomSource.REAL));
+                new DynamoBackend(settings, wire, layout, SystemTimeSource.INSTANCE, new DaemonThreadEventLoop(), RandomSource.REAL));
     }
 
     private void assertFollowed(LockItemLayout layout, Function<LockClient, DistributedLock> lock) throws InterruptedException {
@@ -71,12 +71,12 @@ class TakeoverE2eTest {
 
     @Test
     void L3_deadHolderOfALockIsFollowed() throws InterruptedException {
-        assertFollowed(new NativeItemLayout(SystemTime.INSTANCE), client -> client.lock("x"));
+        assertFollowed(new NativeItemLayout(SystemTimeSource.INSTANCE), client -> client.lock("x"));
     }
 
     @Test
     void L3_deadReaderIsFollowedByAWriter() throws InterruptedException {
-        NativeItemLayout layout = new NativeItemLayout(SystemTime.INSTANCE);
+        NativeItemLayout layout = new NativeItemLayout(SystemTimeSource.INSTANCE);
         DyingTable dying = new DyingTable(new SdkLockTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         Lease lost = dead.readWriteLock("x").readLock().acquire();
@@ -91,18 +91,18 @@ class TakeoverE2eTest {
     @Test
     void L3_deadHolderOfPermitsIsFollowed() throws InterruptedException {
         assertFollowed(
-                new NativeItemLayout(SystemTime.INSTANCE),
+                new NativeItemLayout(SystemTimeSource.INSTANCE),
                 client -> client.semaphore("y", 3).permits(2));
     }
 
     @Test
     void L3_deadHolderInTheLayoutOfLynkIsFollowed() throws InterruptedException {
-        assertFollowed(new LynkItemLayout(SystemTime.INSTANCE, true), client -> client.lock("z"));
+        assertFollowed(new LynkItemLayout(SystemTimeSource.INSTANCE, true), client -> client.lock("z"));
     }
 
     @Test
     void L3_aClientThatDiesWithHundredsOfPermitsIsFollowed() throws InterruptedException {
-        NativeItemLayout layout = new NativeItemLayout(SystemTime.INSTANCE);
+        NativeItemLayout layout = new NativeItemLayout(SystemTimeSource.INSTANCE);
         DyingTable dying = new DyingTable(new SdkLockTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         for (int i = 0; i < PERMITS; i++) {
@@ -146,19 +146,19 @@ class TakeoverE2eTest {
     void S15_aNewClientTakesALockWithOneTryWhenItsMinimumTimeHasPassed() {
         String records = emulator.newTable(DynalockRecord.ID, DynalockRecord.NAME);
         assertTakenForAWhile(
-                new NativeItemLayout(SystemTime.INSTANCE),
+                new NativeItemLayout(SystemTimeSource.INSTANCE),
                 new SdkLockTable(emulator.client(), table, () -> {}),
                 client -> client.lock("x", MINIMUM));
         assertTakenForAWhile(
-                new NativeItemLayout(SystemTime.INSTANCE),
+                new NativeItemLayout(SystemTimeSource.INSTANCE),
                 new SdkLockTable(emulator.client(), table, () -> {}),
                 client -> client.semaphore("y", 3, MINIMUM).permits(2));
         assertTakenForAWhile(
-                new LynkItemLayout(SystemTime.INSTANCE, true),
+                new LynkItemLayout(SystemTimeSource.INSTANCE, true),
                 new SdkLockTable(emulator.client(), table, () -> {}),
                 client -> client.lock("z", MINIMUM));
         assertTakenForAWhile(
-                new DynalockItemLayout(SystemTime.INSTANCE, true),
+                new DynalockItemLayout(SystemTimeSource.INSTANCE, true),
                 new SdkLockTable(emulator.client(), records, PrimaryKeyMapper.locks("p"), () -> {}),
                 client -> client.lock("x", MINIMUM));
     }

@@ -3,7 +3,7 @@ package io.claviger.dynamodb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.dynamodb.items.DynalockItemLayout;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 import java.time.Duration;
@@ -70,6 +70,6 @@ class WireContractE2eTest extends LockClientContract {
         return new EmulatedSpace(
                 PatientClient.of(client, Duration.ofSeconds(30)),
                 wire.table,
-                new DynalockItemLayout(SystemTime.INSTANCE, true));
+                new DynalockItemLayout(SystemTimeSource.INSTANCE, true));
     }
 }

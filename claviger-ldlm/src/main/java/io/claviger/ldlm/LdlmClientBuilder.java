@@ -4,7 +4,7 @@ import io.claviger.LossReason;
 import io.claviger.ServerAddress;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.RequiredModule;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -172,7 +172,7 @@ public final class LdlmClientBuilder {
                 RequiredModule.NETTY_EPOLL);
         LdlmClientSettings settings = settings();
         LdlmClient.warnOfPlainTextPassword(settings);
-        return new LdlmClient(settings, new LdlmLockOperations(settings, new GrpcLdlmTransport(settings), SystemTime.INSTANCE));
+        return new LdlmClient(settings, new LdlmLockOperations(settings, new GrpcLdlmTransport(settings), SystemTimeSource.INSTANCE));
     }
 
     LdlmClientSettings settings() {

@@ -4,7 +4,7 @@ import io.claviger.client.Connector;
 import io.claviger.client.Connector.Ending;
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.ByteWriter;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
@@ -66,7 +66,7 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
     public void end() {
         if (ended.compareAndSet(false, true)) {
             inbox.close();
-            var unused = SystemTime.INSTANCE.schedule(this::abortAside, database == null ? 0 : LAST_CALLS_NANOS);
+            var unused = SystemTimeSource.INSTANCE.schedule(this::abortAside, database == null ? 0 : LAST_CALLS_NANOS);
         }
     }
 

@@ -7,7 +7,7 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.internal.RequiredModule;
 import io.claviger.internal.UrlOptions;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
 import java.nio.file.Path;
@@ -138,11 +138,11 @@ public final class PostgresConfig {
      */
     public LockClient connectReader() {
         return LockClient.over(
-                connectBackend(SystemTime.INSTANCE, PostgresConnector.ofClient(settings(true), client.lazy())));
+                connectBackend(SystemTimeSource.INSTANCE, PostgresConnector.ofClient(settings(true), client.lazy())));
     }
 
     LockBackend connectBackend() {
-        return connectBackend(SystemTime.INSTANCE, newConnector(client.lazy()));
+        return connectBackend(SystemTimeSource.INSTANCE, newConnector(client.lazy()));
     }
 
     LockBackend connectBackend(TimeSource time, PostgresConnector connector) {

@@ -7,7 +7,7 @@ import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.kv.Value;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.testkit.Effort;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -115,7 +115,7 @@ class PassingErrorsTest {
             aborting.get();
 
             CompletableFuture<Void> fired = new CompletableFuture<>();
-            var unused = SystemTime.INSTANCE.schedule(() -> fired.complete(null), 0);
+            var unused = SystemTimeSource.INSTANCE.schedule(() -> fired.complete(null), 0);
             assertThat(fired).succeedsWithin(TestServer.PATIENCE);
         } finally {
             closed.complete(null);

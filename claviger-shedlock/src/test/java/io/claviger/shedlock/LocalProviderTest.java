@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.test.TestLocks;
 import io.claviger.test.VirtualTime;
 import java.time.Duration;
@@ -23,7 +23,7 @@ class LocalProviderTest extends AbstractExtensibleLockProviderIntegrationTest {
     private final VirtualTime clock = new VirtualTime();
 
     private final LockClient client =
-            LockClient.over(new LocalBackend(new LocalSpace(clock, 0, 0), Runnable::run, () -> {}));
+            LockClient.over(new LocalBackend(new LocalLockSpace(clock, 0, 0), Runnable::run, () -> {}));
     private final ClavigerLockProvider exact = new ClavigerLockProvider(client);
 
     @AfterEach

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.test.VirtualTime;
 import java.time.Clock;
 import java.time.Instant;
@@ -34,7 +34,7 @@ import org.springframework.security.core.context.SecurityContextHolder;
 /** Tests aspects in front of a lock that proceed several times in one call. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class EarlyAspectTest {
-    private final LocalSpace space = new LocalSpace(new VirtualTime(), 0, 0);
+    private final LocalLockSpace space = new LocalLockSpace(new VirtualTime(), 0, 0);
     private final LockClient other = connect();
     private final AnnotationConfigApplicationContext context =
             LockedBeans.start(connect(), Jobs.class, Beans.class, SecondTry.class);

@@ -9,7 +9,7 @@ import io.claviger.LockClient;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Command;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.testkit.Effort;
 import io.claviger.testkit.Gen;
 import io.claviger.testkit.Property;
@@ -53,7 +53,7 @@ class LockFollowsWorkTest {
     private static final Executor THREADS = task -> new Thread(task).start();
 
     private final LockClient probe = LockClient.connect("local:");
-    private final LocalSpace space = new LocalSpace(probe.backend().time(), 1, 1);
+    private final LocalLockSpace space = new LocalLockSpace(probe.backend().time(), 1, 1);
     private final LockClient client =
             LockClient.over(new LocalBackend(space, UserCallbacks.defaultExecutor(), () -> {}));
     private final AnnotationConfigApplicationContext context = LockedBeans.start(client, Orders.class);

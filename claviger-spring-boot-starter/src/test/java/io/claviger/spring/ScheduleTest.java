@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LockClient;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
 import io.claviger.once.Occurrence;
@@ -161,7 +161,7 @@ class ScheduleTest {
     void O8_aCallGivesUpShortlyBeforeTheNextScheduledTime() throws InterruptedException {
         // The clock of TestLocks also advances by itself.
         VirtualTime time = new VirtualTime();
-        try (LockClient exact = LockClient.over(new LocalBackend(new LocalSpace(time, 0, 0), Runnable::run, () -> {}));
+        try (LockClient exact = LockClient.over(new LocalBackend(new LocalLockSpace(time, 0, 0), Runnable::run, () -> {}));
                 var application = LockedBeans.start(exact, Jobs.class, Beans.class)) {
             exact.lock("job").acquire();
             CompletableFuture<?> waiting =

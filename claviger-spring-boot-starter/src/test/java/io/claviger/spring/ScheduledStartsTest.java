@@ -9,7 +9,7 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
 import io.claviger.once.JobStatus;
@@ -46,7 +46,7 @@ class ScheduledStartsTest {
     private static final String NIGHTLY = "0 0 3 * * *";
 
     private final VirtualTime time = new VirtualTime();
-    private final LocalSpace space = new LocalSpace(time, 0, 0);
+    private final LocalLockSpace space = new LocalLockSpace(time, 0, 0);
     private final JobRuns runs = JobRuns.of(LockClient.over(new LocalBackend(space, Runnable::run, () -> {})));
     private volatile Optional<RuntimeException> outage = Optional.empty();
     private volatile boolean outageAfterAttempt;

@@ -7,7 +7,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockListener;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.once.Attempt;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
@@ -50,7 +50,7 @@ class StandByTest {
     private static final String DAY = "2026-01-01";
 
     private final VirtualTime time = new VirtualTime();
-    private final LocalSpace space = new LocalSpace(time, 0, 0);
+    private final LocalLockSpace space = new LocalLockSpace(time, 0, 0);
     private final LockClient other = connect();
     private final OwnLocks own = new OwnLocks();
     private volatile Runnable atGrant = () -> {};

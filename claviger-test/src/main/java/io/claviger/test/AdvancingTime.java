@@ -1,6 +1,6 @@
 package io.claviger.test;
 
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -18,12 +18,12 @@ final class AdvancingTime implements TimeSource {
 
     @Override
     public long nanoTime() {
-        return SystemTime.INSTANCE.nanoTime() + advanced.nanoTime();
+        return SystemTimeSource.INSTANCE.nanoTime() + advanced.nanoTime();
     }
 
     @Override
     public long wallMillis() {
-        return SystemTime.INSTANCE.wallMillis() + advanced.wallMillis();
+        return SystemTimeSource.INSTANCE.wallMillis() + advanced.wallMillis();
     }
 
     /** Sets the timer on both clocks. The first one that reaches its time runs the task. */
@@ -35,7 +35,7 @@ final class AdvancingTime implements TimeSource {
                 task.run();
             }
         };
-        Timer running = SystemTime.INSTANCE.schedule(once, delayNanos);
+        Timer running = SystemTimeSource.INSTANCE.schedule(once, delayNanos);
         Timer jumping = advanced.schedule(once, delayNanos);
         return () -> {
             running.cancel();

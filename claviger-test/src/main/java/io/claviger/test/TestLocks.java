@@ -5,7 +5,7 @@ import io.claviger.LossReason;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.LockView;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -37,7 +37,7 @@ public final class TestLocks implements BeforeEachCallback, AfterEachCallback {
 
     private final String origin = Copies.callerOf(TestLocks.class);
     private final AdvancingTime time = new AdvancingTime();
-    private final LocalSpace space = new LocalSpace(time, 0, 0);
+    private final LocalLockSpace space = new LocalLockSpace(time, 0, 0);
     private volatile LocalBackend backend;
     private volatile LockClient client;
     private volatile boolean used;

@@ -3,8 +3,8 @@ package io.claviger.testkit;
 import io.claviger.Capability;
 import io.claviger.LockClient;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
-import io.claviger.local.SystemTime;
+import io.claviger.local.LocalLockSpace;
+import io.claviger.local.SystemTimeSource;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
@@ -19,7 +19,7 @@ class LocalConnectContractTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        LocalSpace space = new LocalSpace(SystemTime.INSTANCE, 1, 42);
+        LocalLockSpace space = new LocalLockSpace(SystemTimeSource.INSTANCE, 1, 42);
         CountingExecutor executor = new CountingExecutor();
         return new ContractBackend() {
             @Override

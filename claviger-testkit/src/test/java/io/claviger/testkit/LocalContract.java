@@ -4,7 +4,7 @@ import io.claviger.Capability;
 import io.claviger.LockClient;
 import io.claviger.engine.Command;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.test.VirtualTime;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -14,7 +14,7 @@ import java.util.Set;
 /** A local space in virtual time. All effects of a call happen before it returns. */
 class LocalContract implements ContractBackend {
     final VirtualTime time = new VirtualTime();
-    final LocalSpace space = new LocalSpace(time, 1, 42);
+    final LocalLockSpace space = new LocalLockSpace(time, 1, 42);
 
     @Override
     public LockClient open() {

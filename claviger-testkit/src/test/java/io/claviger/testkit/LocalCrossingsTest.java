@@ -144,10 +144,10 @@ class LocalCrossingsTest {
     private void beforeNoticesArrive(Runnable action) {
         OwnerKey key = new OwnerKey(1, 1);
         Origin origin = Origin.unnumbered(PAUSER);
-        backend.space.host(PAUSER, (notice, appliedNanos) -> action.run());
+        backend.space.addObserver(PAUSER, (notice, appliedNanos) -> action.run());
         backend.space.submit(new Command.OpenSession(PAUSER, SessionKind.CONNECTION, 0, key, "pauser"));
         backend.space.submit(new Command.Acquire(origin, "pauser", key, 1, 1, 0, Command.Waiting.NEVER));
         backend.space.submit(new Command.Revoke("pauser", Optional.of(key), Command.Urgency.NOW));
-        backend.space.leave(PAUSER);
+        backend.space.removeObserver(PAUSER);
     }
 }

@@ -14,7 +14,7 @@ import io.claviger.MultiLock;
 import io.claviger.engine.Command;
 import io.claviger.engine.Command.Urgency;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.test.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ class LocalIsolationTest {
     };
 
     private final VirtualTime time = new VirtualTime();
-    private final LocalSpace space = new LocalSpace(time, 1, 1);
+    private final LocalLockSpace space = new LocalLockSpace(time, 1, 1);
     private final LockClient bystander = client(Runnable::run);
     private final List<Throwable> uncaught = new ArrayList<>();
     private Thread.@org.jspecify.annotations.Nullable UncaughtExceptionHandler usual;

@@ -8,7 +8,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.test.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +29,7 @@ class LocalSpaceDeliveryTest {
 
     private static final Origin ORIGIN = Origin.unnumbered(1);
 
-    private final LocalSpace space = new LocalSpace(new VirtualTime(), 0, 42);
+    private final LocalLockSpace space = new LocalLockSpace(new VirtualTime(), 0, 42);
     private final CyclicBarrier allHaveAsked = new CyclicBarrier(THREADS);
     private final AtomicInteger inside = new AtomicInteger();
     private final AtomicInteger together = new AtomicInteger();
@@ -40,7 +40,7 @@ class LocalSpaceDeliveryTest {
 
     @Test
     void everyNoticeArrivesOnceAndInOrder() throws Exception {
-        space.host(1, this::observe);
+        space.addObserver(1, this::observe);
         space.submit(new Command.OpenSession(1, SessionKind.CONNECTION, 0, new OwnerKey(9, 9), "delivery"));
         CyclicBarrier roundEnd = new CyclicBarrier(THREADS, this::checkRound);
         List<FutureTask<Boolean>> workers = new ArrayList<>();

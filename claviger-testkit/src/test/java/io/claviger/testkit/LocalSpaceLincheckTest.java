@@ -6,7 +6,7 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.test.VirtualTime;
 import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
@@ -35,11 +35,11 @@ public class LocalSpaceLincheckTest {
     private static final Command OPEN =
             new Command.OpenSession(1, SessionKind.CONNECTION, 0, new OwnerKey(0, 0), "lincheck");
 
-    private final LocalSpace space = new LocalSpace(new VirtualTime(), START, 42);
+    private final LocalLockSpace space = new LocalLockSpace(new VirtualTime(), START, 42);
 
     /** Called by Lincheck for each run. */
     public LocalSpaceLincheckTest() {
-        space.host(1, (notice, appliedNanos) -> {});
+        space.addObserver(1, (notice, appliedNanos) -> {});
         space.submit(OPEN);
     }
 

@@ -7,7 +7,7 @@ import io.claviger.Lease;
 import io.claviger.NotHoldingException;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Command;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.once.Attempt;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
@@ -61,7 +61,7 @@ class OnceSchedulesTest {
     }
 
     private static final class World {
-        private final LocalSpace space = new LocalSpace(new VirtualTime(), 1, 42);
+        private final LocalLockSpace space = new LocalLockSpace(new VirtualTime(), 1, 42);
         private final JobRuns runs = JobRuns.of(new SteppedClient(space).client);
         private final List<Host> hosts = new ArrayList<>();
         private final List<Integer> started = new ArrayList<>();

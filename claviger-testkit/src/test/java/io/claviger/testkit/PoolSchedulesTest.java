@@ -9,7 +9,7 @@ import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Command;
 import io.claviger.engine.LockView;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.test.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +59,7 @@ class PoolSchedulesTest {
 
     private static final class World {
         private final VirtualTime time = new VirtualTime();
-        private final LocalSpace space = new LocalSpace(time, 1, 42);
+        private final LocalLockSpace space = new LocalLockSpace(time, 1, 42);
         private final List<Caller> callers = new ArrayList<>();
         private final Map<String, Long> tokens = new HashMap<>();
 

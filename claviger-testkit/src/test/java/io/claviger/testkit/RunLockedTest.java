@@ -11,7 +11,7 @@ import io.claviger.LockOptions;
 import io.claviger.LossReason;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -238,7 +238,7 @@ class RunLockedTest {
     }
 
     private LockClient lateClient() {
-        LocalSpace space = locks.space;
+        LocalLockSpace space = locks.space;
         return LockClient.over(new LocalBackend(space, late::add, () -> {}));
     }
 

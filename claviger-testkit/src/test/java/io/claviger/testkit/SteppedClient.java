@@ -2,7 +2,7 @@ package io.claviger.testkit;
 
 import io.claviger.LockClient;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
@@ -12,7 +12,7 @@ final class SteppedClient {
     final LockClient client;
     private boolean dead;
 
-    SteppedClient(LocalSpace space) {
+    SteppedClient(LocalLockSpace space) {
         client = LockClient.over(new LocalBackend(space, this::later, () -> {}));
     }
 

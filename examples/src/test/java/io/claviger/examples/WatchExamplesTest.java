@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.LockClient;
 import io.claviger.kv.Value;
 import io.claviger.local.LocalBackend;
-import io.claviger.local.LocalSpace;
+import io.claviger.local.LocalLockSpace;
 import io.claviger.test.VirtualTime;
 import java.util.HashMap;
 import java.util.Map;
@@ -16,7 +16,7 @@ class WatchExamplesTest {
     @Test
     void theSettingsFollowTheRecords() {
         AtomicBoolean isShutDown = new AtomicBoolean();
-        LocalSpace space = new LocalSpace(new VirtualTime(), 1, 1);
+        LocalLockSpace space = new LocalLockSpace(new VirtualTime(), 1, 1);
         try (LockClient client = LockClient.over(new LocalBackend(space, Runnable::run, () -> {}))) {
             Map<String, Value> settings = new HashMap<>(Map.of("config/stale", Value.text("")));
             client.keyValues().put("config/old", Value.text("1"));

@@ -11,7 +11,7 @@ import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.ReadConsistency;
-import io.claviger.local.SystemTime;
+import io.claviger.local.SystemTimeSource;
 import java.time.Duration;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -50,7 +50,7 @@ public final class SdkLockTable implements DynamoLockTable {
     private final Runnable onClose;
     private final PrimaryKeyMapper keys;
     private final List<SdkPlugin> plugins;
-    private final HedgedRequestSender hedging = new HedgedRequestSender(SystemTime.INSTANCE, new DaemonThreadEventLoop());
+    private final HedgedRequestSender hedging = new HedgedRequestSender(SystemTimeSource.INSTANCE, new DaemonThreadEventLoop());
 
     /** Whether the SDK has reported that its client is closed. */
     private volatile boolean closed;

@@ -15,38 +15,38 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The watches of one client of a {@link LocalSpace}. Their state is guarded by the lock of the space. */
-final class LocalWatches {
-    private final LocalSpace space;
-    private final Set<Feed<?>> open = new LinkedHashSet<>();
+/** The watches of one client of a {@link LocalLockSpace}. Their state is guarded by the lock of the space. */
+final class LocalWatchRegistry {
+    private final LocalLockSpace space;
+    private final Set<LocalChangeFeed<?>> open = new LinkedHashSet<>();
     private boolean clientClosed;
 
-    LocalWatches(LocalSpace space) {
+    LocalWatchRegistry(LocalLockSpace space) {
         this.space = space;
     }
 
     <C> ChangeFeed<C> feed(WatchSelection selection, Function<ChangeBatch, List<C>> events) {
         return space.query(machine ->
-                new Feed<>(machine.keepChanges(ChangeLog.MAX_CHANGES, ChangeLog.MAX_BYTES), selection, events));
+                new LocalChangeFeed<>(machine.keepChanges(ChangeLog.MAX_CHANGES, ChangeLog.MAX_BYTES), selection, events));
     }
 
     /** Fails all watches, because the client is closed. */
     void close() {
         space.locked(() -> {
             clientClosed = true;
-            open.forEach(Feed::answer);
+            open.forEach(LocalChangeFeed::completePending);
         });
     }
 
-    private final class Feed<C> implements ChangeFeed<C> {
+    private final class LocalChangeFeed<C> implements ChangeFeed<C> {
         private final ChangeCursor cursor;
         private final Function<ChangeBatch, List<C>> events;
-        private @Nullable CompletableFuture<List<C>> asked;
+        private @Nullable CompletableFuture<List<C>> pending;
         private boolean closed;
 
-        Feed(ChangeLog log, WatchSelection selection, Function<ChangeBatch, List<C>> events) {
+        LocalChangeFeed(ChangeLog log, WatchSelection selection, Function<ChangeBatch, List<C>> events) {
             this.events = events;
-            this.cursor = log.open(selection, 0, () -> space.afterwards(() -> space.locked(this::answer)));
+            this.cursor = log.open(selection, 0, () -> space.runAfterUnlock(() -> space.locked(this::completePending)));
         }
 
         @Override
@@ -55,26 +55,26 @@ final class LocalWatches {
             space.locked(() -> {
                 if (!closed) {
                     open.add(this);
-                    asked = next;
-                    answer();
+                    pending = next;
+                    completePending();
                 }
             });
             return next;
         }
 
-        private void answer() {
-            CompletableFuture<List<C>> next = asked;
+        private void completePending() {
+            CompletableFuture<List<C>> next = pending;
             if (next == null) {
                 return;
             }
             Optional<ChangeBatch> batch = clientClosed ? Optional.empty() : cursor.read(name -> true);
             if (batch.isEmpty()) {
-                asked = null;
-                String why = clientClosed ? "the client is closed" : WatchSnapshotLimiter.TOO_LARGE;
-                space.afterwards(() -> next.completeExceptionally(new RejectedException(why)));
+                pending = null;
+                String reason = clientClosed ? "the client is closed" : WatchSnapshotLimiter.TOO_LARGE;
+                space.runAfterUnlock(() -> next.completeExceptionally(new RejectedException(reason)));
             } else if (!batch.get().isEmpty()) {
-                asked = null;
-                space.afterwards(() -> next.complete(events.apply(batch.get())));
+                pending = null;
+                space.runAfterUnlock(() -> next.complete(events.apply(batch.get())));
             }
         }
 
@@ -82,7 +82,7 @@ final class LocalWatches {
         public void close() {
             space.locked(() -> {
                 closed = true;
-                asked = null;
+                pending = null;
                 cursor.reset();
                 open.remove(this);
             });

@@ -15,15 +15,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An engine that the threads of one JVM share.
+ * A set of locks and records in memory, with an engine that the threads of one JVM share.
  *
  * <p>Commands are applied one at a time, under a lock. Their notifications enter a queue under the same lock, which keeps
  * them in the engine's order. Only one thread at a time delivers the notifications, without holding the lock, so an observer
  * may submit commands. The reply to a command is returned at once, and may overtake notifications in the queue.
  */
-public final class LocalSpace {
+public final class LocalLockSpace {
     /** Receives the notifications of a session. */
-    public interface Observer {
+    public interface SessionObserver {
         /**
          * Handles a notification.
          *
@@ -38,7 +38,7 @@ public final class LocalSpace {
     private final LockMachine machine;
     private final long startNanos;
     private final ReentrantLock order = new ReentrantLock();
-    private final Map<Long, Observer> observers = new ConcurrentHashMap<>();
+    private final Map<Long, SessionObserver> observers = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<Runnable> undelivered = new ConcurrentLinkedQueue<>();
     private final AtomicInteger deliveries = new AtomicInteger();
 
@@ -55,7 +55,7 @@ public final class LocalSpace {
      * @param start the number from which indices and tokens count up
      * @param hashSeed a secret number, see {@link LockMachine#LockMachine(long, long)}
      */
-    public LocalSpace(TimeSource time, long start, long hashSeed) {
+    public LocalLockSpace(TimeSource time, long start, long hashSeed) {
         this.time = time;
         this.machine = new LockMachine(start, hashSeed);
         this.startNanos = time.nanoTime();
@@ -75,7 +75,7 @@ public final class LocalSpace {
             List<Event> events = machine.apply(machine.lastIndex() + 1, appliedNanos - startNanos, command);
             reply = (Event.Reply) events.get(0);
             for (Event event : events.subList(1, events.size())) {
-                afterwards(() -> tell((Event.Notice) event, appliedNanos));
+                runAfterUnlock(() -> notifyObserver((Event.Notice) event, appliedNanos));
             }
             scheduleTick();
         } finally {
@@ -88,12 +88,12 @@ public final class LocalSpace {
     /**
      * Registers the observer of a session. It gets the notifications in order, from one thread at a time, and must not block.
      */
-    public void host(long session, Observer observer) {
+    public void addObserver(long session, SessionObserver observer) {
         observers.put(session, observer);
     }
 
     /** Removes the observer of a session. */
-    public void leave(long session) {
+    public void removeObserver(long session) {
         observers.remove(session);
     }
 
@@ -101,11 +101,11 @@ public final class LocalSpace {
      * Runs a query on the engine, after everything that has expired has ended. The query must not keep a reference to
      * the engine.
      */
-    public <T> T query(Function<LockMachine, T> question) {
+    public <T> T query(Function<LockMachine, T> query) {
         submit(new Command.Tick());
         order.lock();
         try {
-            return question.apply(machine);
+            return query.apply(machine);
         } finally {
             order.unlock();
         }
@@ -133,12 +133,12 @@ public final class LocalSpace {
     }
 
     /** Queues an action like a notification. The caller holds the lock, and the action runs without it. */
-    void afterwards(Runnable action) {
+    void runAfterUnlock(Runnable action) {
         undelivered.add(action);
     }
 
-    private void tell(Event.Notice notice, long appliedNanos) {
-        Observer observer = observers.get(notice.session());
+    private void notifyObserver(Event.Notice notice, long appliedNanos) {
+        SessionObserver observer = observers.get(notice.session());
         if (observer != null) {
             observer.observe(notice, appliedNanos);
         }

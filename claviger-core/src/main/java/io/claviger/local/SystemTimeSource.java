@@ -6,13 +6,13 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /** The clock of the JVM, with one daemon thread for the timers of all clients. */
-public final class SystemTime implements TimeSource {
+public final class SystemTimeSource implements TimeSource {
     /** The only instance. A single thread is enough, because timers never block. */
-    public static final SystemTime INSTANCE = new SystemTime();
+    public static final SystemTimeSource INSTANCE = new SystemTimeSource();
 
     private final ScheduledThreadPoolExecutor timers;
 
-    private SystemTime() {
+    private SystemTimeSource() {
         timers = new ScheduledThreadPoolExecutor(1, task -> {
             Thread thread = new Thread(task, "claviger-timer");
             thread.setDaemon(true);

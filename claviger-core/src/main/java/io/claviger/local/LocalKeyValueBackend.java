@@ -23,15 +23,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** The key-value store of one client of a {@link LocalSpace}. */
-final class LocalKeyValues implements KeyValueBackend {
+/** The key-value store of one client of a {@link LocalLockSpace}. */
+final class LocalKeyValueBackend implements KeyValueBackend {
     /** The maximum size of the records on a page: 1 MiB. It limits the memory that a listing needs. */
-    private static final long PAGE_BYTES = 1024 * 1024;
+    private static final long MAX_PAGE_BYTES = 1024 * 1024;
 
     private final LocalBackend backend;
-    private final LocalSpace space;
+    private final LocalLockSpace space;
 
-    LocalKeyValues(LocalBackend backend, LocalSpace space) {
+    LocalKeyValueBackend(LocalBackend backend, LocalLockSpace space) {
         this.backend = backend;
         this.space = space;
     }
@@ -39,18 +39,18 @@ final class LocalKeyValues implements KeyValueBackend {
     @Override
     public CompletableFuture<Optional<Entry>> put(PutRequest request) {
         return LocalBackend.completed(() -> {
-            Optional<Duration> life = request.options().timeToLive();
+            Optional<Duration> timeToLive = request.options().timeToLive();
             Event.Reply reply = backend.submit(new Command.PutRecord(
                     backend.origin(),
                     request.key(),
                     Bytes.copyOf(request.value().asBytes()),
-                    life.map(Duration::toNanos).orElse(0L),
+                    timeToLive.map(Duration::toNanos).orElse(0L),
                     expected(request.expectedVersion()),
                     guard(request.guard())));
             if (reply instanceof Event.RecordPut put) {
-                return Optional.of(new Entry(request.key(), request.value(), put.version(), life));
+                return Optional.of(new Entry(request.key(), request.value(), put.version(), timeToLive));
             }
-            refuse(reply, request.key(), request.guard());
+            throwIfRejected(reply, request.key(), request.guard());
             return Optional.empty();
         });
     }
@@ -63,7 +63,7 @@ final class LocalKeyValues implements KeyValueBackend {
             if (reply instanceof Event.RecordDeleted deleted) {
                 return deleted.version() != 0;
             }
-            refuse(reply, request.key(), request.guard());
+            throwIfRejected(reply, request.key(), request.guard());
             return false;
         });
     }
@@ -81,7 +81,7 @@ final class LocalKeyValues implements KeyValueBackend {
         return LocalBackend.completed(() -> {
             backend.requireOpen();
             return space.query(machine -> {
-                List<RecordView> records = machine.records(prefix, options.after(), options.limit(), PAGE_BYTES);
+                List<RecordView> records = machine.records(prefix, options.after(), options.limit(), MAX_PAGE_BYTES);
                 Optional<String> last = Optional.of(records)
                         .filter(read -> !read.isEmpty())
                         .map(read -> read.get(read.size() - 1).key())
@@ -100,8 +100,8 @@ final class LocalKeyValues implements KeyValueBackend {
                 condition -> new RecordWriteGuard(condition.name(), condition.token().value()));
     }
 
-    /** Throws an exception if the write was refused. A version mismatch is an expected answer and does not throw. */
-    private static void refuse(Event.Reply reply, String key, Optional<WriteGuard> guard) {
+    /** Throws an exception if the write was rejected. A version mismatch is an expected reply and does not throw. */
+    private static void throwIfRejected(Event.Reply reply, String key, Optional<WriteGuard> guard) {
         if (reply instanceof Event.Rejected rejected) {
             if (rejected.reason() == Rejection.NOT_HOLDING) {
                 throw guard.orElseThrow().refused(key);
