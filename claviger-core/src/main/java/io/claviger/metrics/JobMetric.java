@@ -27,14 +27,14 @@ public enum JobMetric {
     public static final String LABEL = "name";
 
     /** The gauges that count the jobs without gauges of their own. */
-    public enum Total {
-        OMITTED("claviger.jobs.omitted", "Periodic jobs without metrics, beyond the first " + JobGauges.PLACES),
+    public enum OmittedJobsMetric {
+        OMITTED("claviger.jobs.omitted", "Periodic jobs without metrics, beyond the first " + JobGaugeSelector.MAX_SLOTS),
         OMITTED_TROUBLED("claviger.jobs.omitted.troubled", "Overdue and failed jobs without metrics");
 
         private final String meter;
         private final String description;
 
-        Total(String meter, String description) {
+        OmittedJobsMetric(String meter, String description) {
             this.meter = meter;
             this.description = description;
         }
@@ -50,7 +50,7 @@ public enum JobMetric {
         }
 
         /** Returns the value for a selection of jobs. */
-        public double of(JobGauges.Selection jobs) {
+        public double of(JobGaugeSelector.SelectedJobs jobs) {
             return this == OMITTED ? jobs.omitted() : jobs.omittedTroubled();
         }
     }

@@ -1,7 +1,7 @@
 package io.claviger.micrometer;
 
 import io.claviger.LockClient;
-import io.claviger.metrics.JobGauges;
+import io.claviger.metrics.JobGaugeSelector;
 import io.claviger.metrics.JobMetric;
 import io.claviger.once.JobRuns;
 import io.micrometer.core.instrument.Gauge;
@@ -43,8 +43,8 @@ public final class JobMetrics implements MeterBinder, AutoCloseable {
         thread.setDaemon(true);
         return thread;
     });
-    private volatile Map<String, JobGauges.Row> jobs = Map.of();
-    private volatile Optional<JobGauges.Selection> selection = Optional.empty();
+    private volatile Map<String, JobGaugeSelector.JobGaugeValues> jobs = Map.of();
+    private volatile Optional<JobGaugeSelector.SelectedJobs> selection = Optional.empty();
 
     /** Creates the metrics of a client's jobs, with the default interval. */
     public JobMetrics(LockClient client) {
@@ -76,7 +76,7 @@ public final class JobMetrics implements MeterBinder, AutoCloseable {
                             .register(registry),
                     metric);
         }
-        for (JobMetric.Total total : JobMetric.Total.values()) {
+        for (JobMetric.OmittedJobsMetric total : JobMetric.OmittedJobsMetric.values()) {
             Gauge.builder(total.meter(), () -> selection.map(total::of).orElse(Double.NaN))
                     .description(total.description())
                     .register(registry);
@@ -90,8 +90,8 @@ public final class JobMetrics implements MeterBinder, AutoCloseable {
 
     private void read() {
         try {
-            JobGauges.Selection found = JobGauges.of(runs.check(Instant.now()));
-            jobs = found.rows().stream().collect(Collectors.toMap(JobGauges.Row::name, job -> job));
+            JobGaugeSelector.SelectedJobs found = JobGaugeSelector.of(runs.check(Instant.now()));
+            jobs = found.rows().stream().collect(Collectors.toMap(JobGaugeSelector.JobGaugeValues::name, job -> job));
             gauges.forEach((gauge, metric) -> gauge.register(jobs.keySet().stream()
                     .<MultiGauge.Row<?>>map(
                             name -> MultiGauge.Row.of(Tags.of(JobMetric.LABEL, name), () -> value(metric, name)))
@@ -107,7 +107,7 @@ public final class JobMetrics implements MeterBinder, AutoCloseable {
     }
 
     private double value(JobMetric metric, String name) {
-        JobGauges.Row job = jobs.get(name);
+        JobGaugeSelector.JobGaugeValues job = jobs.get(name);
         return job == null || reader.isShutdown() ? Double.NaN : job.value(metric);
     }
 

@@ -1,6 +1,6 @@
 package io.claviger.cli.once;
 
-import io.claviger.metrics.JobGauges;
+import io.claviger.metrics.JobGaugeSelector;
 import io.claviger.metrics.JobMetric;
 import io.claviger.once.JobStatus;
 import java.io.PrintWriter;
@@ -12,14 +12,14 @@ final class JobMetricsPrinter {
 
     /** @param missing the names without a run, which count as overdue */
     static void print(PrintWriter out, List<JobStatus> jobs, List<String> missing) {
-        JobGauges.Selection listed = JobGauges.of(jobs);
+        JobGaugeSelector.SelectedJobs listed = JobGaugeSelector.of(jobs);
         for (JobMetric metric : JobMetric.values()) {
             String name = header(out, metric.meter(), metric.description());
             listed.rows().forEach(job -> sample(out, name + label(job.name()), job.value(metric)));
             missing.forEach(
-                    job -> sample(out, name + label(JobGauges.label(job)), metric == JobMetric.OVERDUE ? 1 : 0));
+                    job -> sample(out, name + label(JobGaugeSelector.label(job)), metric == JobMetric.OVERDUE ? 1 : 0));
         }
-        for (JobMetric.Total total : JobMetric.Total.values()) {
+        for (JobMetric.OmittedJobsMetric total : JobMetric.OmittedJobsMetric.values()) {
             sample(out, header(out, total.meter(), total.description()), total.of(listed));
         }
     }

@@ -1,7 +1,7 @@
 package io.claviger.server.admin;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.metrics.JobGauges;
+import io.claviger.metrics.JobGaugeSelector;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -23,10 +23,10 @@ final class LatestJobs {
     private static final Logger log = LoggerFactory.getLogger(LatestJobs.class);
 
     /** The result of a scan. */
-    record Figures(JobGauges.Selection jobs, int standBys) {
+    record Figures(JobGaugeSelector.SelectedJobs jobs, int standBys) {
         static Figures read(RecordScan records) {
             boolean hasWaiters = records.engine().query(LockMachine::waiterCount) > 0;
-            JobGauges gauges = new JobGauges();
+            JobGaugeSelector gauges = new JobGaugeSelector();
             JobScan.Scope scope = hasWaiters ? JobScan.Scope.WATCHED_WITH_STAND_BYS : JobScan.Scope.WATCHED;
             JobScan scan = new JobScan(records, scope, gauges::add).read("");
             gauges.addUnknown(scan.leftOut());

@@ -1,7 +1,7 @@
 package io.claviger.server.admin;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.metrics.JobGauges;
+import io.claviger.metrics.JobGaugeSelector;
 import io.claviger.metrics.JobMetric;
 import io.claviger.server.metrics.LockMeters;
 import io.claviger.server.net.Front;
@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The metrics of a server as text for Prometheus. It names the periodic jobs that {@link JobGauges} selects and no other
+ * The metrics of a server as text for Prometheus. It names the periodic jobs that {@link JobGaugeSelector} selects and no other
  * locks, so its length is limited. Thread-safe.
  */
 public final class PrometheusPage {
@@ -68,7 +68,7 @@ public final class PrometheusPage {
         for (JobMetric metric : JobMetric.values()) {
             registry.getPrometheusRegistry().register((Collector) () -> snapshot(metric));
         }
-        for (JobMetric.Total total : JobMetric.Total.values()) {
+        for (JobMetric.OmittedJobsMetric total : JobMetric.OmittedJobsMetric.values()) {
             scanned(total.meter(), total.description(), found -> total.of(found.jobs()));
         }
         scanned(
@@ -131,7 +131,7 @@ public final class PrometheusPage {
     private GaugeSnapshot snapshot(JobMetric metric) {
         GaugeSnapshot.Builder gauge =
                 GaugeSnapshot.builder().name(metric.meter().replace('.', '_')).help(metric.description());
-        for (JobGauges.Row job : jobs.map(found -> found.jobs().rows()).orElse(List.of())) {
+        for (JobGaugeSelector.JobGaugeValues job : jobs.map(found -> found.jobs().rows()).orElse(List.of())) {
             gauge.dataPoint(GaugeSnapshot.GaugeDataPointSnapshot.builder()
                     .labels(Labels.of(JobMetric.LABEL, job.name()))
                     .value(job.value(metric))

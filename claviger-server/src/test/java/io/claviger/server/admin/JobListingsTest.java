@@ -12,7 +12,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.internal.CandidateActorNames;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.metrics.JobGauges;
+import io.claviger.metrics.JobGaugeSelector;
 import io.claviger.metrics.JobMetric;
 import io.claviger.server.access.Caller;
 import java.nio.charset.StandardCharsets;
@@ -116,13 +116,13 @@ class JobListingsTest {
     }
 
     private List<String> listed() {
-        return figures().jobs().rows().stream().map(JobGauges.Row::name).toList();
+        return figures().jobs().rows().stream().map(JobGaugeSelector.JobGaugeValues::name).toList();
     }
 
     private List<String> with(JobMetric metric) {
         return figures().jobs().rows().stream()
                 .filter(row -> row.value(metric) == 1)
-                .map(JobGauges.Row::name)
+                .map(JobGaugeSelector.JobGaugeValues::name)
                 .toList();
     }
 
@@ -143,8 +143,8 @@ class JobListingsTest {
         putRun(other + "report", "succeeded");
         assertThat(listed()).hasSize(1_001).contains(other + "backup", other + "backup-late", other + "report");
         assertThat(figures().jobs())
-                .returns(1_002, JobGauges.Selection::omitted)
-                .returns(1_002, JobGauges.Selection::omittedTroubled);
+                .returns(1_002, JobGaugeSelector.SelectedJobs::omitted)
+                .returns(1_002, JobGaugeSelector.SelectedJobs::omittedTroubled);
     }
 
     @Test
@@ -154,7 +154,7 @@ class JobListingsTest {
         List<String> listed = listed();
         assertThat(listed).contains("beta/backup").hasSizeGreaterThan(40);
         assertThat(String.join("", listed).getBytes(StandardCharsets.UTF_8))
-                .hasSizeLessThanOrEqualTo(JobGauges.PLACES * JobGauges.PLACE_BYTES);
+                .hasSizeLessThanOrEqualTo(JobGaugeSelector.MAX_SLOTS * JobGaugeSelector.SLOT_BYTES);
     }
 
     @Test

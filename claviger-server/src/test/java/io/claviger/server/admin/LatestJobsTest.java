@@ -2,7 +2,7 @@ package io.claviger.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.metrics.JobGauges;
+import io.claviger.metrics.JobGaugeSelector;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +20,7 @@ class LatestJobsTest {
 
     @Test
     void O14_aScrapeOutlastsASlowOrFailedScan_andStartsNoSecondOne() {
-        LatestJobs.Figures found = new LatestJobs.Figures(JobGauges.of(List.of()), 0);
+        LatestJobs.Figures found = new LatestJobs.Figures(JobGaugeSelector.of(List.of()), 0);
         CompletableFuture<LatestJobs.Figures> slow = new CompletableFuture<>();
         assertThat(scrape(slow)).isEmpty();
         assertThat(scrape(CompletableFuture.completedFuture(found))).isEmpty();
