@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  * <p>Thread-safe.
  */
 public final class JobMetrics implements MeterBinder, AutoCloseable {
-    /** The default pause between two readings: one minute. */
+    /** The default interval between two readings: one minute. */
     public static final Duration DEFAULT_INTERVAL = Duration.ofMinutes(1);
 
     private static final System.Logger LOG = System.getLogger(JobMetrics.class.getName());
@@ -54,7 +54,7 @@ public final class JobMetrics implements MeterBinder, AutoCloseable {
     /**
      * Creates the metrics of a client's jobs.
      *
-     * @param interval the pause between two readings. Each one lists the records of all runs
+     * @param interval the time between two readings. Each one lists the records of all runs
      * @throws IllegalArgumentException if the interval is shorter than a millisecond
      * @throws UnsupportedOperationException if the backend has no records
      */

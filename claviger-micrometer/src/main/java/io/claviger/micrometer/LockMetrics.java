@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@code docs/reference/metrics.md} lists the meters. Their number does not depend on the number of locks.
  */
 public final class LockMetrics implements LockListener {
-    private static final Duration FOR_EVER = Duration.ofNanos(Long.MAX_VALUE);
+    private static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);
 
     private final MeterRegistry registry;
     private final Predicate<String> named;
@@ -69,10 +69,10 @@ public final class LockMetrics implements LockListener {
     /** Registers one gauge for each kind of lock. */
     private Map<String, AtomicInteger> gauges(String name) {
         Map<String, AtomicInteger> numbers = new HashMap<>();
-        for (String kind : Tagging.KINDS) {
+        for (String kind : LockMetricTags.KINDS) {
             AtomicInteger number = new AtomicInteger();
             Gauge.builder(name, number, AtomicInteger::get)
-                    .tag(Tagging.KIND, kind)
+                    .tag(LockMetricTags.KIND, kind)
                     .register(registry);
             numbers.put(kind, number);
         }
@@ -81,26 +81,26 @@ public final class LockMetrics implements LockListener {
 
     private double shortestValiditySeconds() {
         Duration shortest =
-                held.stream().map(Lease::validity).min(Duration::compareTo).orElse(FOR_EVER);
-        return shortest.equals(FOR_EVER) ? Double.NaN : shortest.toNanos() / 1e9;
+                held.stream().map(Lease::validity).min(Duration::compareTo).orElse(FOREVER);
+        return shortest.equals(FOREVER) ? Double.NaN : shortest.toNanos() / 1e9;
     }
 
     @Override
     public Use requested(AcquireRequest request) {
-        return new MeasuredUse(request);
+        return new MeteredLockUse(request);
     }
 
-    private final class MeasuredUse implements Use {
+    private final class MeteredLockUse implements Use {
         private final AcquireRequest request;
         private final String kind;
         private final Tags tags;
         private Timer.Sample sample = Timer.start(registry);
         private @Nullable Lease lease;
 
-        MeasuredUse(AcquireRequest request) {
+        MeteredLockUse(AcquireRequest request) {
             this.request = request;
-            this.kind = Tagging.kind(request);
-            Tags ofKind = Tags.of(Tagging.KIND, kind);
+            this.kind = LockMetricTags.kind(request);
+            Tags ofKind = Tags.of(LockMetricTags.KIND, kind);
             this.tags =
                     withNames ? ofKind.and("lock.name", named.test(request.name()) ? request.name() : "other") : ofKind;
             number(waiting).incrementAndGet();
@@ -117,7 +117,7 @@ public final class LockMetrics implements LockListener {
 
         @Override
         public void granted(Lease granted) {
-            answered(Tagging.GRANTED);
+            waitEnded(LockMetricTags.GRANTED);
             sample = Timer.start(registry);
             lease = granted;
             held.add(granted);
@@ -126,27 +126,27 @@ public final class LockMetrics implements LockListener {
 
         @Override
         public void notGranted() {
-            answered(Tagging.notGranted(request));
+            waitEnded(LockMetricTags.notGranted(request));
         }
 
         @Override
         public void failed(Throwable failure) {
-            answered(Tagging.failed(failure));
+            waitEnded(LockMetricTags.failed(failure));
         }
 
-        private void answered(String outcome) {
+        private void waitEnded(String outcome) {
             number(waiting).decrementAndGet();
-            sample.stop(registry.timer("claviger.lock.acquire", tagsWith(Tagging.OUTCOME, outcome)));
+            sample.stop(registry.timer("claviger.lock.acquire", tagsWith(LockMetricTags.OUTCOME, outcome)));
         }
 
         @Override
         public void released() {
-            ended(Tagging.RELEASED);
+            ended(LockMetricTags.RELEASED);
         }
 
         @Override
         public void lost(LossReason reason) {
-            ended(Tagging.LOST);
+            ended(LockMetricTags.LOST);
             registry.counter(
                             "claviger.lock.lost",
                             tagsWith("reason", reason.name().toLowerCase(Locale.ROOT)))
@@ -156,7 +156,7 @@ public final class LockMetrics implements LockListener {
         private void ended(String outcome) {
             held.remove(Objects.requireNonNull(lease));
             number(active).decrementAndGet();
-            sample.stop(registry.timer("claviger.lock.held", tagsWith(Tagging.OUTCOME, outcome)));
+            sample.stop(registry.timer("claviger.lock.held", tagsWith(LockMetricTags.OUTCOME, outcome)));
         }
     }
 }

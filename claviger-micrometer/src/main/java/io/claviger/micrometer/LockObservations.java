@@ -32,44 +32,44 @@ public final class LockObservations implements LockListener {
         Observation observation = Observation.createNotStarted("claviger.lock.use", registry)
                 // Micrometer 1.10.0 sets the parent only when a scope is opened.
                 .parentObservation(registry.getCurrentObservation())
-                .lowCardinalityKeyValue(Tagging.KIND, Tagging.kind(request))
+                .lowCardinalityKeyValue(LockMetricTags.KIND, LockMetricTags.kind(request))
                 .highCardinalityKeyValue("lock.name", request.name())
                 .start();
-        return new ObservedUse(request, observation);
+        return new TracedLockUse(request, observation);
     }
 
-    private record ObservedUse(AcquireRequest request, Observation observation) implements Use {
+    private record TracedLockUse(AcquireRequest request, Observation observation) implements Use {
         @Override
         public void granted(Lease lease) {
             observation
                     .highCardinalityKeyValue("lock.token", lease.token().toString())
-                    .event(Observation.Event.of(Tagging.GRANTED));
+                    .event(Observation.Event.of(LockMetricTags.GRANTED));
         }
 
         @Override
         public void notGranted() {
-            end(Tagging.notGranted(request));
+            end(LockMetricTags.notGranted(request));
         }
 
         @Override
         public void failed(Throwable failure) {
             observation.error(failure);
-            end(Tagging.failed(failure));
+            end(LockMetricTags.failed(failure));
         }
 
         @Override
         public void released() {
-            end(Tagging.RELEASED);
+            end(LockMetricTags.RELEASED);
         }
 
         @Override
         public void lost(LossReason reason) {
             observation.error(new LeaseLostException(request.name(), reason));
-            end(Tagging.LOST);
+            end(LockMetricTags.LOST);
         }
 
         private void end(String outcome) {
-            observation.lowCardinalityKeyValue(Tagging.OUTCOME, outcome).stop();
+            observation.lowCardinalityKeyValue(LockMetricTags.OUTCOME, outcome).stop();
         }
     }
 }

@@ -28,13 +28,13 @@ class MetricsPageTest {
             measured.add(id.getName() + " is a " + id.getType().name().toLowerCase(Locale.ROOT));
             for (Tag tag : id.getTags()) {
                 measured.add(id.getName() + " has " + tag.getKey());
-                if (tag.getKey().equals(Tagging.OUTCOME)) {
+                if (tag.getKey().equals(LockMetricTags.OUTCOME)) {
                     measured.add(id.getName() + " ends " + tag.getValue());
                 }
             }
         }
         for (Throwable failure : List.of(new DeadlockException("a", List.of()), new IllegalStateException())) {
-            measured.add("claviger.lock.acquire ends " + Tagging.failed(failure));
+            measured.add("claviger.lock.acquire ends " + LockMetricTags.failed(failure));
         }
 
         String page = Files.readString(Path.of("../docs/reference/metrics.md"));
@@ -49,7 +49,7 @@ class MetricsPageTest {
                             .forEach(outcome -> described.add(row.group(1) + " ends " + outcome));
                 });
         assertThat(described).containsExactlyElementsOf(measured);
-        assertThat(words("`kind` is (.*)\\.", page)).isEqualTo(Tagging.KINDS);
+        assertThat(words("`kind` is (.*)\\.", page)).isEqualTo(LockMetricTags.KINDS);
     }
 
     private static List<Meter> meters() throws InterruptedException {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 
 /** The values of the tags that metrics and traces share. */
-final class Tagging {
+final class LockMetricTags {
     static final String KIND = "kind";
     static final String OUTCOME = "outcome";
     static final String GRANTED = "granted";
@@ -15,7 +15,7 @@ final class Tagging {
 
     static final List<String> KINDS = List.of("lock", "semaphore", "read", "write");
 
-    private Tagging() {}
+    private LockMetricTags() {}
 
     static String kind(AcquireRequest request) {
         return switch (request.capacity()) {
