@@ -207,12 +207,12 @@
                 <include>io/claviger/tls/BadSecurityFileException.java</include>
               </sourceFileIncludes>
               <sourceFileExcludes>
-                <exclude>io/claviger/once/JobHistory.java</exclude>
-                <exclude>io/claviger/once/JobStart.java</exclude>
-                <exclude>io/claviger/once/JobSurvey.java</exclude>
-                <exclude>io/claviger/once/Outage.java</exclude>
-                <exclude>io/claviger/once/RunRecord.java</exclude>
-                <exclude>io/claviger/once/Timetable.java</exclude>
+                <exclude>io/claviger/once/JobStatusEvaluator.java</exclude>
+                <exclude>io/claviger/once/JobStartRecorder.java</exclude>
+                <exclude>io/claviger/once/JobRecordGrouper.java</exclude>
+                <exclude>io/claviger/once/OutageRetryPolicy.java</exclude>
+                <exclude>io/claviger/once/JobRunRecord.java</exclude>
+                <exclude>io/claviger/once/CronTimetable.java</exclude>
                 <exclude>io/claviger/client/RemoteBackendProvider.java</exclude>
                 <exclude>io/claviger/client/CommandExit.java</exclude>
                 <exclude>io/claviger/client/Connector.java</exclude>

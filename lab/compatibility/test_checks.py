@@ -37,7 +37,7 @@ JAVA = [
     ("ElementWithDefault", "@interface X {}", "@interface X { int a() default 1; }", None),
     ("ConstructorKept", "record X(int a) {}", "record X(int a, int b) { public X(int a) { this(a, 0); } }", None),
     ("engine.Internal", "class X { public void a() {} }", "class X {}", None),
-    ("once.JobHistory", "class X { public void a() {} }", "class X {}", None),
+    ("once.JobStatusEvaluator", "class X { public void a() {} }", "class X {}", None),
     ("server.Unlisted", "class X { public void a() {} }", "class X {}", None),
     ("server.ServerConfig", "class X { public void a() {} }", "class X {}", "method removed"),
 ]

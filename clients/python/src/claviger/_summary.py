@@ -1,4 +1,4 @@
-"""The summary of a periodic job: its newest run and its last success, as `io.claviger.once.JobHistory` reads them."""
+"""The summary of a periodic job: its newest run and its last success, as `io.claviger.once.JobStatusEvaluator` reads them."""
 
 from __future__ import annotations
 

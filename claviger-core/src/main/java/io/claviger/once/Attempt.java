@@ -27,43 +27,43 @@ import java.util.function.Function;
  */
 public final class Attempt implements Once.Turn {
     /**
-     * How long the write of a success is repeated while the lock is held, for example on a full disk: one minute.
+     * How long the write of a success is retried while the lock is held, for example on a full disk: one minute.
      * Without that write, the job would run again.
      */
     public static final Duration RECORDING_TIME = Duration.ofMinutes(1);
 
-    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     /**
      * Where an attempt is recorded.
      *
      * @param previous the value that its record has replaced
-     * @param notStarted lets a later call of the same job take the attempt back
+     * @param notStarted lets a later call of the same job undo the attempt
      */
-    record Records(
+    record RecordingContext(
             KeyValueStore guarded,
             PutOptions retention,
             Optional<Value> previous,
-            SummaryWriter summary,
+            JobSummaryWriter summary,
             Runnable notStarted) {}
 
     private final LockBackend backend;
     private final Lease lease;
     private final JobRun run;
-    private final RunRecord record;
+    private final JobRunRecord record;
 
     /** Empty for an extra run after a success. */
-    private final Optional<Records> records;
+    private final Optional<RecordingContext> context;
 
     private final long startNanos;
     private final AtomicReference<CompletableFuture<Void>> end = new AtomicReference<>();
 
-    Attempt(LockBackend backend, Lease lease, RunRecord record, Optional<Records> records) {
+    Attempt(LockBackend backend, Lease lease, JobRunRecord record, Optional<RecordingContext> context) {
         this.backend = backend;
         this.lease = lease;
         this.run = record.run();
         this.record = record;
-        this.records = records;
+        this.context = context;
         this.startNanos = backend.time().nanoTime();
     }
 
@@ -113,12 +113,12 @@ public final class Attempt implements Once.Turn {
 
     /** Records that the job has not started at all, so that this attempt does not count (SPEC O3). */
     public CompletableFuture<Void> notStarted() {
-        return endOnce(to -> {
-            to.notStarted().run();
-            return (to.previous().isPresent()
-                            ? write(to, to.previous().get())
-                            : to.guarded().deleteAsync(run.recordKey()).thenAccept(deleted -> {}))
-                    .thenCompose(undone -> to.summary().restore());
+        return endOnce(context -> {
+            context.notStarted().run();
+            return (context.previous().isPresent()
+                            ? write(context, context.previous().get())
+                            : context.guarded().deleteAsync(run.recordKey()).thenAccept(deleted -> {}))
+                    .thenCompose(undone -> context.summary().restore());
         });
     }
 
@@ -129,18 +129,18 @@ public final class Attempt implements Once.Turn {
 
     private CompletableFuture<Void> ended(JobRun.State state, OptionalInt status, Optional<Value> result) {
         long now = backend.time().nanoTime();
-        RunRecord ended =
+        JobRunRecord ended =
                 record.endedAs(run.ended(state, Optional.of(Duration.ofNanos(now - startNanos)), status, result));
         Value value = Value.text(ended.encoded());
-        // A failure needs no second try: the next caller treats a missing report in the same way.
-        return endOnce(to -> (state == JobRun.State.SUCCEEDED
-                        ? writeUntil(to, value, now + RECORDING_TIME.toNanos())
-                        : write(to, value))
-                .thenCompose(written -> to.summary().end(ended)));
+        // A failure needs no retry: the next caller treats a missing report in the same way.
+        return endOnce(context -> (state == JobRun.State.SUCCEEDED
+                        ? writeUntil(context, value, now + RECORDING_TIME.toNanos())
+                        : write(context, value))
+                .thenCompose(written -> context.summary().end(ended)));
     }
 
-    private CompletableFuture<Void> endOnce(Function<Records, CompletableFuture<Void>> writing) {
-        if (records.isEmpty()) {
+    private CompletableFuture<Void> endOnce(Function<RecordingContext, CompletableFuture<Void>> writing) {
+        if (context.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Void> mine = new CompletableFuture<>();
@@ -148,7 +148,7 @@ public final class Attempt implements Once.Turn {
         if (first != null) {
             return first.copy();
         }
-        CompletableFuture.completedFuture(records.get()).thenCompose(writing).whenComplete((done, failure) -> {
+        CompletableFuture.completedFuture(context.get()).thenCompose(writing).whenComplete((done, failure) -> {
             if (failure == null) {
                 mine.complete(null);
             } else {
@@ -158,11 +158,11 @@ public final class Attempt implements Once.Turn {
         return mine.copy();
     }
 
-    private CompletableFuture<Void> writeUntil(Records to, Value ended, long deadlineNanos) {
-        return write(to, ended).exceptionallyCompose(failure -> {
+    private CompletableFuture<Void> writeUntil(RecordingContext context, Value ended, long deadlineNanos) {
+        return write(context, ended).exceptionallyCompose(failure -> {
             Throwable cause = UserCallbacks.cause(failure);
-            boolean mayPass = cause instanceof ClavigerException && !(cause instanceof NotHoldingException);
-            if (!mayPass
+            boolean isTransient = cause instanceof ClavigerException && !(cause instanceof NotHoldingException);
+            if (!isTransient
                     || !TimeLimitedLease.unwrap(lease).isValid()
                     || backend.time().nanoTime() - deadlineNanos >= 0) {
                 return CompletableFuture.failedFuture(cause);
@@ -171,12 +171,12 @@ public final class Attempt implements Once.Turn {
             backend.time()
                     .schedule(
                             () -> UserCallbacks.run(backend.executor(), () -> paused.complete(null)),
-                            RETRY_PAUSE.toNanos());
-            return paused.thenCompose(later -> writeUntil(to, ended, deadlineNanos));
+                            RETRY_INTERVAL.toNanos());
+            return paused.thenCompose(later -> writeUntil(context, ended, deadlineNanos));
         });
     }
 
-    private CompletableFuture<Void> write(Records to, Value state) {
-        return to.guarded().putAsync(run.recordKey(), state, to.retention()).thenAccept(written -> {});
+    private CompletableFuture<Void> write(RecordingContext context, Value state) {
+        return context.guarded().putAsync(run.recordKey(), state, context.retention()).thenAccept(written -> {});
     }
 }

@@ -29,10 +29,10 @@ public enum CalendarPeriod {
     /** The shortest time for which the record of a period is kept: 35 days. */
     public static final Duration MIN_RETENTION = Duration.ofDays(35);
 
-    private final Duration longest;
+    private final Duration maxLength;
 
-    CalendarPeriod(Duration longest) {
-        this.longest = longest;
+    CalendarPeriod(Duration maxLength) {
+        this.maxLength = maxLength;
     }
 
     /**
@@ -66,7 +66,7 @@ public enum CalendarPeriod {
 
     /** Returns how long the record of a run is kept after its last write: two periods, and 35 days at least. */
     public Duration retention() {
-        Duration two = longest.multipliedBy(2);
+        Duration two = maxLength.multipliedBy(2);
         return two.compareTo(MIN_RETENTION) > 0 ? two : MIN_RETENTION;
     }
 
@@ -88,7 +88,7 @@ public enum CalendarPeriod {
         };
     }
 
-    /** Returns the local start of the period with a key; empty if it is no key of this kind. */
+    /** Returns the local start of the period with a key; empty if it is not a key of this kind. */
     Optional<LocalDateTime> startOf(String key) {
         try {
             return Optional.ofNullable(

@@ -18,7 +18,7 @@ import java.util.OptionalInt;
  * @param key the key of the run, such as a version or a day
  * @param state the state of the last attempt
  * @param attempts the number of attempts so far
- * @param host the host of the last attempt, cut after 255 characters
+ * @param host the host of the last attempt, truncated after 255 characters
  * @param token the fencing token of the last attempt; 0 on a table that is used without tokens
  * @param started the start of the last attempt, by the clock of its host
  * @param duration the length of the last attempt; empty if it has not reported its end
@@ -49,14 +49,14 @@ public record JobRun(
         /** The attempt has lost its lock without reporting its end, for example because its host died. */
         ABANDONED;
 
-        /** Returns the name in lower case, as people and records have it. */
+        /** Returns the name in lower case, as it is displayed and stored. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
     /**
-     * Reads a record. A record cannot say that its attempt was abandoned; see {@link #abandoned()}.
+     * Reads a record. A record cannot show that its attempt was abandoned; see {@link #abandoned()}.
      *
      * @return the run; empty if the record is not that of a run, or has a newer format
      */
@@ -64,7 +64,7 @@ public record JobRun(
         try {
             return JobAndPoolNames.ofOnceRecord(record.key())
                     .map(parts -> of(parts, UrlEncodedFields.read(record.value().asBytes(), FORMAT)));
-        } catch (IllegalArgumentException | ArithmeticException foreign) {
+        } catch (IllegalArgumentException | ArithmeticException unreadable) {
             return Optional.empty();
         }
     }
@@ -79,10 +79,10 @@ public record JobRun(
                 parts.part(),
                 State.valueOf(fields.text("state").toUpperCase(Locale.ROOT)),
                 attempts,
-                StoredFields.text(fields, "host"),
+                JobRecordFields.text(fields, "host"),
                 fields.number("token"),
-                StoredFields.nearestTime(fields.number("started_ms")),
-                fields.optional("duration_ms").map(StoredFields::nearestDuration),
+                JobRecordFields.nearestTime(fields.number("started_ms")),
+                fields.optional("duration_ms").map(JobRecordFields::nearestDuration),
                 fields.optional("status").stream().mapToInt(Integer::parseInt).findFirst(),
                 fields.optional("result").map(JobRun::result));
     }

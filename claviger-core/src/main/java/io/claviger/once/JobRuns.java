@@ -88,21 +88,21 @@ public final class JobRuns {
      */
     public List<JobStatus> check(Instant now) {
         List<JobStatus> jobs = new ArrayList<>();
-        JobSurvey survey = new JobSurvey(now, false, job -> jobs.add(status(job)));
-        client.keyValues().entries(JobAndPoolNames.ONCE_PREFIX, PAGES).forEach(survey::add);
-        survey.finish();
+        JobRecordGrouper grouper = new JobRecordGrouper(now, false, job -> jobs.add(status(job)));
+        client.keyValues().entries(JobAndPoolNames.ONCE_PREFIX, PAGES).forEach(grouper::add);
+        grouper.finish();
         return jobs.stream().sorted(JobStatus.TROUBLED_FIRST).toList();
     }
 
     /** Returns the state of one job, whether it is periodic or not; empty if it has neither a run nor a start. */
     public Optional<JobStatus> check(String name, Instant now) {
-        JobHistory job = new JobHistory(name, now, true);
+        JobStatusEvaluator job = new JobStatusEvaluator(name, now, true);
         recordsOf(name).forEach(job::add);
         return job.isKnown() ? Optional.of(status(job)) : Optional.empty();
     }
 
     /**
-     * Mutes a job for a pause (SPEC O22): until the time has passed, it {@linkplain JobStatus#needsAttention needs no
+     * Mutes a job temporarily (SPEC O22): until the time has passed, it {@linkplain JobStatus#needsAttention needs no
      * attention}, whatever its state. The job can still run, and keeps its history. A later call replaces the time.
      *
      * @param time zero ends the mute
@@ -118,12 +118,12 @@ public final class JobRuns {
         String key = JobAndPoolNames.onceMute(name);
         Function<KeyValueStore, CompletableFuture<?>> write = store -> time.isZero()
                 ? store.deleteAsync(key)
-                : store.putAsync(key, new MuteRecord(now.plus(time)).encoded(), expiry);
-        UserCallbacks.join(Notes.write(client, name, write, write));
+                : store.putAsync(key, new JobMuteRecord(now.plus(time)).encoded(), expiry);
+        UserCallbacks.join(JobNoteWriter.write(client, name, write, write));
         return true;
     }
 
-    private JobStatus status(JobHistory job) {
+    private JobStatus status(JobStatusEvaluator job) {
         job.unfinished().filter(run -> !isRunning(run)).ifPresent(run -> job.lostItsLock(currentRecord(run)));
         return job.status();
     }
@@ -196,7 +196,7 @@ public final class JobRuns {
         return true;
     }
 
-    /** Tells a running attempt from an abandoned one. */
+    /** Distinguishes a running attempt from an abandoned one. */
     private Optional<JobRun> checked(JobRun run) {
         if (run.state() != JobRun.State.RUNNING || isRunning(run)) {
             return Optional.of(run);

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The answer to whether a job has run when it should (SPEC O11), from {@link JobRuns#check}. Immutable.
+ * The status of a job, which shows whether it has run when it should (SPEC O11), from {@link JobRuns#check}. Immutable.
  *
  * <p>Its texts come from records that any client of the job can write. They have limited lengths, but any characters.
  */
@@ -68,16 +68,16 @@ public final class JobStatus {
     }
 
     /**
-     * The findings of a {@link JobHistory}.
+     * The result of a {@link JobStatusEvaluator}.
      *
      * @param last the newest run, or a run without attempts
-     * @param expectation the occurrence that says when the next run is due
+     * @param expectation the occurrence that determines when the next run is due
      * @param state the state unless the job is overdue
      * @param firstFailure whether no other run or start has failed since the last success
      */
-    record Findings(
-            RunRecord last,
-            Optional<RunRecord> success,
+    record Evaluation(
+            JobRunRecord last,
+            Optional<JobRunRecord> success,
             Optional<Occurrence> expectation,
             State state,
             boolean firstFailure,
@@ -86,13 +86,13 @@ public final class JobStatus {
             Optional<IdleStarts> idleStarts,
             Optional<Instant> mutedUntil) {}
 
-    private final Findings found;
-    private final RunRecord last;
+    private final Evaluation evaluation;
+    private final JobRunRecord last;
     private final Optional<Instant> overdueSince;
 
-    JobStatus(Findings found, Optional<Instant> overdueSince) {
-        this.found = found;
-        this.last = found.last();
+    JobStatus(Evaluation evaluation, Optional<Instant> overdueSince) {
+        this.evaluation = evaluation;
+        this.last = evaluation.last();
         this.overdueSince = overdueSince;
     }
 
@@ -103,7 +103,7 @@ public final class JobStatus {
 
     /** Returns the state, also of a muted job. A job that has failed and is overdue too counts as overdue. */
     public State state() {
-        return overdueSince.isPresent() ? State.OVERDUE : found.state();
+        return overdueSince.isPresent() ? State.OVERDUE : evaluation.state();
     }
 
     /** Returns whether the job is neither overdue nor failed. For an alert, use {@link #needsAttention}. */
@@ -124,12 +124,12 @@ public final class JobStatus {
         boolean frequent = occurrence()
                 .filter(own -> Duration.between(own.start(), own.next()).compareTo(FREQUENT_GAP) <= 0)
                 .isPresent();
-        return needsAttention() && !(state() == State.FAILED && frequent && found.firstFailure());
+        return needsAttention() && !(state() == State.FAILED && frequent && evaluation.firstFailure());
     }
 
     /** Returns the end of the job's {@linkplain JobRuns#mute mute}; empty if it is not muted. */
     public Optional<Instant> mutedUntil() {
-        return found.mutedUntil();
+        return evaluation.mutedUntil();
     }
 
     /**
@@ -150,24 +150,24 @@ public final class JobStatus {
 
     /** Returns the last start if it is newer than all runs: it has failed, or has not got the lock. */
     public Optional<Start> openStart() {
-        return found.openStart();
+        return evaluation.openStart();
     }
 
     /** Returns the start for the newest key that has failed on a host, even if another host has run the job. */
     public Optional<Start> failedStart() {
-        return found.failedStart();
+        return evaluation.failedStart();
     }
 
     /** Returns the starts that did not fit the schedule, and did nothing. */
     public Optional<IdleStarts> idleStarts() {
-        return found.idleStarts();
+        return evaluation.idleStarts();
     }
 
-    /** Returns a sentence that says why the newest start or run has failed, also of an overdue or muted job. */
+    /** Returns a sentence that explains why the newest start or run has failed, also of an overdue or muted job. */
     public Optional<String> failure() {
         return openStart()
                 .flatMap(Start::failure)
-                .or(() -> found.state() == State.FAILED ? Optional.of(failureOfRun()) : Optional.empty());
+                .or(() -> evaluation.state() == State.FAILED ? Optional.of(failureOfRun()) : Optional.empty());
     }
 
     private String failureOfRun() {
@@ -188,11 +188,11 @@ public final class JobStatus {
     }
 
     /**
-     * Returns the occurrence that says when the next run is due: that of the newest run, or of a newer start that has
-     * failed or has another schedule. Its retention is zero. Empty if the job is not periodic.
+     * Returns the occurrence that determines when the next run is due: that of the newest run, or of a newer start that
+     * has failed or has another schedule. Its retention is zero. Empty if the job is not periodic.
      */
     public Optional<Occurrence> occurrence() {
-        return found.expectation();
+        return evaluation.expectation();
     }
 
     /** Returns the job's period, or each of its cron expressions; none if only the caller's scheduler knows them. */
@@ -211,14 +211,14 @@ public final class JobStatus {
 
     /** Returns the end of the last successful run. */
     public Optional<Instant> lastSuccess() {
-        return found.success().map(RunRecord::end);
+        return evaluation.success().map(JobRunRecord::end);
     }
 
     /** Returns the length of the last attempt or, if that has not reported its end, of the last success. */
     public Optional<Duration> lastDuration() {
         return last.run()
                 .duration()
-                .or(() -> found.success().flatMap(record -> record.run().duration()));
+                .or(() -> evaluation.success().flatMap(record -> record.run().duration()));
     }
 
     /** Returns the time that an overdue job has missed. */
@@ -226,10 +226,12 @@ public final class JobStatus {
         return overdueSince;
     }
 
-    /** Returns this status with a further demand: a healthy job is overdue unless it has succeeded within a time. */
+    /**
+     * Returns this status with a further requirement: a healthy job is overdue unless it has succeeded within a time.
+     */
     public JobStatus within(Duration time, Instant now) {
         Instant due = lastSuccess().map(end -> end.plus(time)).orElse(now);
-        return isHealthy() && !due.isAfter(now) ? new JobStatus(found, Optional.of(due)) : this;
+        return isHealthy() && !due.isAfter(now) ? new JobStatus(evaluation, Optional.of(due)) : this;
     }
 
     @Override

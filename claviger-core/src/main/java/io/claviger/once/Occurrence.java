@@ -41,7 +41,10 @@ public record Occurrence(
 
     private static final Instant LATEST = Instant.parse("9999-01-01T00:00:00Z");
 
-    /** One gap says little about nights and weekends. So the records of this many gaps are kept, for up to 35 days. */
+    /**
+     * A single gap does not show the longer ones of nights and weekends. So the records of this many gaps are kept, for
+     * up to 35 days.
+     */
     private static final int KEPT_SHORT_GAPS = 1_440;
 
     /** This many days contain 30 working days. */
@@ -139,7 +142,7 @@ public record Occurrence(
     }
 
     private String storedSchedule() {
-        return StoredFields.cut(schedule, StoredFields.MAX_LONG_TEXT_LENGTH);
+        return JobRecordFields.truncate(schedule, JobRecordFields.MAX_LONG_TEXT_LENGTH);
     }
 
     /**
@@ -164,12 +167,12 @@ public record Occurrence(
             return Optional.of(new Occurrence(
                             other, schedule, zone, time, following, following.plus(tolerance()), retention))
                     .filter(found -> isPlausible(time) && !found.beginsWithin(this));
-        } catch (DateTimeException foreign) {
+        } catch (DateTimeException unreadable) {
             return Optional.empty();
         }
     }
 
-    /** A host may name a zone that Java does not know. The start of this period then tells its offset. */
+    /** A host may name a zone that Java does not know. The start of this period then determines its offset. */
     private ZoneId zoneOfPeriod(CalendarPeriod period) {
         try {
             return ZoneId.of(zone);

@@ -99,23 +99,23 @@ public final class Once {
     public record Done(JobRun run) implements Turn {}
 
     /** The key of a run, and its occurrence if the job is periodic. */
-    private record Key(String text, Optional<Occurrence> occurrence) {}
+    private record RunKey(String text, Optional<Occurrence> occurrence) {}
 
     private final LockClient client;
     private final DistributedLock lock;
-    private final Function<Clock, Key> key;
-    private final Turns turns;
+    private final Function<Clock, RunKey> key;
+    private final AttemptRecorder recorder;
 
-    private Once(LockClient client, DistributedLock lock, Function<Clock, Key> key, Turns turns) {
+    private Once(LockClient client, DistributedLock lock, Function<Clock, RunKey> key, AttemptRecorder recorder) {
         this.client = client;
         this.lock = lock;
         this.key = key;
-        this.turns = turns;
+        this.recorder = recorder;
     }
 
     /** Does the work of {@link LockClient#once}. */
     public static Once of(LockClient client, String name, String key) {
-        return create(client, name, clock -> new Key(key, Optional.empty()));
+        return create(client, name, clock -> new RunKey(key, Optional.empty()));
     }
 
     /** Does the work of {@link LockClient#oncePer}. */
@@ -129,15 +129,15 @@ public final class Once {
      * @param current returns the occurrence that a call belongs to, given {@linkplain #withClock the job's clock}
      */
     public static Once recurring(LockClient client, String name, Function<Clock, Occurrence> current) {
-        return create(client, name, current.andThen(occurrence -> new Key(occurrence.key(), Optional.of(occurrence))));
+        return create(client, name, current.andThen(occurrence -> new RunKey(occurrence.key(), Optional.of(occurrence))));
     }
 
-    private static Once create(LockClient client, String name, Function<Clock, Key> key) {
-        return create(client, client.lock(name), key, Turns.defaults());
+    private static Once create(LockClient client, String name, Function<Clock, RunKey> key) {
+        return create(client, client.lock(name), key, AttemptRecorder.defaults());
     }
 
-    private static Once create(LockClient client, DistributedLock lock, Function<Clock, Key> key, Turns turns) {
-        Once once = new Once(client, lock, key, turns);
+    private static Once create(LockClient client, DistributedLock lock, Function<Clock, RunKey> key, AttemptRecorder recorder) {
+        Once once = new Once(client, lock, key, recorder);
         check(lock.name(), once.key());
         // Throws on a backend without records, before a lock is taken.
         client.keyValues();
@@ -175,17 +175,17 @@ public final class Once {
         if (limit < 1) {
             throw new IllegalArgumentException("a job has at least 1 attempt, but this is " + limit);
         }
-        return new Once(client, lock, key, turns.withAttempts(limit));
+        return new Once(client, lock, key, recorder.withAttempts(limit));
     }
 
     /** Returns this job with other options for its lock. */
     public Once withOptions(LockOptions options) {
-        return new Once(client, client.lock(name(), options), key, turns);
+        return new Once(client, client.lock(name(), options), key, recorder);
     }
 
     /** Returns this job with another clock and time zone for its periods. The default is the clock of the system. */
     public Once withClock(Clock calendar) {
-        return new Once(client, lock, key, turns.withClock(calendar));
+        return new Once(client, lock, key, recorder.withClock(calendar));
     }
 
     /**
@@ -193,7 +193,7 @@ public final class Once {
      * of this class. The receiver must neither block nor throw.
      */
     public Once withLog(BiConsumer<System.Logger.Level, String> log) {
-        return new Once(client, lock, key, turns.withLog(log));
+        return new Once(client, lock, key, recorder.withLog(log));
     }
 
     /**
@@ -201,7 +201,7 @@ public final class Once {
      * checks without names leave it out.
      */
     public Once unwatched() {
-        return new Once(client, lock, key, turns.unwatched());
+        return new Once(client, lock, key, recorder.unwatched());
     }
 
     /**
@@ -212,13 +212,13 @@ public final class Once {
      * @throws IllegalStateException if the job is not periodic
      */
     public Once withTolerance(Duration tolerance) {
-        Function<Clock, Key> tolerant = key.andThen(current -> new Key(
+        Function<Clock, RunKey> tolerant = key.andThen(current -> new RunKey(
                 current.text(),
                 Optional.of(current.occurrence()
                         .orElseThrow(() -> new IllegalStateException(
                                 "'" + name() + "' has a key of your own, so it is never due, and needs no tolerance"))
                         .withTolerance(tolerance))));
-        return create(client, lock, tolerant, turns);
+        return create(client, lock, tolerant, recorder);
     }
 
     /**
@@ -227,22 +227,23 @@ public final class Once {
      * counts as an attempt. <b>Each caller runs the task</b>, so do not use it in a scheduled job.
      */
     public Once again() {
-        return new Once(client, lock, key, turns.onceMore());
+        return new Once(client, lock, key, recorder.asExtraRun());
     }
 
     /**
-     * Returns this job for a scheduler, which would not repeat a failed start (SPEC O21). If the backend is away before the task has
-     * begun, {@link #run} and {@link #call} keep trying with the same key: for an hour, or until the next scheduled time or period.
-     * They log the first failure. A refusal, an interrupt and closing the client end the wait.
+     * Returns this job for a scheduler, which would not retry a failed start (SPEC O21). If the backend is unavailable
+     * before the task has begun, {@link #run} and {@link #call} keep trying with the same key: for an hour, or until
+     * the next scheduled time or period. They log the first failure. A rejection, an interrupt and closing the client
+     * end the wait.
      */
     public Once outlastingOutages() {
-        return new Once(client, lock, key, turns.outlasting());
+        return new Once(client, lock, key, recorder.retryingOutages());
     }
 
     /** Returns this job with the key that it has now, even if its period ends. */
     public Once withCurrentKey() {
-        Key current = key.apply(turns.clock());
-        return new Once(client, lock, later -> current, turns);
+        RunKey current = key.apply(recorder.clock());
+        return new Once(client, lock, later -> current, recorder);
     }
 
     /** Returns the name of the job and of its lock. */
@@ -252,14 +253,14 @@ public final class Once {
 
     /** Returns the key. For a job of a period, that is the key of the current period. */
     public String key() {
-        return key.apply(turns.clock()).text();
+        return key.apply(recorder.clock()).text();
     }
 
     /** Returns how long a call waits for the lock; empty for no limit. See {@link Occurrence#waitLimit}. */
     public Optional<Duration> waitLimit() {
-        return key.apply(turns.clock())
+        return key.apply(recorder.clock())
                 .occurrence()
-                .flatMap(current -> current.waitLimit(turns.clock().instant()));
+                .flatMap(current -> current.waitLimit(recorder.clock().instant()));
     }
 
     /** Returns the lock of the job, for {@link #begin}. */
@@ -332,8 +333,8 @@ public final class Once {
         if (!lease.name().equals(name()) || !lease.isExclusive()) {
             throw new IllegalArgumentException("a run-once job needs an exclusive lease on '" + name() + "'");
         }
-        Key current = key.apply(turns.clock());
-        return turns.begin(client, lease, current.text(), current.occurrence());
+        RunKey current = key.apply(recorder.clock());
+        return recorder.begin(client, lease, current.text(), current.occurrence());
     }
 
     /**
@@ -343,14 +344,14 @@ public final class Once {
      * @return empty unless the job has succeeded; always empty for {@linkplain #again an extra run}
      */
     public CompletableFuture<Optional<Done>> findSuccess() {
-        if (turns.again()) {
+        if (recorder.extraRun()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return client.keyValues()
                 .getAsync(JobAndPoolNames.onceRecord(name(), key()))
                 .thenApply(record -> record.flatMap(JobRun::of)
                         .filter(run -> run.state() == JobRun.State.SUCCEEDED)
-                        .map(turns::done));
+                        .map(recorder::done));
     }
 
     @Override
@@ -358,10 +359,10 @@ public final class Once {
         return "Once[" + name() + ", " + key() + "]";
     }
 
-    JobStart start(Optional<Instant> time) {
-        Key current = key.apply(turns.clock());
-        return new JobStart(
-                client, name(), current.text(), current.occurrence(), time.orElseGet(turns.clock()::instant), turns);
+    JobStartRecorder start(Optional<Instant> time) {
+        RunKey current = key.apply(recorder.clock());
+        return new JobStartRecorder(
+                client, name(), current.text(), current.occurrence(), time.orElseGet(recorder.clock()::instant), recorder);
     }
 
     static String describe(String name, String key) {
@@ -369,31 +370,31 @@ public final class Once {
     }
 
     /** The work of an attempt, including the report of its end. */
-    private interface Work<R, E extends Exception> {
+    private interface AttemptBody<R, E extends Exception> {
         R perform(Attempt attempt) throws E;
     }
 
-    private <R, E extends Exception> R perform(Function<Done, R> ifDone, Work<R, E> work)
+    private <R, E extends Exception> R perform(Function<Done, R> ifDone, AttemptBody<R, E> work)
             throws InterruptedException, E {
-        JobStart start = JobStart.of(this);
-        OutageWait outage =
-                new OutageWait(describe(name(), key()), start, client.backend().time(), turns.log());
-        AtomicBoolean mayRepeat = new AtomicBoolean(turns.outlasts());
+        JobStartRecorder start = JobStartRecorder.of(this);
+        OutageRetrySleeper sleeper =
+                new OutageRetrySleeper(describe(name(), key()), start, client.backend().time(), recorder.log());
+        AtomicBoolean mayRetry = new AtomicBoolean(recorder.retriesOutages());
         while (true) {
             try {
                 return tryOnce(start, ifDone, attempt -> {
-                    mayRepeat.set(false);
+                    mayRetry.set(false);
                     return work.perform(attempt);
                 });
             } catch (RuntimeException failure) {
-                if (!mayRepeat.get() || !outage.pauseAfter(failure)) {
+                if (!mayRetry.get() || !sleeper.backOffAfter(failure)) {
                     throw failure;
                 }
             }
         }
     }
 
-    private <R, E extends Exception> R tryOnce(JobStart start, Function<Done, R> ifDone, Work<R, E> work)
+    private <R, E extends Exception> R tryOnce(JobStartRecorder start, Function<Done, R> ifDone, AttemptBody<R, E> work)
             throws InterruptedException, E {
         CompletableFuture<Void> known = start.begun();
         Optional<Duration> limit = waitLimit();

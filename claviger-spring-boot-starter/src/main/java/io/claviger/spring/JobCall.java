@@ -5,7 +5,7 @@ import io.claviger.internal.holds.SharedLease;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.JobRun;
-import io.claviger.once.JobStart;
+import io.claviger.once.JobStartRecorder;
 import io.claviger.once.Once;
 import java.time.Duration;
 import java.util.Collections;
@@ -44,7 +44,7 @@ final class JobCall {
 
     private final Once job;
     private final JobResult result;
-    private final JobStart start;
+    private final JobStartRecorder start;
     private final boolean hasSchedule;
     private volatile boolean byScheduler;
 
@@ -67,7 +67,7 @@ final class JobCall {
     JobCall(Once job, JobResult result, boolean hasSchedule) {
         this.job = job;
         this.result = result;
-        this.start = JobStart.of(job);
+        this.start = JobStartRecorder.of(job);
         this.hasSchedule = hasSchedule;
     }
 

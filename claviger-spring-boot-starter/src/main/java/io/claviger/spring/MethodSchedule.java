@@ -2,7 +2,7 @@ package io.claviger.spring;
 
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.Occurrence;
-import io.claviger.once.Timetable;
+import io.claviger.once.CronTimetable;
 import java.lang.reflect.Method;
 import java.time.Clock;
 import java.time.Duration;
@@ -125,7 +125,7 @@ final class MethodSchedule {
         if (crons.isEmpty()) {
             return Occurrence.of(unit, now.atZone(clock.getZone()));
         }
-        Timetable times = timetable();
+        CronTimetable times = timetable();
         Instant meant = Collections.max(List.of(now, times.at(now).start()));
         Occurrence own = Occurrence.of(unit, meant.atZone(clock.getZone()));
         Occurrence next =
@@ -134,15 +134,15 @@ final class MethodSchedule {
                 own.key(), own.schedule(), own.zone(), own.start(), next.start(), next.next(), own.retention());
     }
 
-    private Timetable timetable() {
-        return new Timetable(
+    private CronTimetable timetable() {
+        return new CronTimetable(
                 crons.stream().map(this::line).toList(), zoneOf(crons.get(0)).getId());
     }
 
-    private Timetable.Line line(Cron cron) {
+    private CronTimetable.CronLine line(Cron cron) {
         // Without its second 0, the text equals that of a crontab with the same times.
-        String text = Timetable.normalized(cron.text()).replaceFirst("^0 (?=(\\S+ ){4})", "");
-        return new Timetable.Line(
+        String text = CronTimetable.normalized(cron.text()).replaceFirst("^0 (?=(\\S+ ){4})", "");
+        return new CronTimetable.CronLine(
                 text, time -> following(cron, time), zoneOf(cron).getRules()::getOffset);
     }
 

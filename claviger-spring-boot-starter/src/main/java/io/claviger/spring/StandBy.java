@@ -4,7 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.once.Outage;
+import io.claviger.once.OutageRetryPolicy;
 import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.util.Optional;
@@ -43,7 +43,7 @@ final class StandBy {
     private final Consumer<StandBy> scheduler;
     private final Optional<Duration> maxWait;
     private final long startNanos;
-    private final Optional<Outage> outage;
+    private final Optional<OutageRetryPolicy> outage;
     private final AtomicBoolean warned = new AtomicBoolean();
 
     /** Whether a shutdown ends this call. An earlier start that finds its lock free is running work, and goes on. */
@@ -73,7 +73,7 @@ final class StandBy {
         this.scheduler = scheduler;
         this.maxWait = request.method().maxWait(Optional.of(job));
         this.startNanos = backend.time().nanoTime();
-        this.outage = request.method().hasMaxWait() ? Optional.empty() : Optional.of(new Outage(job.untilNext()));
+        this.outage = request.method().hasMaxWait() ? Optional.empty() : Optional.of(new OutageRetryPolicy(job.untilNext()));
         this.endsAtShutdown = isInShutdown;
     }
 
@@ -190,7 +190,7 @@ final class StandBy {
     boolean outlasts(Throwable cause) {
         if (!standBys.add(this)) {
             // A later start with the same key stands by already.
-            return outage.isPresent() && Outage.mayCause(cause);
+            return outage.isPresent() && OutageRetryPolicy.isTransient(cause);
         }
         boolean waits = askAgainLater(cause);
         if (!waits) {
@@ -200,8 +200,8 @@ final class StandBy {
     }
 
     private boolean askAgainLater(Throwable cause) {
-        Optional<Duration> pause = outage.filter(rules -> Outage.mayCause(cause) && !isWithdrawn())
-                .flatMap(rules -> rules.pause(elapsed()));
+        Optional<Duration> pause = outage.filter(rules -> OutageRetryPolicy.isTransient(cause) && !isWithdrawn())
+                .flatMap(rules -> rules.nextBackoff(elapsed()));
         if (pause.isEmpty()) {
             return false;
         }

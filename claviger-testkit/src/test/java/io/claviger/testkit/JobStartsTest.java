@@ -15,12 +15,12 @@ import io.claviger.once.Attempt;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
-import io.claviger.once.JobStart;
+import io.claviger.once.JobStartRecorder;
 import io.claviger.once.JobStatus;
 import io.claviger.once.JobStatus.State;
 import io.claviger.once.Once;
-import io.claviger.once.Outage;
-import io.claviger.once.Timetable;
+import io.claviger.once.OutageRetryPolicy;
+import io.claviger.once.CronTimetable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,15 +53,15 @@ class JobStartsTest {
         return MONDAY.plus(Duration.ofDays(number));
     }
 
-    private static Timetable daily(int hour) {
-        Timetable.Line line = new Timetable.Line(
+    private static CronTimetable daily(int hour) {
+        CronTimetable.CronLine line = new CronTimetable.CronLine(
                 "30 " + hour + " * * *",
                 time -> {
                     LocalDateTime today = time.toLocalDate().atTime(hour, 30);
                     return today.isAfter(time) ? today : today.plusDays(1);
                 },
                 time -> ZoneOffset.UTC);
-        return new Timetable(List.of(line), "UTC");
+        return new CronTimetable(List.of(line), "UTC");
     }
 
     private Once at(Once job, Instant now) {
@@ -101,7 +101,7 @@ class JobStartsTest {
     void O19_aCommandThatCannotStartHasFailed_untilItsKeyRuns() throws InterruptedException {
         nightly(day(0)).run(NOTHING);
         for (int night = 1; night <= 3; night++) {
-            JobStart.of(nightly(day(night))).failed("not found", 127).join();
+            JobStartRecorder.of(nightly(day(night))).failed("not found", 127).join();
             assertThat(status(day(night).plus(HOUR)).state()).isEqualTo(State.FAILED);
         }
         assertThat(status(day(3)).failure().orElseThrow())
@@ -116,17 +116,17 @@ class JobStartsTest {
     @Test
     void O19_aHostThatCannotStartTheCommandIsShownBesideTheSuccessOfAnother() throws InterruptedException {
         nightly(MONDAY).run(NOTHING);
-        JobStart.of(nightly(MONDAY.plusSeconds(1))).failed("not found", 127).join();
+        JobStartRecorder.of(nightly(MONDAY.plusSeconds(1))).failed("not found", 127).join();
         assertThat(status(MONDAY.plus(HOUR)).state()).isEqualTo(State.OK);
         assertThat(status(MONDAY.plus(HOUR)).failedStart()).isPresent();
     }
 
     @Test
     void O19_aNewJobThatNeverGetsItsLockIsOverdue_andStaysSo() {
-        JobStart.of(nightly(MONDAY)).begun().join();
+        JobStartRecorder.of(nightly(MONDAY)).begun().join();
         assertThat(status(MONDAY.plusSeconds(299)).state()).isEqualTo(State.RUNNING);
         assertThat(status(MONDAY.plusSeconds(300)).overdueSince()).contains(MONDAY);
-        JobStart.of(nightly(day(1))).begun().join();
+        JobStartRecorder.of(nightly(day(1))).begun().join();
         assertThat(status(day(1)).state()).isEqualTo(State.OVERDUE);
         assertThat(status(day(1)).hasRun()).isFalse();
         space.advance(Duration.ofDays(402));
@@ -135,22 +135,22 @@ class JobStartsTest {
 
     @Test
     void O19_aDeclaredScheduleIsDueAtItsNextTime_andADeclarationEndsNoAlert() throws InterruptedException {
-        JobStart.of(nightly(MONDAY.plus(HOUR))).declared().join();
+        JobStartRecorder.of(nightly(MONDAY.plus(HOUR))).declared().join();
         assertThat(status(day(1)).state()).isEqualTo(State.OK);
-        JobStart.of(nightly(day(1).plus(HOUR))).declared().join();
+        JobStartRecorder.of(nightly(day(1).plus(HOUR))).declared().join();
         assertThat(status(day(1).plus(HOUR)).overdueSince()).contains(day(1));
         nightly(day(2)).run(NOTHING);
-        JobStart.of(nightly(day(3).plus(HOUR))).declared().join();
+        JobStartRecorder.of(nightly(day(3).plus(HOUR))).declared().join();
         assertThat(status(day(3).plus(HOUR)).overdueSince()).contains(day(3));
     }
 
     @Test
     void O19_theNewestScheduleReplacesTheEarlierOne_alsoAfterARollback() throws InterruptedException {
         nightly(MONDAY).run(NOTHING);
-        JobStart.of(cron(22, MONDAY.plus(HOUR.multipliedBy(5)))).declared().join();
+        JobStartRecorder.of(cron(22, MONDAY.plus(HOUR.multipliedBy(5)))).declared().join();
         assertThat(status(day(1).plus(HOUR)).state()).isEqualTo(State.OK);
         assertThat(status(day(1).plus(HOUR)).schedules()).containsExactly("30 22 * * *");
-        JobStart.of(nightly(MONDAY.plus(HOUR.multipliedBy(6)))).declared().join();
+        JobStartRecorder.of(nightly(MONDAY.plus(HOUR.multipliedBy(6)))).declared().join();
         assertThat(status(day(1).plus(HOUR)).state()).isEqualTo(State.OVERDUE);
     }
 
@@ -203,18 +203,18 @@ class JobStartsTest {
 
     @Test
     void O21_aStartOutlastsAnHour_orUntilItsNextTime_butNoWrongPassword() {
-        assertThat(lastTry(new Outage(Optional.of(Duration.ofDays(1))), 0)).isBetween(3_590L, 3_599L);
-        assertThat(lastTry(new Outage(Optional.of(Duration.ofDays(1))), 7_200)).isBetween(10_790L, 10_799L);
-        assertThat(lastTry(new Outage(Optional.of(Duration.ofMinutes(5))), 0)).isBetween(290L, 299L);
-        assertThat(Outage.mayCause(new UnavailableException("refused"))).isTrue();
-        assertThat(Outage.mayCause(new RejectedException("wrong password"))).isFalse();
-        assertThat(Outage.mayCause(ConnectFailure.UNTRUSTED_CERTIFICATE.attachTo(new UnavailableException("one node"))))
+        assertThat(lastTry(new OutageRetryPolicy(Optional.of(Duration.ofDays(1))), 0)).isBetween(3_590L, 3_599L);
+        assertThat(lastTry(new OutageRetryPolicy(Optional.of(Duration.ofDays(1))), 7_200)).isBetween(10_790L, 10_799L);
+        assertThat(lastTry(new OutageRetryPolicy(Optional.of(Duration.ofMinutes(5))), 0)).isBetween(290L, 299L);
+        assertThat(OutageRetryPolicy.isTransient(new UnavailableException("refused"))).isTrue();
+        assertThat(OutageRetryPolicy.isTransient(new RejectedException("wrong password"))).isFalse();
+        assertThat(OutageRetryPolicy.isTransient(ConnectFailure.UNTRUSTED_CERTIFICATE.attachTo(new UnavailableException("one node"))))
                 .isFalse();
     }
 
-    private static long lastTry(Outage outage, int firstSecond) {
+    private static long lastTry(OutageRetryPolicy outage, int firstSecond) {
         Duration time = Duration.ofSeconds(firstSecond);
-        for (Optional<Duration> pause = outage.pause(time); pause.isPresent(); pause = outage.pause(time)) {
+        for (Optional<Duration> pause = outage.nextBackoff(time); pause.isPresent(); pause = outage.nextBackoff(time)) {
             time = time.plus(pause.get());
         }
         return time.toSeconds();
@@ -295,7 +295,7 @@ class JobStartsTest {
             switch (outcome) {
                 case '+' -> job.run(NOTHING);
                 case '-' -> fail(job);
-                default -> JobStart.of(job).failed("not found", 127).join();
+                default -> JobStartRecorder.of(job).failed("not found", 127).join();
             }
             assertThat(status(now).needsAttention()).isEqualTo(outcome != '+');
             critical.add(status(now).isCritical());

@@ -13,7 +13,7 @@ import com.cronutils.model.field.value.IntegerFieldValue;
 import com.cronutils.model.field.value.SpecialChar;
 import com.cronutils.parser.FieldParser;
 import io.claviger.cli.output.LockFormatter;
-import io.claviger.once.Timetable;
+import io.claviger.once.CronTimetable;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
@@ -148,7 +148,7 @@ final class CronSchedule {
      */
     static List<CronSchedule> parseList(String typed) {
         List<String> texts = Stream.of(typed.split(";", -1))
-                .map(Timetable::normalized)
+                .map(CronTimetable::normalized)
                 .distinct()
                 .toList();
         if (String.join("; ", texts).length() > MAX_LENGTH) {
@@ -177,7 +177,7 @@ final class CronSchedule {
      * @throws IllegalArgumentException with the rest of a sentence whose subject is the schedule
      */
     static CronSchedule parse(String typed) {
-        String text = Timetable.normalized(typed);
+        String text = CronTimetable.normalized(typed);
         String[] fields = text.split(" ", -1);
         if (text.startsWith("@every")) {
             throw new IllegalArgumentException("has no fixed times, so hosts cannot agree on its runs. Give the"
@@ -206,15 +206,15 @@ final class CronSchedule {
     }
 
     /** Returns the times of this schedule in a zone. */
-    Timetable in(String zone, Function<Instant, ZoneOffset> offsets) {
+    CronTimetable in(String zone, Function<Instant, ZoneOffset> offsets) {
         return allIn(List.of(this), zone, offsets);
     }
 
     /** Returns the times of several schedules in a zone. */
-    static Timetable allIn(List<CronSchedule> schedules, String zone, Function<Instant, ZoneOffset> offsets) {
-        return new Timetable(
+    static CronTimetable allIn(List<CronSchedule> schedules, String zone, Function<Instant, ZoneOffset> offsets) {
+        return new CronTimetable(
                 schedules.stream()
-                        .map(schedule -> new Timetable.Line(schedule.text, schedule::following, offsets))
+                        .map(schedule -> new CronTimetable.CronLine(schedule.text, schedule::following, offsets))
                         .toList(),
                 zone);
     }

@@ -7,9 +7,9 @@ import io.claviger.backend.UserCallbacks;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.once.JobRun;
-import io.claviger.once.JobStart;
+import io.claviger.once.JobStartRecorder;
 import io.claviger.once.Once;
-import io.claviger.once.Outage;
+import io.claviger.once.OutageRetryPolicy;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 /** One invocation of a run-once job. It records itself for {@code once check}, and reports to the user why the command does not run.
  * Several threads may use it, one after the other. */
 final class JobInvocation {
-    private record ConnectedJob(Once job, JobStart start) {}
+    private record ConnectedJob(Once job, JobStartRecorder start) {}
 
     private final RunOncePlan plan;
-    private final Optional<Outage> outage;
+    private final Optional<OutageRetryPolicy> outage;
     private final Consumer<String> reporter;
     private final long startNanos = System.nanoTime();
     private volatile @Nullable ConnectedJob connected;
@@ -32,7 +32,7 @@ final class JobInvocation {
         this.plan = plan;
         this.outage = plan.period()
                 .filter(period -> !hasOwnLimit)
-                .map(period -> new Outage(Optional.of(
+                .map(period -> new OutageRetryPolicy(Optional.of(
                         Duration.between(period.start(), period.occurrence().next()))));
         this.reporter = reporter;
     }
@@ -52,7 +52,7 @@ final class JobInvocation {
         Once job = plan.of(client).withLog(this::log);
         return new ConnectedJob(
                 job,
-                plan.period().map(period -> JobStart.of(job, period.start())).orElseGet(() -> JobStart.of(job)));
+                plan.period().map(period -> JobStartRecorder.of(job, period.start())).orElseGet(() -> JobStartRecorder.of(job)));
     }
 
     /** Prints only warnings, because cron mails all output. */
@@ -67,7 +67,7 @@ final class JobInvocation {
         return Objects.requireNonNull(connected).job();
     }
 
-    private JobStart start() {
+    private JobStartRecorder start() {
         return Objects.requireNonNull(connected).start();
     }
 
@@ -78,7 +78,7 @@ final class JobInvocation {
 
     /** Returns the backoff before the next retry in an outage; empty if it has lasted too long. */
     Optional<Duration> outageBackoff() {
-        return outage.flatMap(rules -> rules.pause(Duration.ofNanos(System.nanoTime() - startNanos)));
+        return outage.flatMap(rules -> rules.nextBackoff(Duration.ofNanos(System.nanoTime() - startNanos)));
     }
 
     /** Records that the command could not start. <b>Blocks</b> for 10 s at most. */

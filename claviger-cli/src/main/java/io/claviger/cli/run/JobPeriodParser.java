@@ -7,7 +7,7 @@ import io.claviger.cli.process.HostTimeZone;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.Occurrence;
-import io.claviger.once.Timetable;
+import io.claviger.once.CronTimetable;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -35,7 +35,7 @@ final class JobPeriodParser {
 
     /** Returns whether a text is meant as a schedule, even a wrong one. */
     private static boolean isSchedule(String text) {
-        return text.startsWith("@") || Timetable.normalized(text).contains(" ");
+        return text.startsWith("@") || CronTimetable.normalized(text).contains(" ");
     }
 
     /** Refuses a schedule that the shell has split: its other fields, or the files that match them, are now names. */

@@ -20,7 +20,7 @@ import io.claviger.engine.Rejection;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Durations;
 import io.claviger.internal.Reasons;
-import io.claviger.once.Outage;
+import io.claviger.once.OutageRetryPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -142,7 +142,7 @@ final class LockAcquirer implements AutoCloseable {
 
     /** Returns whether {@link #acquire} retries after a failure of its check, because an outage may have caused it. */
     boolean retriesAfter(Throwable failure) {
-        boolean retries = Outage.mayCause(failure) && retriesInOutage();
+        boolean retries = OutageRetryPolicy.isTransient(failure) && retriesInOutage();
         if (retries) {
             uncertain = Optional.ofNullable(failure.getMessage());
             unreachable = failure instanceof UnavailableException;
@@ -157,7 +157,7 @@ final class LockAcquirer implements AutoCloseable {
             return false;
         }
         if (pause.isEmpty()) {
-            reporter.accept("not started, because an outage has lasted for " + Durations.format(Outage.LIMIT)
+            reporter.accept("not started, because an outage has lasted for " + Durations.format(OutageRetryPolicy.MAX_OUTAGE)
                     + " or until the job's next time: "
                     + TerminalText.of(uncertain.orElse("no response came in time")));
             throw new EarlyExitException(ExitCodes.NO_SERVER);

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.cli.process.HostTimeZone;
 import io.claviger.once.Occurrence;
-import io.claviger.once.Timetable;
+import io.claviger.once.CronTimetable;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,7 +39,7 @@ class CronScheduleTest {
 
     private final SplittableRandom random = new SplittableRandom(SEED);
 
-    private static Timetable times(String schedule, String zone) {
+    private static CronTimetable times(String schedule, String zone) {
         return CronSchedule.parse(schedule).in(zone, ZoneId.of(zone).getRules()::getOffset);
     }
 
@@ -116,7 +116,7 @@ class CronScheduleTest {
             String schedule = (anyMinute ? "*/20" : minute) + " " + (anyHour ? "*" : hour) + " * * *";
             Predicate<LocalDateTime> matches = local -> (anyHour || local.getHour() == hour)
                     && (anyMinute ? local.getMinute() % 20 == 0 : local.getMinute() == minute);
-            Timetable times = times(schedule, zone.getId());
+            CronTimetable times = times(schedule, zone.getId());
             Instant previous = change.minus(Duration.ofDays(2));
             LocalDateTime seen = LocalDateTime.ofInstant(previous, zone);
             for (Instant now = previous.plusSeconds(60);

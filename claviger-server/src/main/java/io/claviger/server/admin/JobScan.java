@@ -4,10 +4,10 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
 import io.claviger.engine.RecordView;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.once.JobHistory;
+import io.claviger.once.JobStatusEvaluator;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobStatus;
-import io.claviger.once.JobSurvey;
+import io.claviger.once.JobRecordGrouper;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ final class JobScan {
     /** A job is left out if its name continues the names of this many other jobs, each after a slash. */
     static final int MAX_NESTED_JOBS = 16;
 
-    /** The approximate memory of a {@link JobHistory} without its texts, and the most that these take. */
+    /** The approximate memory of a {@link JobStatusEvaluator} without its texts, and the most that these take. */
     private static final int JOB_BYTES = 1 << 10;
 
     private static final int MAX_TEXT_BYTES = 48 << 10;
@@ -39,8 +39,8 @@ final class JobScan {
     private final RecordScan records;
     private final Scope scope;
     private final Consumer<JobStatus> found;
-    private final JobSurvey survey;
-    private final List<JobHistory> unsettled = new ArrayList<>();
+    private final JobRecordGrouper survey;
+    private final List<JobStatusEvaluator> unsettled = new ArrayList<>();
     private long unsettledBytes;
     private long textBytes;
     private int lastingRuns;
@@ -52,7 +52,7 @@ final class JobScan {
         this.records = records;
         this.scope = scope;
         this.found = found;
-        this.survey = JobSurvey.ofAllJobs(Instant.now(), scope == Scope.ALL, MAX_NESTED_JOBS, this::closed);
+        this.survey = JobRecordGrouper.ofAllJobs(Instant.now(), scope == Scope.ALL, MAX_NESTED_JOBS, this::closed);
     }
 
     static boolean holds(LockMachine machine, String name, long token) {
@@ -107,7 +107,7 @@ final class JobScan {
         return standBys;
     }
 
-    private void closed(JobHistory job) {
+    private void closed(JobStatusEvaluator job) {
         if (scope == Scope.WATCHED_WITH_STAND_BYS
                 || (isReported(job) && job.unfinished().isPresent())) {
             unsettled.add(job);
@@ -118,11 +118,11 @@ final class JobScan {
         textBytes = 0;
     }
 
-    private boolean isReported(JobHistory job) {
+    private boolean isReported(JobStatusEvaluator job) {
         return scope == Scope.ALL || job.isWatched();
     }
 
-    private void report(JobHistory job) {
+    private void report(JobStatusEvaluator job) {
         if (isReported(job)) {
             found.accept(job.watchedStatus());
         }
@@ -138,7 +138,7 @@ final class JobScan {
         List<Lookup> lookups = records.engine()
                 .query(machine -> runs.stream().map(run -> lookUp(machine, run)).toList());
         for (int i = 0; i < runs.size(); i++) {
-            JobHistory job = unsettled.get(i);
+            JobStatusEvaluator job = unsettled.get(i);
             Lookup lookup = lookups.get(i);
             if (lookup.lock().isPresent()) {
                 standBys += StandBys.ofJob(job.status(), lookup.lock().orElseThrow());

@@ -4,7 +4,7 @@ import io.claviger.engine.RecordView;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobStatus;
 import io.claviger.once.Occurrence;
-import io.claviger.once.RunRecord;
+import io.claviger.once.JobRunRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ final class RecentRuns {
 
     private final String name;
     private final Instant now = Instant.now();
-    private final NavigableSet<RunRecord> last = new TreeSet<>(RunRecord.order(now));
+    private final NavigableSet<JobRunRecord> last = new TreeSet<>(JobRunRecord.order(now));
     private int visited;
 
     RecentRuns(String name) {
@@ -33,7 +33,7 @@ final class RecentRuns {
     /** Takes a record. Those that are no runs of the job are ignored. */
     void add(RecordView record) {
         if (++visited <= JobSearch.MAX_RECORDS) {
-            RunRecord.of(RecordScan.entry(record))
+            JobRunRecord.of(RecordScan.entry(record))
                     .filter(read -> read.run().name().equals(name))
                     .ifPresent(last::add);
         }
@@ -45,14 +45,14 @@ final class RecentRuns {
     /** Returns the runs, the newest first. Blocks. */
     List<JobSearch.Run> of(JobStatus job, RecordScan.Engine engine) {
         if (last.isEmpty() && job.hasRun()) {
-            last.add(new RunRecord(job.lastRun(), job.occurrence(), 0, Optional.empty(), true));
+            last.add(new JobRunRecord(job.lastRun(), job.occurrence(), 0, Optional.empty(), true));
         }
         List<JobSearch.Run> runs = new ArrayList<>();
         job.occurrence()
                 .filter(own -> job.state() == JobStatus.State.OVERDUE && !now.isBefore(own.due()))
                 .ifPresent(own -> runs.addAll(missed(own, Duration.between(own.due(), now))));
         Optional<Occurrence> later = Optional.empty();
-        for (RunRecord record : last.descendingSet()) {
+        for (JobRunRecord record : last.descendingSet()) {
             Optional<Occurrence> own = record.occurrence().filter(any -> record.watched());
             if (own.isPresent() && later.isPresent()) {
                 runs.addAll(missedBetween(own.get(), later.get()));

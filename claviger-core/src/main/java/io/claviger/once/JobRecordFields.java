@@ -6,9 +6,9 @@ import java.time.Instant;
 
 /**
  * Reads the fields that the records of jobs share. Any client can write these records, so each field has a limit here
- * (SPEC O18). A longer text is cut, because a run that cannot be read would keep its job from starting.
+ * (SPEC O18). A longer text is truncated, because a run that cannot be read would keep its job from starting.
  */
-final class StoredFields {
+final class JobRecordFields {
     /** The limit for a host, a zone, and the reason of a failure. */
     static final int MAX_TEXT_LENGTH = 255;
 
@@ -18,24 +18,24 @@ final class StoredFields {
     /** About the year 10,900. Sums of such times do not overflow. */
     private static final long MAX_MILLIS = 1L << 48;
 
-    private StoredFields() {}
+    private JobRecordFields() {}
 
     static String text(UrlEncodedFields fields, String name) {
-        return cut(fields.text(name), MAX_TEXT_LENGTH);
+        return truncate(fields.text(name), MAX_TEXT_LENGTH);
     }
 
     static String longText(UrlEncodedFields fields, String name) {
-        return cut(fields.text(name), MAX_LONG_TEXT_LENGTH);
+        return truncate(fields.text(name), MAX_LONG_TEXT_LENGTH);
     }
 
-    static String cut(String text, int limit) {
+    static String truncate(String text, int limit) {
         if (text.length() <= limit) {
             return text;
         }
         return text.substring(0, Character.isHighSurrogate(text.charAt(limit - 1)) ? limit - 1 : limit);
     }
 
-    /** Reads a time that only serves the check. Throws an {@link IllegalArgumentException} beyond the limit. */
+    /** Reads a time that only the check of jobs uses. Throws an {@link IllegalArgumentException} beyond the limit. */
     static Instant time(String millis) {
         long value = Long.parseLong(millis);
         if (value < -MAX_MILLIS || value > MAX_MILLIS) {

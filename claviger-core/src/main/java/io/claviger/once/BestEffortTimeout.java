@@ -8,14 +8,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Limits the wait for a read or write that only serves the check, so that it cannot keep a job from running (SPEC O12). */
-final class Patience {
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+/**
+ * Applies a timeout to a read or write that only the check of jobs needs, so that it cannot keep a job from running
+ * (SPEC O12).
+ */
+final class BestEffortTimeout {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private Patience() {}
+    private BestEffortTimeout() {}
 
-    /** Returns a future that completes after the work or the limit, and never fails. */
-    static CompletableFuture<Void> with(
+    /** Returns a future that completes after the work or the timeout, and never fails. */
+    static CompletableFuture<Void> apply(
             LockBackend backend, Supplier<CompletableFuture<?>> work, Consumer<Throwable> onFailure) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         CompletableFuture.completedFuture(work)
@@ -23,7 +26,7 @@ final class Patience {
                     TimeSource.Timer timeout = backend.time()
                             .schedule(
                                     () -> UserCallbacks.run(backend.executor(), () -> done.complete(null)),
-                                    LIMIT.toNanos());
+                                    TIMEOUT.toNanos());
                     done.thenRun(timeout::cancel);
                     return work.get().thenRun(() -> {});
                 })

@@ -10,53 +10,53 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Divides a listing of records among their jobs. It keeps only the jobs that can still get a record: the runs of
+ * Groups a listing of records by job. It keeps only the jobs that can still get a record: the runs of
  * {@code a/b} may lie between those of {@code a}. Not thread-safe.
  *
  * <p>Internal; may change in any release.
  */
-public final class JobSurvey {
-    private final Deque<JobHistory> open = new ArrayDeque<>();
+public final class JobRecordGrouper {
+    private final Deque<JobStatusEvaluator> open = new ArrayDeque<>();
     private final Instant now;
     private final boolean withAllRuns;
-    private final Predicate<JobHistory> wanted;
+    private final Predicate<JobStatusEvaluator> filter;
     private final int maxOpen;
-    private final Consumer<JobHistory> found;
+    private final Consumer<JobStatusEvaluator> found;
 
     /**
-     * Creates a survey.
+     * Creates a grouper.
      *
-     * @param withAllJobs whether it also finds the jobs that are not {@linkplain JobHistory#isWatched watched}
+     * @param withAllJobs whether it also finds the jobs that are not {@linkplain JobStatusEvaluator#isWatched watched}
      * @param found gets each job after its last record
      */
-    public JobSurvey(Instant now, boolean withAllJobs, Consumer<JobHistory> found) {
-        this(now, withAllJobs, withAllJobs ? JobHistory::isKnown : JobHistory::isWatched, Integer.MAX_VALUE, found);
+    public JobRecordGrouper(Instant now, boolean withAllJobs, Consumer<JobStatusEvaluator> found) {
+        this(now, withAllJobs, withAllJobs ? JobStatusEvaluator::isKnown : JobStatusEvaluator::isWatched, Integer.MAX_VALUE, found);
     }
 
-    private JobSurvey(
-            Instant now, boolean withAllRuns, Predicate<JobHistory> wanted, int maxOpen, Consumer<JobHistory> found) {
+    private JobRecordGrouper(
+            Instant now, boolean withAllRuns, Predicate<JobStatusEvaluator> filter, int maxOpen, Consumer<JobStatusEvaluator> found) {
         this.now = now;
         this.withAllRuns = withAllRuns;
-        this.wanted = wanted;
+        this.filter = filter;
         this.maxOpen = maxOpen;
         this.found = found;
     }
 
     /**
-     * Returns a survey in limited memory that finds watched and other jobs.
+     * Returns a grouper that uses limited memory, and finds watched and other jobs.
      *
      * @param withAllRuns whether runs with a key of the caller's choice count too
      * @param maxOpen how many jobs it keeps, each with a name that continues the one before it
      */
-    public static JobSurvey ofAllJobs(Instant now, boolean withAllRuns, int maxOpen, Consumer<JobHistory> found) {
-        return new JobSurvey(now, withAllRuns, JobHistory::isKnown, maxOpen, found);
+    public static JobRecordGrouper ofAllJobs(Instant now, boolean withAllRuns, int maxOpen, Consumer<JobStatusEvaluator> found) {
+        return new JobRecordGrouper(now, withAllRuns, JobStatusEvaluator::isKnown, maxOpen, found);
     }
 
-    /** Takes the next record in the order of the keys. Returns false if it cannot keep the record's job. */
+    /** Adds the next record in the order of the keys. Returns false if it cannot keep the record's job. */
     public boolean add(Entry record) {
         closeBefore(record.key());
         // The notes of a job lie below its name, where another job may be open.
-        for (JobHistory job : open) {
+        for (JobStatusEvaluator job : open) {
             if (job.owns(record.key())) {
                 job.add(record);
                 return true;
@@ -67,7 +67,7 @@ public final class JobSurvey {
             if (open.size() == maxOpen) {
                 return false;
             }
-            open.push(new JobHistory(name.get(), now, withAllRuns));
+            open.push(new JobStatusEvaluator(name.get(), now, withAllRuns));
             open.getFirst().add(record);
         }
         return true;
@@ -80,8 +80,8 @@ public final class JobSurvey {
 
     private void closeBefore(String key) {
         while (!open.isEmpty() && !open.getFirst().encloses(key)) {
-            JobHistory job = open.pop();
-            if (wanted.test(job)) {
+            JobStatusEvaluator job = open.pop();
+            if (filter.test(job)) {
                 found.accept(job);
             }
         }

@@ -7,25 +7,26 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The record of a command that could not start under a key of the caller's choice (SPEC O19). It only serves the check.
- * It is kept apart from the {@link StartRecord}, so that a start by hand cannot replace the schedule of a periodic job.
+ * The record of a command that could not start under a key of the caller's choice (SPEC O19). Only the check of jobs
+ * uses it. It is kept apart from the {@link JobStartRecord}, so that a manual start cannot replace the schedule of a
+ * periodic job.
  *
  * @param time the start, by the clock of its host
  */
-record KeyedStartRecord(String key, String host, Instant time, String error, int status) {
+record KeyedStartFailureRecord(String key, String host, Instant time, String error, int status) {
     private static final int FORMAT = 1;
 
     /** Returns empty if the value is damaged or has a newer format. */
-    static Optional<KeyedStartRecord> of(Value value) {
+    static Optional<KeyedStartFailureRecord> of(Value value) {
         try {
             UrlEncodedFields fields = UrlEncodedFields.read(value.asBytes(), FORMAT);
-            return Optional.of(new KeyedStartRecord(
-                    StoredFields.longText(fields, "key"),
-                    StoredFields.text(fields, "host"),
-                    StoredFields.time(fields.text("started_ms")),
-                    StoredFields.text(fields, "error"),
+            return Optional.of(new KeyedStartFailureRecord(
+                    JobRecordFields.longText(fields, "key"),
+                    JobRecordFields.text(fields, "host"),
+                    JobRecordFields.time(fields.text("started_ms")),
+                    JobRecordFields.text(fields, "error"),
                     Integer.parseInt(fields.text("status"))));
-        } catch (IllegalArgumentException foreign) {
+        } catch (IllegalArgumentException unreadable) {
             return Optional.empty();
         }
     }
@@ -35,17 +36,17 @@ record KeyedStartRecord(String key, String host, Instant time, String error, int
                 .add("key", key)
                 .add("host", host)
                 .add("started_ms", time.toEpochMilli())
-                .add("error", StoredFields.cut(error, StoredFields.MAX_TEXT_LENGTH))
+                .add("error", JobRecordFields.truncate(error, JobRecordFields.MAX_TEXT_LENGTH))
                 .add("status", status)
                 .encoded());
     }
 
-    JobStatus.Start shown() {
+    JobStatus.Start toApi() {
         return new JobStatus.Start(host, time, Optional.of(error), OptionalInt.of(status));
     }
 
     /** Returns a run without attempts, which stands for this start. */
-    RunRecord asRun(String name) {
+    JobRunRecord asRun(String name) {
         JobRun run = new JobRun(
                 name,
                 key,
@@ -57,6 +58,6 @@ record KeyedStartRecord(String key, String host, Instant time, String error, int
                 Optional.empty(),
                 OptionalInt.of(status),
                 Optional.empty());
-        return new RunRecord(run, Optional.empty(), 0, Optional.empty(), true);
+        return new JobRunRecord(run, Optional.empty(), 0, Optional.empty(), true);
     }
 }

@@ -12,7 +12,7 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * The record of a run, with the fields that only serve the check. They never decide whether a job runs.
+ * The record of a run, with the fields that only the check of jobs uses. They never decide whether a job runs.
  *
  * <p>Internal; may change in any release.
  *
@@ -20,7 +20,7 @@ import java.util.Optional;
  * @param maxAttempts the number of attempts that the last host has allowed; 0 if that is unknown
  * @param deadline the end of the attempt's time limit
  */
-public record RunRecord(
+public record JobRunRecord(
         JobRun run, Optional<Occurrence> occurrence, int maxAttempts, Optional<Instant> deadline, boolean watched) {
     /** A time that is further ahead comes from a wrong clock. */
     static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofHours(1);
@@ -29,34 +29,34 @@ public record RunRecord(
     private static final ZoneOffset LAST_ZONE = ZoneOffset.ofHours(-12);
 
     /** Reads a record, without its result. Returns empty if it is not that of a run. */
-    public static Optional<RunRecord> of(Entry record) {
+    public static Optional<JobRunRecord> of(Entry record) {
         return JobAndPoolNames.ofOnceRecord(record.key())
                 .flatMap(parts ->
                         of(parts, record.value().asBytes(), record.timeLeft().isPresent()));
     }
 
-    static Optional<RunRecord> of(JobAndPoolNames.ParsedName parts, byte[] value, boolean expires) {
+    static Optional<JobRunRecord> of(JobAndPoolNames.ParsedName parts, byte[] value, boolean expires) {
         try {
             UrlEncodedFields fields = UrlEncodedFields.read(value, JobRun.FORMAT);
             JobRun run = JobRun.of(parts, fields);
             Optional<Occurrence> occurrence =
-                    fields.optional("schedule").map(present -> StoredFields.occurrence(run.key(), fields));
-            return Optional.of(new RunRecord(
+                    fields.optional("schedule").map(present -> JobRecordFields.occurrence(run.key(), fields));
+            return Optional.of(new JobRunRecord(
                                     run,
                                     occurrence.or(() -> expires ? ofKey(run) : Optional.empty()),
                                     fields.optional("max_attempts")
                                             .map(Integer::parseInt)
                                             .orElse(0),
-                                    fields.optional("deadline_ms").map(StoredFields::time),
+                                    fields.optional("deadline_ms").map(JobRecordFields::time),
                                     !fields.all("watched").contains("false"))
                             .withoutResult())
                     .filter(read -> Occurrence.isPlausible(read.end()));
-        } catch (IllegalArgumentException | ArithmeticException | DateTimeException foreign) {
+        } catch (IllegalArgumentException | ArithmeticException | DateTimeException unreadable) {
             return Optional.empty();
         }
     }
 
-    /** A client of 0.1.0 records no period. Its key tells the period, but not the zone. */
+    /** A client of 0.1.0 records no period. Its key shows the period, but not the zone. */
     private static Optional<Occurrence> ofKey(JobRun run) {
         for (CalendarPeriod period : CalendarPeriod.values()) {
             Optional<ZonedDateTime> start = period.startOf(run.key())
@@ -78,15 +78,15 @@ public record RunRecord(
     }
 
     /** Returns the order of runs, the oldest first. A run from the future would hide all others, so it comes first. */
-    public static Comparator<RunRecord> order(Instant now) {
+    public static Comparator<JobRunRecord> order(Instant now) {
         Instant future = now.plus(MAX_CLOCK_DIFFERENCE);
-        return Comparator.comparing((RunRecord record) -> record.place().isBefore(future))
-                .thenComparing(RunRecord::place)
+        return Comparator.comparing((JobRunRecord record) -> record.sortTime().isBefore(future))
+                .thenComparing(JobRunRecord::sortTime)
                 .thenComparing(record -> record.run.key());
     }
 
     /** Returns the start, moved into its occurrence, so that a late repetition does not become the newest run. */
-    private Instant place() {
+    private Instant sortTime() {
         Instant started = run.started();
         return occurrence
                 .map(own -> started.isBefore(own.start())
@@ -99,26 +99,26 @@ public record RunRecord(
         return run.started().plus(run.duration().orElse(Duration.ZERO));
     }
 
-    boolean hasKeyOf(RunRecord other) {
+    boolean hasKeyOf(JobRunRecord other) {
         return run.key().equals(other.run.key());
     }
 
-    RunRecord endedAs(JobRun ended) {
-        return new RunRecord(ended, occurrence, maxAttempts, Optional.empty(), watched);
+    JobRunRecord endedAs(JobRun ended) {
+        return new JobRunRecord(ended, occurrence, maxAttempts, Optional.empty(), watched);
     }
 
-    RunRecord in(Optional<Occurrence> other) {
-        return new RunRecord(run, other, maxAttempts, deadline, watched);
+    JobRunRecord in(Optional<Occurrence> other) {
+        return new JobRunRecord(run, other, maxAttempts, deadline, watched);
     }
 
-    RunRecord withoutResult() {
+    JobRunRecord withoutResult() {
         JobRun bare = run.ended(run.state(), run.duration(), run.exitStatus(), Optional.empty());
-        return new RunRecord(bare, occurrence, maxAttempts, deadline, watched);
+        return new JobRunRecord(bare, occurrence, maxAttempts, deadline, watched);
     }
 
     String encoded() {
         UrlEncodedFields fields = run.fields().add("max_attempts", maxAttempts);
-        occurrence.ifPresent(own -> StoredFields.add(fields, own));
+        occurrence.ifPresent(own -> JobRecordFields.add(fields, own));
         deadline.ifPresent(end -> fields.add("deadline_ms", end.toEpochMilli()));
         return (watched ? fields : fields.add("watched", false)).encoded();
     }

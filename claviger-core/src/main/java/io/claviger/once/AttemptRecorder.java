@@ -28,61 +28,61 @@ import org.jspecify.annotations.Nullable;
  * Decides from the record of a run whether a caller makes an attempt, and records it (SPEC O1 to O3).
  *
  * @param attempts the number of attempts of all callers together
- * @param again whether the caller makes an attempt whatever the record says (O23)
- * @param outlasts whether a call keeps trying during an outage (O21)
+ * @param extraRun whether the caller makes an attempt regardless of the record (O23)
+ * @param retriesOutages whether a call keeps trying during an outage (O21)
  * @param log gets warnings, and the reason why a call does nothing
  * @param unstarted an attempt of this job that may be recorded although it has never begun
  */
-record Turns(
+record AttemptRecorder(
         int attempts,
         Clock clock,
         boolean watched,
-        boolean again,
-        boolean outlasts,
+        boolean extraRun,
+        boolean retriesOutages,
         BiConsumer<System.Logger.Level, String> log,
-        AtomicReference<@Nullable Unstarted> unstarted) {
+        AtomicReference<@Nullable UnstartedAttempt> unstarted) {
     /** The value of an attempt's record, and the value that it has replaced. */
-    record Unstarted(String recordKey, Value written, Optional<Entry> previous) {}
+    record UnstartedAttempt(String recordKey, Value written, Optional<Entry> previous) {}
 
-    static Turns defaults() {
-        return new Turns(
+    static AttemptRecorder defaults() {
+        return new AttemptRecorder(
                 Once.DEFAULT_ATTEMPTS,
                 Clock.system(ZoneId.systemDefault()),
                 true,
                 false,
                 false,
                 (level, text) -> System.getLogger(Once.class.getName()).log(level, text),
-                new AtomicReference<@Nullable Unstarted>());
+                new AtomicReference<@Nullable UnstartedAttempt>());
     }
 
-    Turns withAttempts(int limit) {
-        return new Turns(limit, clock, watched, again, outlasts, log, unstarted);
+    AttemptRecorder withAttempts(int limit) {
+        return new AttemptRecorder(limit, clock, watched, extraRun, retriesOutages, log, unstarted);
     }
 
-    Turns withClock(Clock other) {
-        return new Turns(attempts, other, watched, again, outlasts, log, unstarted);
+    AttemptRecorder withClock(Clock other) {
+        return new AttemptRecorder(attempts, other, watched, extraRun, retriesOutages, log, unstarted);
     }
 
-    Turns withLog(BiConsumer<System.Logger.Level, String> other) {
-        return new Turns(attempts, clock, watched, again, outlasts, other, unstarted);
+    AttemptRecorder withLog(BiConsumer<System.Logger.Level, String> other) {
+        return new AttemptRecorder(attempts, clock, watched, extraRun, retriesOutages, other, unstarted);
     }
 
-    Turns unwatched() {
-        return new Turns(attempts, clock, false, again, outlasts, log, unstarted);
+    AttemptRecorder unwatched() {
+        return new AttemptRecorder(attempts, clock, false, extraRun, retriesOutages, log, unstarted);
     }
 
-    Turns onceMore() {
-        return new Turns(attempts, clock, watched, true, outlasts, log, unstarted);
+    AttemptRecorder asExtraRun() {
+        return new AttemptRecorder(attempts, clock, watched, true, retriesOutages, log, unstarted);
     }
 
-    Turns outlasting() {
-        return new Turns(attempts, clock, watched, again, true, log, unstarted);
+    AttemptRecorder retryingOutages() {
+        return new AttemptRecorder(attempts, clock, watched, extraRun, true, log, unstarted);
     }
 
     /** Does the work of {@link Once#begin}. */
     CompletableFuture<Once.Turn> begin(LockClient client, Lease lease, String key, Optional<Occurrence> occurrence) {
         KeyValueStore guarded = client.keyValues().ifHolding(lease);
-        Function<RunRecord, SummaryWriter> summaries = first -> new SummaryWriter(
+        Function<JobRunRecord, JobSummaryWriter> summaries = first -> new JobSummaryWriter(
                 client.backend(),
                 guarded,
                 first,
@@ -90,17 +90,17 @@ record Turns(
                 text -> log.accept(System.Logger.Level.WARNING, text));
         return guarded.getAsync(JobAndPoolNames.onceRecord(lease.name(), key)).thenCompose(read -> {
             Optional<Entry> stored = read.flatMap(this::withoutUnstarted);
-            Optional<JobRun> previous = stored.map(Turns::readable);
+            Optional<JobRun> previous = stored.map(AttemptRecorder::parseRun);
             boolean succeeded = previous.filter(run -> run.state() == JobRun.State.SUCCEEDED)
                     .isPresent();
-            if (succeeded && !again) {
+            if (succeeded && !extraRun) {
                 return summaries
-                        .apply(new RunRecord(previous.get(), occurrence, attempts, Optional.empty(), watched))
+                        .apply(new JobRunRecord(previous.get(), occurrence, attempts, Optional.empty(), watched))
                         .begin()
-                        .thenApply(noted -> done(previous.get()));
+                        .thenApply(summarized -> done(previous.get()));
             }
             JobRun run = next(key, previous, lease);
-            RunRecord record = new RunRecord(
+            JobRunRecord record = new JobRunRecord(
                     run,
                     occurrence,
                     Math.max(attempts, run.attempts()),
@@ -113,7 +113,7 @@ record Turns(
             }
             PutOptions retention = new PutOptions(occurrence.map(Occurrence::retention));
             Value value = Value.text(record.encoded());
-            Runnable notStarted = () -> unstarted.set(new Unstarted(run.recordKey(), value, stored));
+            Runnable notStarted = () -> unstarted.set(new UnstartedAttempt(run.recordKey(), value, stored));
             return guarded.putAsync(run.recordKey(), value, retention)
                     .whenComplete((written, failure) -> {
                         // A write that has surely failed must not hide an earlier one.
@@ -124,13 +124,13 @@ record Turns(
                         }
                     })
                     .thenCompose(written -> {
-                        SummaryWriter summary = summaries.apply(record);
-                        Attempt.Records records =
-                                new Attempt.Records(guarded, retention, stored.map(Entry::value), summary, notStarted);
-                        return summary.begin().thenApply(noted -> {
-                            summary.lostLock().ifPresent(refusal -> {
+                        JobSummaryWriter summary = summaries.apply(record);
+                        Attempt.RecordingContext records =
+                                new Attempt.RecordingContext(guarded, retention, stored.map(Entry::value), summary, notStarted);
+                        return summary.begin().thenApply(summarized -> {
+                            summary.lostLock().ifPresent(notHolding -> {
                                 notStarted.run();
-                                throw refusal;
+                                throw notHolding;
                             });
                             return new Attempt(client.backend(), lease, record, Optional.of(records));
                         });
@@ -138,12 +138,12 @@ record Turns(
         });
     }
 
-    /** An outage may have kept this caller from taking its attempt back. Only this caller knows that it has not begun. */
+    /** An outage may have kept this caller from undoing its attempt. Only this caller knows that it has not begun. */
     private Optional<Entry> withoutUnstarted(Entry stored) {
         return Optional.ofNullable(unstarted.get())
                 .filter(own -> own.recordKey().equals(stored.key())
                         && Arrays.equals(own.written().asBytes(), stored.value().asBytes()))
-                .map(Unstarted::previous)
+                .map(UnstartedAttempt::previous)
                 .orElse(Optional.of(stored));
     }
 
@@ -155,7 +155,7 @@ record Turns(
         return new Once.Done(run);
     }
 
-    private static JobRun readable(Entry record) {
+    private static JobRun parseRun(Entry record) {
         return JobRun.of(record)
                 .orElseThrow(() -> new RejectedException("the record '" + record.key()
                         + "' is damaged or comes from a newer version. Upgrade Claviger, or forget the run"));
@@ -163,7 +163,7 @@ record Turns(
 
     private JobRun next(String key, Optional<JobRun> previous, Lease lease) {
         int used = previous.map(JobRun::attempts).orElse(0);
-        if (previous.isPresent() && used >= attempts && !again) {
+        if (previous.isPresent() && used >= attempts && !extraRun) {
             JobRun last = previous.get().abandoned();
             throw new AttemptsExhaustedException(
                     Once.describe(lease.name(), key) + " has no attempt left: attempt " + used + " on " + last.host()

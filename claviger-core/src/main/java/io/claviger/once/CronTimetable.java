@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * @param lines the expressions; at least one
  * @param zone the name of their time zone, for the record
  */
-public record Timetable(List<Line> lines, String zone) {
+public record CronTimetable(List<CronLine> lines, String zone) {
     /** A start this much before a scheduled time belongs to it. With short gaps, the limit is half of the gap. */
     private static final Duration MAX_EARLY = Duration.ofSeconds(5);
 
@@ -34,7 +34,7 @@ public record Timetable(List<Line> lines, String zone) {
     private static final Duration DAY = Duration.ofDays(1);
 
     /** Weekdays and leap years repeat within this time. */
-    private static final Duration LONGEST_GAP = Duration.ofDays(100 * 366);
+    private static final Duration MAX_GAP = Duration.ofDays(100 * 366);
 
     private static final Map<String, String> NICKNAMES = Map.of(
             "@hourly", "0 * * * *",
@@ -52,10 +52,10 @@ public record Timetable(List<Line> lines, String zone) {
      * @param following returns the first matching local time after another one
      * @param offsets returns the zone's offset at an instant
      */
-    public record Line(String text, UnaryOperator<LocalDateTime> following, Function<Instant, ZoneOffset> offsets) {
+    public record CronLine(String text, UnaryOperator<LocalDateTime> following, Function<Instant, ZoneOffset> offsets) {
         private Instant after(Instant time) {
             Instant from = time.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
-            while (from.isBefore(time.plus(LONGEST_GAP))) {
+            while (from.isBefore(time.plus(MAX_GAP))) {
                 ZoneOffset offset = offsets.apply(from);
                 ZoneOffset before = offsets.apply(from.minusSeconds(1));
                 if (!before.equals(offset)
@@ -145,7 +145,7 @@ public record Timetable(List<Line> lines, String zone) {
         Duration early = Occurrence.min(Occurrence.max(MAX_EARLY, tolerated), gap.dividedBy(2));
         Instant start = now.plus(early).isBefore(next) ? latest : next;
         return Occurrence.scheduled(
-                lines.stream().map(Line::text).sorted().collect(Collectors.joining("; ")),
+                lines.stream().map(CronLine::text).sorted().collect(Collectors.joining("; ")),
                 zone,
                 start,
                 after(start),
@@ -155,9 +155,9 @@ public record Timetable(List<Line> lines, String zone) {
                         .orElseThrow());
     }
 
-    /** Parsers search only forwards, so this looks back in growing steps. */
+    /** Parsers search only forwards, so this searches backwards in growing steps. */
     private Instant latest(Instant now) {
-        for (Duration back = Duration.ofSeconds(1); back.compareTo(LONGEST_GAP) < 0; back = back.multipliedBy(2)) {
+        for (Duration back = Duration.ofSeconds(1); back.compareTo(MAX_GAP) < 0; back = back.multipliedBy(2)) {
             if (!after(now.minus(back)).isAfter(now)) {
                 return firstWhere(now.minus(back), now, time -> after(time).isAfter(now));
             }

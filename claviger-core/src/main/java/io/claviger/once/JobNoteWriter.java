@@ -13,16 +13,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Writes records of a job without its lock. The role {@code lock} allows only writes that the record's own lock guards.
- * Taking the job's lock for them could make another host skip its run, so they have {@linkplain
- * JobAndPoolNames#onceNotesLock a lock of their own}, which only a client with that role needs.
+ * Writes a job's notes: the records that are written without the job's lock. The role {@code lock} allows only writes
+ * that the record's own lock guards. Taking the job's lock for them could make another host skip its run, so they have
+ * {@linkplain JobAndPoolNames#onceNotesLock a lock of their own}, which only a client with that role needs.
  */
-final class Notes {
+final class JobNoteWriter {
     private static final Duration MAX_WAIT = Duration.ofSeconds(5);
 
-    private Notes() {}
+    private JobNoteWriter() {}
 
-    /** Makes a write without a guard, or else, if the role does not allow that, another one under the lock of the notes. */
+    /**
+     * Tries the unguarded write. If the role does not allow it, makes the guarded write under the lock of the notes.
+     */
     static CompletableFuture<?> write(
             LockClient client,
             String job,

@@ -17,17 +17,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the summary of a periodic job up to date during one call, under the job's lock; see {@link JobHistory}.
+ * Keeps the summary of a periodic job up to date during one call, under the job's lock; see {@link JobStatusEvaluator}.
  *
  * <p>Its futures never fail, and have a timeout, because the summary must not keep a job from running (SPEC O12).
  */
-final class SummaryWriter {
+final class JobSummaryWriter {
     /** How long a job stays overdue. */
     private static final Duration RETENTION = Duration.ofDays(400);
 
     private final LockBackend backend;
     private final KeyValueStore guarded;
-    private final RunRecord first;
+    private final JobRunRecord first;
     private final String name;
     private final String key;
     private final Instant now;
@@ -40,7 +40,7 @@ final class SummaryWriter {
     private volatile @Nullable NotHoldingException lostLock;
 
     /** Starts to read the summary. {@code first} is the run as this caller has begun or found it. */
-    SummaryWriter(LockBackend backend, KeyValueStore guarded, RunRecord first, Instant now, Consumer<String> warn) {
+    JobSummaryWriter(LockBackend backend, KeyValueStore guarded, JobRunRecord first, Instant now, Consumer<String> warn) {
         this.backend = backend;
         this.guarded = guarded;
         this.first = first;
@@ -68,7 +68,7 @@ final class SummaryWriter {
     /** Warns if the last run had another schedule (O9), and adds the run. */
     CompletableFuture<Void> begin() {
         return update(records -> {
-            history(records).newest().ifPresent(this::compare);
+            evaluatorOf(records).newest().ifPresent(this::compare);
             if (first.watched()) {
                 return write(records, first);
             }
@@ -79,25 +79,25 @@ final class SummaryWriter {
         });
     }
 
-    /** Returns the refusal that has shown that the lock is lost, perhaps before the lease knows it. */
+    /** Returns the exception that has shown that the lock is lost, perhaps before the lease knows it. */
     Optional<NotHoldingException> lostLock() {
         return Optional.ofNullable(lostLock);
     }
 
     /** Adds the end of the attempt. */
-    CompletableFuture<Void> end(RunRecord ended) {
+    CompletableFuture<Void> end(JobRunRecord ended) {
         return first.watched() ? update(records -> write(records, ended)) : CompletableFuture.completedFuture(null);
     }
 
-    /** Takes back an attempt that has not started. */
+    /** Undoes an attempt that has not started. */
     CompletableFuture<Void> restore() {
         return update(records -> {
-            JobHistory job = history(records);
+            JobStatusEvaluator job = evaluatorOf(records);
             return job.newest().filter(run -> job.isWatched()).isPresent() ? put(job) : guarded.deleteAsync(key);
         });
     }
 
-    private void compare(RunRecord last) {
+    private void compare(JobRunRecord last) {
         Occurrence own = first.occurrence().orElseThrow();
         last.occurrence()
                 .filter(own::contradicts)
@@ -118,14 +118,14 @@ final class SummaryWriter {
                 + " schedules: --once-per '" + other.schedule() + "; " + own.schedule() + "'";
     }
 
-    private JobHistory history(List<Entry> records) {
-        JobHistory job = new JobHistory(name, now, false);
+    private JobStatusEvaluator evaluatorOf(List<Entry> records) {
+        JobStatusEvaluator job = new JobStatusEvaluator(name, now, false);
         records.forEach(job::add);
         return job;
     }
 
-    private CompletableFuture<?> write(List<Entry> records, RunRecord run) {
-        JobHistory job = history(records);
+    private CompletableFuture<?> write(List<Entry> records, JobRunRecord run) {
+        JobStatusEvaluator job = evaluatorOf(records);
         job.addRun(run.withoutResult());
         byte[] summary = job.summary().asBytes();
         boolean isKnown = first.run().state() == JobRun.State.SUCCEEDED
@@ -134,9 +134,9 @@ final class SummaryWriter {
         return isKnown ? CompletableFuture.completedFuture(null) : put(job);
     }
 
-    private CompletableFuture<?> put(JobHistory job) {
+    private CompletableFuture<?> put(JobStatusEvaluator job) {
         Instant due =
-                job.newest().flatMap(RunRecord::occurrence).map(Occurrence::due).orElse(now);
+                job.newest().flatMap(JobRunRecord::occurrence).map(Occurrence::due).orElse(now);
         return guarded.putAsync(key, job.summary(), retention(due, now));
     }
 
@@ -150,15 +150,15 @@ final class SummaryWriter {
         if (first.occurrence().isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        return Patience.with(
+        return BestEffortTimeout.apply(
                 backend,
                 () -> before.thenCompose(records -> change.apply(records).thenRun(() -> {})),
                 this::failed);
     }
 
     private void failed(Throwable failure) {
-        if (failure instanceof NotHoldingException refusal) {
-            lostLock = refusal;
+        if (failure instanceof NotHoldingException notHolding) {
+            lostLock = notHolding;
         }
         warn.accept("the summary of the job '" + name
                 + "' was not written, so its check relies on the records of its runs: "

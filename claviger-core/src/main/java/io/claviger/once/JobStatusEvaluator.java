@@ -14,17 +14,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds the newest run, the last success and the last start of one job in its records, and judges the job. Not thread-safe.
+ * Computes the status of one job from its records, in which it finds the newest run, the last success and the last
+ * start. Not thread-safe.
  *
- * <p>The job's <i>summary</i> is a record with a copy of these two, which outlasts the runs. It may lag behind them:
- * its write may fail, and clients of 0.1.0 do not know it. So the record of a run overrules its copy.
+ * <p>The job's <i>summary</i> is a record with a copy of the newest run and the last success, which outlasts the runs.
+ * It may lag behind them: its write may fail, and clients of 0.1.0 do not know it. So the record of a run overrules its
+ * copy.
  *
- * <p>The {@link StartRecord} counts where no run says more: for a job without runs, for a start that has failed, and for
- * a new schedule. Other starts do not write it, so it may be far older than the runs.
+ * <p>The {@link JobStartRecord} supplies what the runs do not show: for a job without runs, for a start that has
+ * failed, and for a new schedule. Other starts do not write it, so it may be far older than the runs.
  *
  * <p>Internal; may change in any release.
  */
-public final class JobHistory {
+public final class JobStatusEvaluator {
     private static final int SUMMARY_FORMAT = 1;
     private static final String NEWEST = "run";
     private static final String SUCCESS = "success";
@@ -33,7 +35,7 @@ public final class JobHistory {
     /** With this many runs in a row without a success, a running attempt no longer makes a job healthy. */
     private static final int FAILING_RUNS = 3;
 
-    private final List<RunRecord> lastRuns = new ArrayList<>();
+    private final List<JobRunRecord> lastRuns = new ArrayList<>();
     private final String name;
     private final String prefix;
     private final String summaryKey;
@@ -43,11 +45,11 @@ public final class JobHistory {
     private final String keyedStartKey;
     private final Instant now;
     private final boolean withAllRuns;
-    private final Comparator<RunRecord> order;
-    private Optional<RunRecord> newest = Optional.empty();
-    private Optional<RunRecord> success = Optional.empty();
-    private Optional<StartRecord> start = Optional.empty();
-    private Optional<KeyedStartRecord> keyedStart = Optional.empty();
+    private final Comparator<JobRunRecord> order;
+    private Optional<JobRunRecord> newest = Optional.empty();
+    private Optional<JobRunRecord> success = Optional.empty();
+    private Optional<JobStartRecord> start = Optional.empty();
+    private Optional<KeyedStartFailureRecord> keyedStart = Optional.empty();
     private Optional<Instant> mutedUntil = Optional.empty();
 
     /** Whether the key of the last start has a run. */
@@ -57,7 +59,7 @@ public final class JobHistory {
     private String summarized = "";
 
     /** @param withAllRuns whether runs with a key of the caller's choice count too */
-    JobHistory(String name, Instant now, boolean withAllRuns) {
+    JobStatusEvaluator(String name, Instant now, boolean withAllRuns) {
         this.name = name;
         this.prefix = JobAndPoolNames.onceRecord(name, "");
         this.summaryKey = JobAndPoolNames.onceSummary(name);
@@ -67,7 +69,7 @@ public final class JobHistory {
         this.keyedStartKey = JobAndPoolNames.onceKeyedStart(name);
         this.now = now;
         this.withAllRuns = withAllRuns;
-        this.order = RunRecord.order(now);
+        this.order = JobRunRecord.order(now);
     }
 
     /** Returns whether a key belongs to this job, or to one whose name continues this name after a slash. */
@@ -83,22 +85,22 @@ public final class JobHistory {
                         || recordKey.equals(keyedStartKey));
     }
 
-    /** Takes the next record in the order of the keys. Those of other jobs are ignored. */
+    /** Adds the next record in the order of the keys. Those of other jobs are ignored. */
     void add(Entry record) {
         if (record.key().equals(summaryKey)) {
             addSummary(record.value());
         } else if (record.key().equals(startKey) || record.key().equals(startNoteKey)) {
-            StartRecord.of(record.value()).ifPresent(this::addStart);
+            JobStartRecord.of(record.value()).ifPresent(this::addStart);
         } else if (record.key().equals(muteKey)) {
-            mutedUntil = MuteRecord.of(record.value()).map(MuteRecord::until).filter(now::isBefore);
+            mutedUntil = JobMuteRecord.of(record.value()).map(JobMuteRecord::until).filter(now::isBefore);
         } else if (record.key().equals(keyedStartKey)) {
-            keyedStart = withAllRuns ? KeyedStartRecord.of(record.value()) : Optional.empty();
+            keyedStart = withAllRuns ? KeyedStartFailureRecord.of(record.value()) : Optional.empty();
         } else if (owns(record.key())) {
             addRunRecord(record, record.key().substring(prefix.length()));
         }
     }
 
-    private void addStart(StartRecord other) {
+    private void addStart(JobStartRecord other) {
         if (start.isEmpty() || order.compare(other.asRun(name), start.get().asRun(name)) > 0) {
             start = Optional.of(other);
             startHasRun =
@@ -108,11 +110,11 @@ public final class JobHistory {
 
     private void addRunRecord(Entry record, String key) {
         boolean isNewest = newest.isPresent() && newest.get().run().key().equals(key);
-        boolean lasts = record.timeLeft().isEmpty();
+        boolean neverExpires = record.timeLeft().isEmpty();
         boolean isRecent = key.length() != summarized.length() || key.compareTo(summarized) > 0;
-        Optional<Occurrence> byHand = lasts && isRecent && !isNewest ? occurrenceOf(key) : Optional.empty();
-        if (isNewest || isKeyOfStart(key) || byHand.isPresent() || (lasts ? withAllRuns : isRecent)) {
-            RunRecord.of(record).ifPresent(run -> {
+        Optional<Occurrence> byHand = neverExpires && isRecent && !isNewest ? occurrenceOf(key) : Optional.empty();
+        if (isNewest || isKeyOfStart(key) || byHand.isPresent() || (neverExpires ? withAllRuns : isRecent)) {
+            JobRunRecord.of(record).ifPresent(run -> {
                 startHasRun |= isKeyOfStart(key);
                 addStored(run.in(run.occurrence().or(() -> byHand)));
             });
@@ -126,14 +128,14 @@ public final class JobHistory {
     /** A caller can make the run of a scheduled time or a period by naming its key. That record has no occurrence. */
     private Optional<Occurrence> occurrenceOf(String key) {
         if (isKeyOfStart(key)) {
-            return start.map(StartRecord::occurrence);
+            return start.map(JobStartRecord::occurrence);
         }
-        Optional<Occurrence> known = newest.flatMap(RunRecord::occurrence).or(() -> start.map(StartRecord::occurrence));
-        return known.flatMap(own -> own.withKey(key, longestGap(own)))
+        Optional<Occurrence> known = newest.flatMap(JobRunRecord::occurrence).or(() -> start.map(JobStartRecord::occurrence));
+        return known.flatMap(own -> own.withKey(key, maxGap(own)))
                 .filter(found -> !found.start().isAfter(now));
     }
 
-    private Duration longestGap(Occurrence known) {
+    private Duration maxGap(Occurrence known) {
         return lastRuns.stream()
                 .flatMap(run -> run.occurrence().stream())
                 .filter(own -> own.schedule().equals(known.schedule()))
@@ -144,34 +146,34 @@ public final class JobHistory {
     private void addSummary(Value value) {
         try {
             UrlEncodedFields fields = UrlEncodedFields.read(value.asBytes(), SUMMARY_FORMAT);
-            Optional<RunRecord> succeeded = copy(fields, SUCCESS);
+            Optional<JobRunRecord> succeeded = copy(fields, SUCCESS);
             succeeded.ifPresent(this::addRun);
             copy(fields, NEWEST).ifPresent(this::addRun);
             summarized = succeeded
                     .filter(record -> record.end().isBefore(now))
                     .map(record -> record.run().key())
                     .orElse("");
-        } catch (IllegalArgumentException foreign) {
+        } catch (IllegalArgumentException unreadable) {
             // The runs alone decide.
         }
     }
 
-    private Optional<RunRecord> copy(UrlEncodedFields fields, String field) {
+    private Optional<JobRunRecord> copy(UrlEncodedFields fields, String field) {
         return fields.optional(field)
-                .flatMap(text -> RunRecord.of(
-                        new JobAndPoolNames.ParsedName(name, StoredFields.longText(fields, field + KEY)),
+                .flatMap(text -> JobRunRecord.of(
+                        new JobAndPoolNames.ParsedName(name, JobRecordFields.longText(fields, field + KEY)),
                         text.getBytes(StandardCharsets.UTF_8),
                         false));
     }
 
     /** The copy keeps its occurrence, which an older client or a repetition with {@code --once} does not record. */
-    private void addStored(RunRecord stored) {
+    private void addStored(JobRunRecord stored) {
         Optional<Occurrence> occurrence =
-                newest.filter(stored::hasKeyOf).flatMap(RunRecord::occurrence).or(stored::occurrence);
+                newest.filter(stored::hasKeyOf).flatMap(JobRunRecord::occurrence).or(stored::occurrence);
         addRun(stored.in(occurrence));
     }
 
-    void addRun(RunRecord record) {
+    void addRun(JobRunRecord record) {
         if (record.occurrence().isPresent()) {
             lastRuns.removeIf(record::hasKeyOf);
             lastRuns.add(record);
@@ -179,23 +181,23 @@ public final class JobHistory {
                 lastRuns.remove(Collections.min(lastRuns, order));
             }
         }
-        // A run with a key of the caller's choice says nothing about the schedule.
+        // A run with a key of the caller's choice carries no information about the schedule.
         newest = later(
                 newest,
                 record,
-                Comparator.comparing((RunRecord run) -> run.occurrence().isPresent())
+                Comparator.comparing((JobRunRecord run) -> run.occurrence().isPresent())
                         .thenComparing(order));
         if (record.run().state() == JobRun.State.SUCCEEDED) {
             success = later(success, record, order);
         }
     }
 
-    private static Optional<RunRecord> later(Optional<RunRecord> known, RunRecord other, Comparator<RunRecord> order) {
+    private static Optional<JobRunRecord> later(Optional<JobRunRecord> known, JobRunRecord other, Comparator<JobRunRecord> order) {
         return known.filter(run -> !run.hasKeyOf(other) && order.compare(run, other) > 0)
                 .or(() -> Optional.of(other));
     }
 
-    Optional<RunRecord> newest() {
+    Optional<JobRunRecord> newest() {
         return newest;
     }
 
@@ -222,30 +224,30 @@ public final class JobHistory {
 
     /** Returns the newest run if it has not reported its end. */
     public Optional<JobRun> unfinished() {
-        return newest.map(RunRecord::run).filter(run -> run.state() == JobRun.State.RUNNING);
+        return newest.map(JobRunRecord::run).filter(run -> run.state() == JobRun.State.RUNNING);
     }
 
     /**
-     * Notes that the {@link #unfinished} attempt does not hold the lock.
+     * Records that the {@link #unfinished} attempt does not hold the lock.
      *
      * @param current its record, read after the lock: the attempt may have reported its end meanwhile
      */
     public void lostItsLock(Optional<Entry> current) {
-        RunRecord known = newest.orElseThrow();
-        addStored(current.flatMap(RunRecord::of)
+        JobRunRecord known = newest.orElseThrow();
+        addStored(current.flatMap(JobRunRecord::of)
                 .filter(read -> !read.run().equals(known.run()))
                 .orElseGet(() -> known.endedAs(known.run().abandoned())));
     }
 
     /** Like {@link #status}, but a job that is not watched is never overdue. */
     public JobStatus watchedStatus() {
-        return isWatched() ? status() : new JobStatus(findings(false), Optional.empty());
+        return isWatched() ? status() : new JobStatus(evaluate(false), Optional.empty());
     }
 
     /** Returns the state of a job that has a run or a start. */
     public JobStatus status() {
-        JobStatus.Findings found =
-                findings(lastRuns.size() == FAILING_RUNS && lastRuns.stream().noneMatch(JobHistory::hasSucceeded));
+        JobStatus.Evaluation found =
+                evaluate(lastRuns.size() == FAILING_RUNS && lastRuns.stream().noneMatch(JobStatusEvaluator::hasSucceeded));
         Optional<Instant> overdue = openStart()
                 .filter(open -> open.error().isEmpty() && setsSchedule(open) && !now.isBefore(open.runDue()))
                 .map(open -> open.occurrence().isScheduled() ? open.occurrence().start() : open.runDue())
@@ -256,12 +258,12 @@ public final class JobHistory {
         return new JobStatus(found, overdue);
     }
 
-    private JobStatus.Findings findings(boolean keepsFailing) {
-        return openKeyedStart().map(this::findingsOfKeyedStart).orElseGet(() -> findingsOfRuns(keepsFailing));
+    private JobStatus.Evaluation evaluate(boolean keepsFailing) {
+        return openKeyedStart().map(this::evaluateKeyedStart).orElseGet(() -> evaluateRuns(keepsFailing));
     }
 
     /** Returns the failed start of a job that is not periodic, unless its key or a later one has a run. */
-    private Optional<KeyedStartRecord> openKeyedStart() {
+    private Optional<KeyedStartFailureRecord> openKeyedStart() {
         return keyedStart.filter(own -> start.isEmpty()
                 && newest.filter(run -> run.occurrence().isPresent()
                                 || run.run().key().equals(own.key())
@@ -269,10 +271,10 @@ public final class JobHistory {
                         .isEmpty());
     }
 
-    /** The start takes the place of the newest run, so that the advice to repeat it names no earlier key. */
-    private JobStatus.Findings findingsOfKeyedStart(KeyedStartRecord failed) {
-        Optional<JobStatus.Start> shown = Optional.of(failed.shown());
-        return new JobStatus.Findings(
+    /** The start replaces the newest run, so that the advice to repeat it names no earlier key. */
+    private JobStatus.Evaluation evaluateKeyedStart(KeyedStartFailureRecord failed) {
+        Optional<JobStatus.Start> shown = Optional.of(failed.toApi());
+        return new JobStatus.Evaluation(
                 failed.asRun(name),
                 success,
                 Optional.empty(),
@@ -284,11 +286,11 @@ public final class JobHistory {
                 mutedUntil);
     }
 
-    private JobStatus.Findings findingsOfRuns(boolean keepsFailing) {
-        RunRecord last = newest.orElseGet(() -> start.orElseThrow().asRun(name));
-        Optional<StartRecord> open = openStart();
-        Optional<StartRecord> failed = open.filter(own -> own.error().isPresent());
-        Optional<StartRecord> ofNewestKey = laterStart()
+    private JobStatus.Evaluation evaluateRuns(boolean keepsFailing) {
+        JobRunRecord last = newest.orElseGet(() -> start.orElseThrow().asRun(name));
+        Optional<JobStartRecord> open = openStart();
+        Optional<JobStartRecord> failed = open.filter(own -> own.error().isPresent());
+        Optional<JobStartRecord> ofNewestKey = laterStart()
                 .or(() -> start.filter(own -> isKeyOfStart(last.run().key())));
         JobStatus.State state;
         if (failed.isPresent()) {
@@ -302,45 +304,45 @@ public final class JobHistory {
                 case FAILED, ABANDONED -> JobStatus.State.FAILED;
             };
         }
-        return new JobStatus.Findings(
+        return new JobStatus.Evaluation(
                 last,
                 success,
                 failed.or(() -> laterStart().filter(this::setsSchedule))
-                        .map(StartRecord::occurrence)
+                        .map(JobStartRecord::occurrence)
                         .or(last::occurrence),
                 state,
                 isFirstFailure(failed),
-                open.map(JobHistory::shown),
+                open.map(JobStatusEvaluator::toApi),
                 ofNewestKey
                         .filter(own -> own.error().isPresent() && (failed.isPresent() || !isRepaired(own, last.run())))
-                        .map(JobHistory::shown),
-                ofNewestKey.flatMap(StartRecord::idle),
+                        .map(JobStatusEvaluator::toApi),
+                ofNewestKey.flatMap(JobStartRecord::idle),
                 mutedUntil);
     }
 
     /** Returns the last start, unless a periodic run has begun after it. A start from the future is the oldest. */
-    private Optional<StartRecord> laterStart() {
+    private Optional<JobStartRecord> laterStart() {
         return start.filter(own -> newest.filter(run -> run.occurrence().isPresent())
                 .filter(run -> order.compare(own.asRun(name), run) <= 0)
                 .isEmpty());
     }
 
-    private Optional<StartRecord> openStart() {
+    private Optional<JobStartRecord> openStart() {
         return laterStart().filter(own -> !own.declared() && !startHasRun);
     }
 
     /** The newest schedule replaces earlier ones. With the same schedule, only a run ends the state overdue. */
-    private boolean setsSchedule(StartRecord later) {
-        return newest.flatMap(RunRecord::occurrence)
+    private boolean setsSchedule(JobStartRecord later) {
+        return newest.flatMap(JobRunRecord::occurrence)
                 .map(later.occurrence()::contradicts)
                 .orElse(true);
     }
 
-    private boolean isFirstFailure(Optional<StartRecord> failedStart) {
+    private boolean isFirstFailure(Optional<JobStartRecord> failedStart) {
         if (failedStart.isPresent()) {
             // Earlier starts that have failed leave no run, so the previous occurrence must have succeeded.
             Instant scheduled = failedStart.get().occurrence().start();
-            return success.flatMap(RunRecord::occurrence)
+            return success.flatMap(JobRunRecord::occurrence)
                     .filter(own -> !own.next().isBefore(scheduled))
                     .isPresent();
         }
@@ -350,15 +352,15 @@ public final class JobHistory {
                 == 1;
     }
 
-    private static boolean isRepaired(StartRecord failed, JobRun run) {
+    private static boolean isRepaired(JobStartRecord failed, JobRun run) {
         return run.host().equals(failed.host()) && run.started().isAfter(failed.time());
     }
 
-    private static boolean hasSucceeded(RunRecord record) {
+    private static boolean hasSucceeded(JobRunRecord record) {
         return record.run().state() == JobRun.State.SUCCEEDED;
     }
 
-    private static JobStatus.Start shown(StartRecord start) {
+    private static JobStatus.Start toApi(JobStartRecord start) {
         return new JobStatus.Start(start.host(), start.time(), start.error(), start.status());
     }
 }

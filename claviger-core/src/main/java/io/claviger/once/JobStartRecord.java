@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The record of a start that says more than the job's runs (SPEC O19). It only serves the check.
+ * The record of a start with information that the job's runs lack (SPEC O19). Only the check of jobs uses it.
  *
  * @param time the start, by the clock of its host
  * @param declared whether the host has only announced the schedule, so that no run of this occurrence is expected
@@ -16,7 +16,7 @@ import java.util.OptionalInt;
  * @param status the exit status of a command that could not start
  * @param idle the starts of this occurrence that were far from their schedule, and did nothing
  */
-record StartRecord(
+record JobStartRecord(
         Occurrence occurrence,
         String host,
         Instant time,
@@ -27,37 +27,37 @@ record StartRecord(
     private static final int FORMAT = 1;
 
     /** Returns empty if the value is damaged or has a newer format. */
-    static Optional<StartRecord> of(Value value) {
+    static Optional<JobStartRecord> of(Value value) {
         try {
             UrlEncodedFields fields = UrlEncodedFields.read(value.asBytes(), FORMAT);
-            return Optional.of(new StartRecord(
-                    StoredFields.occurrence(StoredFields.longText(fields, "key"), fields),
-                    StoredFields.text(fields, "host"),
-                    StoredFields.time(fields.text("started_ms")),
+            return Optional.of(new JobStartRecord(
+                    JobRecordFields.occurrence(JobRecordFields.longText(fields, "key"), fields),
+                    JobRecordFields.text(fields, "host"),
+                    JobRecordFields.time(fields.text("started_ms")),
                     fields.all("declared").contains("true"),
-                    fields.optional("error").map(present -> StoredFields.text(fields, "error")),
+                    fields.optional("error").map(present -> JobRecordFields.text(fields, "error")),
                     fields.optional("status").stream()
                             .mapToInt(Integer::parseInt)
                             .findFirst(),
                     fields.optional("idle")
                             .map(count -> new JobStatus.IdleStarts(
                                     Math.max(1, Integer.parseInt(count)),
-                                    StoredFields.text(fields, "idle_host"),
-                                    StoredFields.time(fields.text("idle_ms"))))));
-        } catch (IllegalArgumentException foreign) {
+                                    JobRecordFields.text(fields, "idle_host"),
+                                    JobRecordFields.time(fields.text("idle_ms"))))));
+        } catch (IllegalArgumentException unreadable) {
             return Optional.empty();
         }
     }
 
     /** The fields {@code state} and {@code attempts} must stay absent, or older clients would take this for a run. */
     Value encoded() {
-        UrlEncodedFields fields = StoredFields.add(UrlEncodedFields.ofFormat(FORMAT).add("key", occurrence.key()), occurrence)
+        UrlEncodedFields fields = JobRecordFields.add(UrlEncodedFields.ofFormat(FORMAT).add("key", occurrence.key()), occurrence)
                 .add("host", host)
                 .add("started_ms", time.toEpochMilli());
         if (declared) {
             fields.add("declared", true);
         }
-        error.ifPresent(text -> fields.add("error", StoredFields.cut(text, StoredFields.MAX_TEXT_LENGTH)));
+        error.ifPresent(text -> fields.add("error", JobRecordFields.truncate(text, JobRecordFields.MAX_TEXT_LENGTH)));
         status.ifPresent(number -> fields.add("status", number));
         idle.ifPresent(starts -> fields.add("idle", starts.count())
                 .add("idle_host", starts.host())
@@ -74,7 +74,7 @@ record StartRecord(
     }
 
     /** Returns a run without attempts, which stands for this start. */
-    RunRecord asRun(String name) {
+    JobRunRecord asRun(String name) {
         JobRun run = new JobRun(
                 name,
                 occurrence.key(),
@@ -86,6 +86,6 @@ record StartRecord(
                 Optional.<Duration>empty(),
                 status,
                 Optional.empty());
-        return new RunRecord(run, Optional.of(occurrence), 0, Optional.empty(), true);
+        return new JobRunRecord(run, Optional.of(occurrence), 0, Optional.empty(), true);
     }
 }

@@ -21,44 +21,45 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * One start of a job. It tells the check what no run does (SPEC O19), and says why it does nothing (O20). It writes
- * nothing for a job that is not watched, and only failures for one that is not periodic. Thread-safe.
+ * Records one start of a job, so that the check also knows the starts that leave no run (SPEC O19). It also explains
+ * why a start does nothing (O20). It writes nothing for a job that is not watched, and only failures for one that is
+ * not periodic. Thread-safe.
  *
  * <p>Its futures never fail, and have a timeout. Its writes happen in the order of the calls.
  *
  * <p>Internal; may change in any release.
  */
-public final class JobStart {
+public final class JobStartRecorder {
     /** A start this much before the next scheduled time was probably meant for that time. */
-    private static final Duration NEARLY = Duration.ofMinutes(1);
+    private static final Duration EARLY_START_WINDOW = Duration.ofMinutes(1);
 
     private final LockClient client;
     private final String name;
     private final String runKey;
     private final Optional<Occurrence> occurrence;
     private final Instant time;
-    private final Turns turns;
+    private final AttemptRecorder recorder;
 
     /** Guarded by this. */
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
-    JobStart(
-            LockClient client, String name, String runKey, Optional<Occurrence> occurrence, Instant time, Turns turns) {
+    JobStartRecorder(
+            LockClient client, String name, String runKey, Optional<Occurrence> occurrence, Instant time, AttemptRecorder recorder) {
         this.client = client;
         this.name = name;
         this.runKey = runKey;
         this.occurrence = occurrence;
         this.time = time;
-        this.turns = turns;
+        this.recorder = recorder;
     }
 
-    /** Returns a start that happens now. The job must have {@linkplain Once#withCurrentKey its key}. */
-    public static JobStart of(Once job) {
+    /** Returns the recorder of a start that happens now. The job must have {@linkplain Once#withCurrentKey its key}. */
+    public static JobStartRecorder of(Once job) {
         return job.start(Optional.empty());
     }
 
-    /** Returns a start that has happened earlier, for example before its client could connect. */
-    public static JobStart of(Once job, Instant time) {
+    /** Returns the recorder of a start that has happened earlier, for example before its client could connect. */
+    public static JobStartRecorder of(Once job, Instant time) {
         return job.start(Optional.of(time));
     }
 
@@ -67,16 +68,19 @@ public final class JobStart {
         return occurrence.map(own -> Duration.between(time, own.next()));
     }
 
-    /** Makes a new job known, before it asks for its lock. A refusal is silent, because its run will do the same. */
+    /**
+     * Makes a new job known to the check, before the job requests its lock. A denial is not reported, because the run
+     * will make the job known too.
+     */
     public CompletableFuture<Void> begun() {
-        return note(false, own -> unlessKnown(() -> putFirst(client.keyValues(), JobAndPoolNames.onceStart(name), own)));
+        return writeIfPeriodic(false, own -> unlessKnown(() -> putFirst(client.keyValues(), JobAndPoolNames.onceStart(name), own)));
     }
 
     /** Like {@link #begun}, for a start that has not got the lock. No run follows, so the role {@code lock} suffices. */
     public CompletableFuture<Void> gaveUp() {
-        return note(
+        return writeIfPeriodic(
                 false,
-                own -> unlessKnown(() -> Notes.write(
+                own -> unlessKnown(() -> JobNoteWriter.write(
                         client,
                         name,
                         store -> putFirst(store, JobAndPoolNames.onceStart(name), own),
@@ -86,11 +90,11 @@ public final class JobStart {
     /** Records that the job could not start. */
     public CompletableFuture<Void> failed(String why, int status) {
         if (occurrence.isEmpty()) {
-            return inOrder(true, () -> unlessRun(new KeyedStartRecord(runKey, ClientLabel.host(), time, why, status)));
+            return inOrder(true, () -> unlessRun(new KeyedStartFailureRecord(runKey, ClientLabel.host(), time, why, status)));
         }
-        return note(
+        return writeIfPeriodic(
                 true,
-                own -> replace(new StartRecord(
+                own -> replace(new JobStartRecord(
                         own,
                         ClientLabel.host(),
                         time,
@@ -100,16 +104,16 @@ public final class JobStart {
                         Optional.empty())));
     }
 
-    /** Announces the schedule in place of a start, unless the check expects it already. The next time is then due. */
+    /** Announces the schedule instead of a start, unless the check expects it already. The next time is then due. */
     public CompletableFuture<Void> declared() {
-        return note(true, own -> {
+        return writeIfPeriodic(true, own -> {
             List<CompletableFuture<Optional<Entry>>> reads = List.of(
                     client.keyValues().getAsync(JobAndPoolNames.onceSummary(name)),
                     client.keyValues().getAsync(JobAndPoolNames.onceStart(name)),
                     client.keyValues().getAsync(JobAndPoolNames.onceStartNote(name)));
             return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
                     .thenCompose(all -> {
-                        JobHistory job = new JobHistory(name, time, false);
+                        JobStatusEvaluator job = new JobStatusEvaluator(name, time, false);
                         reads.forEach(read -> read.join().ifPresent(job::add));
                         boolean expected = job.isKnown()
                                 && job.status()
@@ -125,7 +129,7 @@ public final class JobStart {
 
     /**
      * Returns whether this start, which has found a success, does not fit its cron schedule: it is later than the
-     * tolerance, and was no stand-by of that run.
+     * tolerance, and was not a stand-by of that run.
      */
     public boolean isOffSchedule(JobRun success) {
         return occurrence
@@ -138,13 +142,13 @@ public final class JobStart {
 
     /** Counts a start that {@linkplain #isOffSchedule is off its schedule}, under the job's lock. */
     public CompletableFuture<Void> idled(Lease lease) {
-        return note(false, own -> {
+        return writeIfPeriodic(false, own -> {
             KeyValueStore guarded = client.keyValues().ifHolding(lease);
             String key = JobAndPoolNames.onceStart(name);
             return guarded.getAsync(key).thenCompose(stored -> {
-                int before = stored.flatMap(entry -> StartRecord.of(entry.value()))
+                int before = stored.flatMap(entry -> JobStartRecord.of(entry.value()))
                         .filter(start -> start.occurrence().key().equals(own.key()))
-                        .flatMap(StartRecord::idle)
+                        .flatMap(JobStartRecord::idle)
                         .map(idle -> Math.min(idle.count(), Integer.MAX_VALUE - 1))
                         .orElse(0);
                 JobStatus.IdleStarts idle = new JobStatus.IdleStarts(before + 1, ClientLabel.host(), time);
@@ -154,7 +158,7 @@ public final class JobStart {
         });
     }
 
-    /** Returns one or two sentences that say why this start does nothing. They contain the text of a record. */
+    /** Returns one or two sentences that explain why this start does nothing. They contain the text of a record. */
     public String whyIdle(JobRun success) {
         String key = occurrence
                 .filter(Occurrence::isScheduled)
@@ -166,8 +170,8 @@ public final class JobStart {
         }
         Occurrence own = occurrence.orElseThrow();
         Duration early = Duration.ofSeconds(Duration.between(time, own.next()).toSeconds());
-        boolean isNearlyNext = early.compareTo(NEARLY) <= 0
-                && Duration.between(own.start(), time).compareTo(NEARLY.multipliedBy(2)) > 0;
+        boolean isNearlyNext = early.compareTo(EARLY_START_WINDOW) <= 0
+                && Duration.between(own.start(), time).compareTo(EARLY_START_WINDOW.multipliedBy(2)) > 0;
         return reason + ". Its next time by " + own.describe() + " is " + utc(own.next())
                 + (isNearlyNext
                         ? ", in " + Durations.format(early) + ": if this clock is behind, correct it or set a tolerance"
@@ -179,7 +183,7 @@ public final class JobStart {
         if (!isOffSchedule(success)) {
             return CompletableFuture.completedFuture(null);
         }
-        turns.log().accept(System.Logger.Level.WARNING, "a call does nothing: the job " + whyIdle(success));
+        recorder.log().accept(System.Logger.Level.WARNING, "a call does nothing: the job " + whyIdle(success));
         return idled(lease);
     }
 
@@ -196,14 +200,14 @@ public final class JobStart {
                         : write.get().thenRun(() -> {}));
     }
 
-    private CompletableFuture<?> unlessRun(KeyedStartRecord failed) {
+    private CompletableFuture<?> unlessRun(KeyedStartFailureRecord failed) {
         Function<KeyValueStore, CompletableFuture<?>> write = store -> store.putAsync(
-                JobAndPoolNames.onceKeyedStart(name), failed.encoded(), SummaryWriter.retention(time, time));
+                JobAndPoolNames.onceKeyedStart(name), failed.encoded(), JobSummaryWriter.retention(time, time));
         return client.keyValues()
                 .existsAsync(JobAndPoolNames.onceRecord(name, runKey))
                 .thenCompose(hasRun -> hasRun
                         ? CompletableFuture.completedFuture(null)
-                        : Notes.write(client, name, write, write).thenRun(() -> {}));
+                        : JobNoteWriter.write(client, name, write, write).thenRun(() -> {}));
     }
 
     private CompletableFuture<?> putFirst(KeyValueStore store, String key, Occurrence own) {
@@ -211,31 +215,31 @@ public final class JobStart {
                 key, record(own, false, Optional.empty()).encoded(), KeyValueStore.ABSENT, retention(own));
     }
 
-    private CompletableFuture<?> replace(StartRecord start) {
+    private CompletableFuture<?> replace(JobStartRecord start) {
         PutOptions retention = retention(start.occurrence());
-        return Notes.write(
+        return JobNoteWriter.write(
                 client,
                 name,
                 store -> store.putAsync(JobAndPoolNames.onceStart(name), start.encoded(), retention),
                 store -> store.putAsync(JobAndPoolNames.onceStartNote(name), start.encoded(), retention));
     }
 
-    private StartRecord record(Occurrence own, boolean declared, Optional<JobStatus.IdleStarts> idle) {
-        return new StartRecord(own, ClientLabel.host(), time, declared, Optional.empty(), OptionalInt.empty(), idle);
+    private JobStartRecord record(Occurrence own, boolean declared, Optional<JobStatus.IdleStarts> idle) {
+        return new JobStartRecord(own, ClientLabel.host(), time, declared, Optional.empty(), OptionalInt.empty(), idle);
     }
 
     private PutOptions retention(Occurrence own) {
-        return SummaryWriter.retention(own.due(), time);
+        return JobSummaryWriter.retention(own.due(), time);
     }
 
-    private CompletableFuture<Void> note(boolean warns, Function<Occurrence, CompletableFuture<?>> write) {
+    private CompletableFuture<Void> writeIfPeriodic(boolean warns, Function<Occurrence, CompletableFuture<?>> write) {
         return occurrence
                 .map(own -> inOrder(warns, () -> write.apply(own)))
                 .orElseGet(() -> CompletableFuture.completedFuture(null));
     }
 
     private CompletableFuture<Void> inOrder(boolean warns, Supplier<CompletableFuture<?>> write) {
-        if (!turns.watched()) {
+        if (!recorder.watched()) {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Void> mine = new CompletableFuture<>();
@@ -244,10 +248,10 @@ public final class JobStart {
             before = last;
             last = mine;
         }
-        before.thenCompose(done -> Patience.with(
+        before.thenCompose(done -> BestEffortTimeout.apply(
                         client.backend(),
                         write,
-                        failure -> turns.log()
+                        failure -> recorder.log()
                                 .accept(
                                         warns ? System.Logger.Level.WARNING : System.Logger.Level.TRACE,
                                         "the check of the job '" + name + "' does not know this start: "
