@@ -14,7 +14,7 @@ import java.util.Optional;
 /** Finds the settings with which libpq completes a URL, as far as they choose the database or check its TLS (P10). */
 final class LibpqDefaults {
     /** Options, with their variables. */
-    private static final Map<String, String> PLACE = Map.of(
+    private static final Map<String, String> LOCATION = Map.of(
             "host", "PGHOST", "hostaddr", "PGHOSTADDR", "port", "PGPORT", "dbname", "PGDATABASE", "user", "PGUSER");
 
     private static final Map<String, String> TLS = Map.ofEntries(
@@ -26,8 +26,8 @@ final class LibpqDefaults {
             Map.entry("sslcrl", "PGSSLCRL"),
             Map.entry("sslcrldir", "PGSSLCRLDIR"),
             Map.entry("sslnegotiation", "PGSSLNEGOTIATION"),
-            Map.entry(LibpqTls.MIN_VERSION, "PGSSLMINPROTOCOLVERSION"),
-            Map.entry(LibpqTls.MAX_VERSION, "PGSSLMAXPROTOCOLVERSION"),
+            Map.entry(LibpqTlsSettings.MIN_VERSION, "PGSSLMINPROTOCOLVERSION"),
+            Map.entry(LibpqTlsSettings.MAX_VERSION, "PGSSLMAXPROTOCOLVERSION"),
             Map.entry("channel_binding", "PGCHANNELBINDING"),
             Map.entry("gssencmode", "PGGSSENCMODE"));
 
@@ -38,7 +38,7 @@ final class LibpqDefaults {
     private LibpqDefaults() {}
 
     static boolean isOption(String name) {
-        return PLACE.containsKey(name) || TLS.containsKey(name);
+        return LOCATION.containsKey(name) || TLS.containsKey(name);
     }
 
     static String home(Map<String, String> environment) {
@@ -47,12 +47,12 @@ final class LibpqDefaults {
 
     /** Returns the options that variables set. An empty value sets nothing. */
     static Map<String, String> ofVariables(Map<String, String> given, Map<String, String> environment) {
-        Map<String, String> options = new HashMap<>(PLACE);
+        Map<String, String> options = new HashMap<>(LOCATION);
         options.putAll(TLS);
         options.replaceAll((name, variable) -> environment.getOrDefault(variable, ""));
         String mode = environment.getOrDefault("PGSSLMODE", "");
         boolean requires = "true".equals(given.get("ssl"))
-                ? LibpqTls.allowsPlainText(mode)
+                ? LibpqTlsSettings.allowsPlainText(mode)
                 : mode.isEmpty() && environment.getOrDefault("PGREQUIRESSL", "").startsWith("1");
         if (requires) {
             options.put("sslmode", "require");
@@ -87,7 +87,7 @@ final class LibpqDefaults {
             options.remove("user");
         }
         List<String> chosen =
-                options.keySet().stream().filter(PLACE::containsKey).sorted().toList();
+                options.keySet().stream().filter(LOCATION::containsKey).sorted().toList();
         if (!chosen.isEmpty()) {
             throw PostgresUrl.invalid(
                     "the service " + StrayCharacters.quoted(name) + " of service= or PGSERVICE would choose "
@@ -97,7 +97,7 @@ final class LibpqDefaults {
         return options;
     }
 
-    /** The driver's reader is no alternative: it drops a whole service for one option that only libpq knows. */
+    /** The driver's parser cannot be used: it drops a whole service for one option that only libpq knows. */
     private static Optional<Map<String, String>> find(String name, Map<String, String> environment) {
         List<String> files = new ArrayList<>();
         files.add(environment.getOrDefault("PGSERVICEFILE", home(environment) + "/.pg_service.conf"));

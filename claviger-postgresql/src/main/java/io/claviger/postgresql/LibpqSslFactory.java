@@ -36,7 +36,7 @@ import org.postgresql.jdbc.SslMode;
 import org.postgresql.ssl.NonValidatingFactory;
 import org.postgresql.ssl.WrappedFactory;
 
-/** A plug-in of the driver for libpq's keys in PEM, lists of revoked certificates, and versions of TLS. Internal. */
+/** A plug-in of the driver for libpq's keys in PEM, certificate revocation lists, and TLS versions. Internal. */
 public final class LibpqSslFactory extends WrappedFactory {
     private final int minRank;
     private final int maxRank;
@@ -44,14 +44,14 @@ public final class LibpqSslFactory extends WrappedFactory {
     /** Reads the files. The driver calls this for each connection, and checks the server's name itself. */
     public LibpqSslFactory(Properties settings)
             throws BadSecurityFileException, GeneralSecurityException, IOException, SQLException {
-        minRank = LibpqTls.rank(settings.getProperty(LibpqTls.MIN_VERSION, "TLSv1.2"));
-        maxRank = LibpqTls.rank(settings.getProperty(LibpqTls.MAX_VERSION, "TLSv1.3"));
+        minRank = LibpqTlsSettings.rank(settings.getProperty(LibpqTlsSettings.MIN_VERSION, "TLSv1.2"));
+        maxRank = LibpqTlsSettings.rank(settings.getProperty(LibpqTlsSettings.MAX_VERSION, "TLSv1.3"));
         SSLContext context = SSLContext.getInstance("TLS");
         KeyManager[] keys = {};
         try {
-            keys = ClientKeys.of(settings);
+            keys = TlsClientKeyLoader.load(settings);
         } catch (BadSecurityFileException unusable) {
-            if (!settings.containsKey(LibpqTls.OPTIONAL_KEY)) {
+            if (!settings.containsKey(LibpqTlsSettings.OPTIONAL_KEY)) {
                 throw unusable;
             }
         }
@@ -63,7 +63,7 @@ public final class LibpqSslFactory extends WrappedFactory {
     public Socket createSocket(Socket plain, String host, int port, boolean autoClose) throws IOException {
         SSLSocket socket = (SSLSocket) super.createSocket(plain, host, port, autoClose);
         socket.setEnabledProtocols(Arrays.stream(socket.getEnabledProtocols())
-                .filter(version -> LibpqTls.rank(version) >= minRank && LibpqTls.rank(version) <= maxRank)
+                .filter(version -> LibpqTlsSettings.rank(version) >= minRank && LibpqTlsSettings.rank(version) <= maxRank)
                 .toArray(String[]::new));
         return socket;
     }
@@ -74,7 +74,7 @@ public final class LibpqSslFactory extends WrappedFactory {
         if (!SslMode.of(settings).verifyCertificate()) {
             return new TrustManager[] {new NonValidatingFactory.NonValidatingTM()};
         }
-        String root = settings.getProperty("sslrootcert", driversFile("root.crt"));
+        String root = settings.getProperty("sslrootcert", driverDefaultFile("root.crt"));
         if (root.equals("system")) {
             return null;
         }
@@ -120,7 +120,7 @@ public final class LibpqSslFactory extends WrappedFactory {
     }
 
     /** Returns the path of one of the driver's default files. */
-    static String driversFile(String name) {
+    static String driverDefaultFile(String name) {
         return System.getProperty("user.home") + "/.postgresql/" + name;
     }
 }

@@ -59,7 +59,7 @@ public final class PostgresConfig {
                     + " DelegatingDataSource.unwrapDataSource(dataSource)");
         }
         return new Builder(
-                        new ConnectionSource.Borrowed(dataSource),
+                        new ConnectionSource.DataSourceAdapter(dataSource),
                         RemoteConfig.builder().failFast(true))
                 .build();
     }
@@ -90,7 +90,7 @@ public final class PostgresConfig {
                 RequiredModule.POSTGRESQL_DRIVER);
         PostgresUrl parsed = PostgresUrl.parse(url, environment);
         Builder builder = new Builder(
-                new UrlSource(parsed, Optional.empty()),
+                new UrlConnectionSource(parsed, Optional.empty()),
                 RemoteConfig.builder().servers(parsed.hosts().subList(0, 1)));
         UrlOptions options = parsed.options();
         options.file("password-file").ifPresent(builder::passwordFile);
@@ -153,13 +153,13 @@ public final class PostgresConfig {
         return PostgresConnector.ofClient(settings(false), lazy);
     }
 
-    private Database.Settings settings(boolean reads) {
-        return new Database.Settings(source, schema, listen, client.connectTimeout(), reads);
+    private DatabaseConnection.Settings settings(boolean reads) {
+        return new DatabaseConnection.Settings(source, schema, listen, client.connectTimeout(), reads);
     }
 
     /** Returns the hosts of the URL; empty for a data source. */
     public List<ServerAddress> hosts() {
-        return source instanceof UrlSource direct ? direct.url().hosts() : List.of();
+        return source instanceof UrlConnectionSource direct ? direct.url().hosts() : List.of();
     }
 
     /** Returns the name of the schema. */
@@ -187,7 +187,10 @@ public final class PostgresConfig {
         return client.lazy();
     }
 
-    /** Names the database for people, such as {@code postgresql://app@db:5432/shop}. Shows neither the password nor options. */
+    /**
+     * Returns a readable name of the database, such as {@code postgresql://app@db:5432/shop}. Shows neither the
+     * password nor options.
+     */
     @Override
     public String toString() {
         return source.toString();
@@ -234,7 +237,7 @@ public final class PostgresConfig {
             if (secret.isEmpty()) {
                 throw new IllegalArgumentException("the password is empty");
             }
-            this.source = new UrlSource(direct("password").url().with("password", secret), Optional.empty());
+            this.source = new UrlConnectionSource(direct("password").url().with("password", secret), Optional.empty());
             return this;
         }
 
@@ -244,7 +247,7 @@ public final class PostgresConfig {
          * @throws IllegalArgumentException if the file cannot be read or has no password, or the connections come from a data source
          */
         public Builder passwordFile(Path file) {
-            this.source = new UrlSource(direct("password").url(), Optional.of(file));
+            this.source = new UrlConnectionSource(direct("password").url(), Optional.of(file));
             return this;
         }
 
@@ -261,8 +264,8 @@ public final class PostgresConfig {
             return this;
         }
 
-        private UrlSource direct(String setting) {
-            if (!(source instanceof UrlSource direct)) {
+        private UrlConnectionSource direct(String setting) {
+            if (!(source instanceof UrlConnectionSource direct)) {
                 throw new IllegalArgumentException("a data source has its own " + setting + ". Set it there");
             }
             return direct;
@@ -317,8 +320,8 @@ public final class PostgresConfig {
 
         /**
          * Sets whether calls fail at once after an outage has lasted for the connect timeout, as {@link RemoteConfig.Builder#failFast} does.
-         * Default: true for a data source, false for a URL. Without it, callers who wait inside their transactions can keep the whole pool,
-         * so that the client cannot reconnect.
+         * Default: true for a data source, false for a URL. Without it, callers that wait inside their transactions can
+         * keep the whole pool, so that the client cannot reconnect.
          */
         public Builder failFast(boolean fromStartOfOutage) {
             client.failFast(fromStartOfOutage);

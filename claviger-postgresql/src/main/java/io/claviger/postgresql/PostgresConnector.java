@@ -11,38 +11,38 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the client of a server use a database instead. The client keeps its sessions, retries and validity; a {@link DatabaseStream} answers
- * its frames. The first thread that finds the loop free runs it.
+ * Lets the client of a server use a database instead. The client keeps its sessions, retries and validity; a
+ * {@link PostgresRequestStream} serves its frames. The first thread that finds the loop free runs it.
  */
 final class PostgresConnector implements Connector {
     /** A stream makes its own batches, so the client need not hold frames back. */
-    private static final int FRAMES_UNDER_WAY = 1_024;
+    private static final int MAX_FRAMES_IN_FLIGHT = 1_024;
 
     /** How long a waiter outlasts its session without a database (P7): 10 min. */
     private static final long FAILOVER_NANOS = 600_000_000_000L;
 
-    private final Database.Settings settings;
-    private final SessionMemory memory;
-    private final @Nullable Reservation reservation;
+    private final DatabaseConnection.Settings settings;
+    private final PostgresSessionState sessionState;
+    private final @Nullable PooledConnectionReservation reservation;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicReference<@Nullable Thread> runner = new AtomicReference<>();
-    private volatile @Nullable DatabaseStream current;
+    private volatile @Nullable PostgresRequestStream current;
 
-    private PostgresConnector(Database.Settings settings, boolean lazy, @Nullable Reservation reservation) {
+    private PostgresConnector(DatabaseConnection.Settings settings, boolean lazy, @Nullable PooledConnectionReservation reservation) {
         this.settings = settings;
-        this.memory = new SessionMemory(lazy);
+        this.sessionState = new PostgresSessionState(lazy);
         this.reservation = reservation;
     }
 
     /** Returns the connector of a client, which reconnects for as long as it lives. */
-    static PostgresConnector ofClient(Database.Settings settings, boolean lazy) {
+    static PostgresConnector ofClient(DatabaseConnection.Settings settings, boolean lazy) {
         ConnectionSource source = settings.source();
         return new PostgresConnector(
-                settings, lazy, source instanceof ConnectionSource.Borrowed ? new Reservation(source) : null);
+                settings, lazy, source instanceof ConnectionSource.DataSourceAdapter ? new PooledConnectionReservation(source) : null);
     }
 
     /** Returns the connector of an administrator, which connects only for a call. */
-    static PostgresConnector ofAdmin(Database.Settings settings) {
+    static PostgresConnector ofAdmin(DatabaseConnection.Settings settings) {
         return new PostgresConnector(settings, false, null);
     }
 
@@ -56,7 +56,7 @@ final class PostgresConnector implements Connector {
                 }
             } catch (RuntimeException | Error failed) {
                 // The task may be that of another thread. The next connection finds out which requests were applied.
-                DatabaseStream stream = current;
+                PostgresRequestStream stream = current;
                 if (stream != null) {
                     stream.fail(failed);
                 }
@@ -78,7 +78,7 @@ final class PostgresConnector implements Connector {
 
     @Override
     public int framesUnderWay() {
-        return FRAMES_UNDER_WAY;
+        return MAX_FRAMES_IN_FLIGHT;
     }
 
     @Override
@@ -99,15 +99,18 @@ final class PostgresConnector implements Connector {
     @Override
     public Stream open(ServerAddress server, Listener listener) {
         ConnectionSource source = reservation == null ? settings.source() : reservation;
-        DatabaseStream stream = new DatabaseStream(settings, source, memory, this::execute, listener);
+        PostgresRequestStream stream = new PostgresRequestStream(settings, source, sessionState, this::execute, listener);
         current = stream;
         stream.start();
         return stream;
     }
 
-    /** Lets the next call ask for grants and losses. Polls follow the real time, which a test in virtual time cannot wait for. */
+    /**
+     * Lets the next call poll for grants and losses. Regular polls follow the real time, which a test in virtual time
+     * cannot wait for.
+     */
     void poll() {
-        DatabaseStream stream = current;
+        PostgresRequestStream stream = current;
         if (stream != null) {
             stream.poll();
         }
@@ -116,7 +119,7 @@ final class PostgresConnector implements Connector {
     /** Waits until the connections are returned, because the application may close its pool next. The loop continues. */
     @Override
     public void close() {
-        DatabaseStream last = current;
+        PostgresRequestStream last = current;
         if (last != null) {
             last.end();
         }

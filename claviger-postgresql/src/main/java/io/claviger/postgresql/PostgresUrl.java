@@ -26,7 +26,7 @@ import org.postgresql.PGProperty;
  * @param options Claviger's own options
  */
 record PostgresUrl(
-        List<ServerAddress> hosts, String dbname, Map<String, String> properties, UrlOptions options, LibpqTls tls) {
+        List<ServerAddress> hosts, String dbname, Map<String, String> properties, UrlOptions options, LibpqTlsSettings tls) {
     private static final int DEFAULT_PORT = 5432;
     private static final String FORM = "postgresql://USER@HOST:PORT/DATABASE?OPTION=VALUE";
     private static final Pattern START = Pattern.compile("(jdbc:postgresql|postgresql|postgres)://");
@@ -83,15 +83,15 @@ record PostgresUrl(
         // Only JDBC reads a plus sign as a blank.
         String rest =
                 jdbc ? url.substring(start.end()) : url.substring(start.end()).replace("+", "%2B");
-        String[] placeAndQuery = QUERY.split(rest, 2);
+        String[] locationAndQuery = QUERY.split(rest, 2);
         Map<String, String> values = new HashMap<>();
-        readPlace(placeAndQuery[0], values);
+        readLocation(locationAndQuery[0], values);
         String ports = PORT.matcher(values.getOrDefault("host", ""))
                 .results()
                 .map(port -> port.group(1))
                 .collect(Collectors.joining(","));
         String written = values.getOrDefault("host", "");
-        UrlOptions options = readQuery(placeAndQuery.length == 1 ? "" : placeAndQuery[1], jdbc, values);
+        UrlOptions options = readQuery(locationAndQuery.length == 1 ? "" : locationAndQuery[1], jdbc, values);
         if (!jdbc) {
             boolean otherHost = !written.equals(values.get("host"));
             boolean contradicts = values.containsKey("port")
@@ -121,8 +121,8 @@ record PostgresUrl(
         }
         values.keySet().removeAll(PARTS);
         values.remove("service");
-        LibpqTls.check(values);
-        LibpqTls tls = new LibpqTls(jdbc ? Optional.empty() : Optional.of(LibpqDefaults.home(environment)));
+        LibpqTlsSettings.check(values);
+        LibpqTlsSettings tls = new LibpqTlsSettings(jdbc ? Optional.empty() : Optional.of(LibpqDefaults.home(environment)));
         return new PostgresUrl(hosts, dbname, Map.copyOf(values), options, tls);
     }
 
@@ -132,13 +132,13 @@ record PostgresUrl(
         }
     }
 
-    private static void readPlace(String place, Map<String, String> values) {
-        refusePasswordOption(place);
-        int at = place.lastIndexOf('@');
-        String[] userAndPassword = place.substring(0, Math.max(0, at)).split(":", 2);
+    private static void readLocation(String location, Map<String, String> values) {
+        refusePasswordOption(location);
+        int at = location.lastIndexOf('@');
+        String[] userAndPassword = location.substring(0, Math.max(0, at)).split(":", 2);
         complete(values, "user", decode(userAndPassword[0]));
         complete(values, "password", userAndPassword.length == 1 ? "" : decode(userAndPassword[1]));
-        String[] hostsAndDatabase = place.substring(at + 1).split("/", 2);
+        String[] hostsAndDatabase = location.substring(at + 1).split("/", 2);
         complete(values, "host", decode(hostsAndDatabase[0]));
         complete(values, "dbname", hostsAndDatabase.length == 1 ? "" : decode(hostsAndDatabase[1]));
     }
@@ -146,7 +146,7 @@ record PostgresUrl(
     private static UrlOptions readQuery(String query, boolean jdbc, Map<String, String> values) {
         boolean hasPlugIn = jdbc && PLUG_IN.matcher(query).find();
         StringJoiner own = new StringJoiner("&");
-        boolean maySpill = query.contains("@");
+        boolean mayBePassword = query.contains("@");
         for (String pair : query.split("&", -1)) {
             String[] nameAndValue = pair.split("=", 2);
             String name = DRIVER_NAMES.getOrDefault(nameAndValue[0], nameAndValue[0]);
@@ -165,15 +165,15 @@ record PostgresUrl(
             } else if (name.equals("ssl")) {
                 values.put(name, "true");
             } else if (!pair.isEmpty() && !IGNORED.matcher(name).matches()) {
-                throw invalid((maySpill ? "an option" : "the option " + StrayCharacters.quoted(name))
+                throw invalid((mayBePassword ? "an option" : "the option " + StrayCharacters.quoted(name))
                         + " is unknown or has no value. There are " + String.join(", ", OPTIONS)
                         + ", and those of the JDBC driver. In a password, write & as %26 and ? as %3F");
             }
             if (!jdbc && pair.equals("ssl=true")) {
                 // In libpq, the later option wins.
-                values.computeIfPresent("sslmode", (key, mode) -> LibpqTls.allowsPlainText(mode) ? "require" : mode);
+                values.computeIfPresent("sslmode", (key, mode) -> LibpqTlsSettings.allowsPlainText(mode) ? "require" : mode);
             }
-            maySpill |= name.endsWith("password");
+            mayBePassword |= name.endsWith("password");
         }
         return own.length() == 0 ? UrlOptions.none() : UrlOptions.parse(own.toString(), "a database", OPTIONS);
     }

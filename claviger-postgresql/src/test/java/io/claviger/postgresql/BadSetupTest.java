@@ -145,11 +145,11 @@ class BadSetupTest {
         assertRefused(PostgresConfig.of(source)::connect, ConnectFailure.NOT_POSTGRESQL, "MariaDB", "needs PostgreSQL");
     }
 
-    private static <T> T answering(Class<T> type, String name, Object answer) {
+    private static <T> T answering(Class<T> type, String name, Object response) {
         return type.cast(Proxy.newProxyInstance(
                 BadSetupTest.class.getClassLoader(),
                 new Class<?>[] {type},
-                (proxy, method, arguments) -> method.getName().equals(name) ? answer : null));
+                (proxy, method, arguments) -> method.getName().equals(name) ? response : null));
     }
 
     @Test

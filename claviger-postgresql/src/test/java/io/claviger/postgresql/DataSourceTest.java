@@ -89,7 +89,7 @@ class DataSourceTest {
             }
         };
 
-        try (Database database = Database.open(server.settings(schema), new ConnectionSource.Borrowed(pool))) {
+        try (DatabaseConnection database = DatabaseConnection.open(server.settings(schema), new ConnectionSource.DataSourceAdapter(pool))) {
             database.abort();
             assertThat(real.isClosed()).isTrue();
         }

@@ -108,12 +108,12 @@ class LikePsqlTest {
                         "HOME=$PWD " + assignment + " sql -w '" + url + "' -c '' && echo accepts || echo refuses"))
                 .endsWith(refusal == null ? "accepts" : "refuses");
 
-        UrlSource source = new UrlSource(PostgresUrl.parse(url, environment), Optional.empty());
-        Database.Settings settings =
-                new Database.Settings(source, "unused", Optional.empty(), TestServer.PATIENCE, false);
+        UrlConnectionSource source = new UrlConnectionSource(PostgresUrl.parse(url, environment), Optional.empty());
+        DatabaseConnection.Settings settings =
+                new DatabaseConnection.Settings(source, "unused", Optional.empty(), TestServer.PATIENCE, false);
         assertThat(Optional.ofNullable(
-                                catchThrowable(() -> Database.open(settings).close()))
-                        .map(failure -> Failures.describe(failure, settings).message())
+                                catchThrowable(() -> DatabaseConnection.open(settings).close()))
+                        .map(failure -> PostgresErrorClassifier.describe(failure, settings).message())
                         .orElse("connected"))
                 .contains(refusal == null ? "connected" : refusal);
     }

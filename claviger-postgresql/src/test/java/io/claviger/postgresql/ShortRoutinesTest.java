@@ -8,8 +8,8 @@ import io.claviger.engine.Command.Renewing;
 import io.claviger.engine.Command.Waiting;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.postgresql.Commands.Reply;
-import io.claviger.postgresql.ShortCalls.Caller;
+import io.claviger.postgresql.SqlCommandCodec.ReplyRow;
+import io.claviger.postgresql.UncontendedFastPath.CallingSession;
 import io.claviger.testkit.Effort;
 import io.claviger.wire.Request;
 import java.sql.Connection;
@@ -42,12 +42,12 @@ class ShortRoutinesTest {
     private final TestServer server = TestServer.shared();
     private final String schema = server.install();
     private Connection connection;
-    private Database database;
-    private ShortCalls calls;
+    private DatabaseConnection database;
+    private UncontendedFastPath calls;
     private long counter = 7_000_000_000_000_000L;
 
     /** A command, and for a release the name that its caller passes. */
-    private record Call(Caller caller, long sequence, Command command, String name) {}
+    private record Call(CallingSession caller, long sequence, Command command, String name) {}
 
     private record Claim(int owner, OwnerKey key, String name) {}
 
@@ -55,9 +55,9 @@ class ShortRoutinesTest {
     void open() throws SQLException {
         connection = DatabaseSpace.prepare(server, schema);
         sql("PREPARE tables AS " + TABLES);
-        database = Database.open(server.settings(schema));
+        database = DatabaseConnection.open(server.settings(schema));
         database.check();
-        calls = new ShortCalls(database);
+        calls = new UncontendedFastPath(database);
     }
 
     @BeforeEach
@@ -75,27 +75,27 @@ class ShortRoutinesTest {
         return TestServer.sql(connection, sql);
     }
 
-    private Caller openSession() {
+    private CallingSession openSession() {
         OwnerKey secret = new OwnerKey(1, counter += 100);
         rewindCounter();
         String id =
                 sql("SELECT open_session('%s', %d, 'label %d', false)".formatted(secret.text(), 20 * SECOND, counter));
-        return new Caller(Long.parseLong(id), secret, 1, 0);
+        return new CallingSession(Long.parseLong(id), secret, 1, 0);
     }
 
     private void rewindCounter() {
         sql("SELECT setval('counter', " + counter + ")");
     }
 
-    private List<Reply> exchange(Call call) {
-        Caller caller = call.caller();
-        String batch = Commands.array(List.of(new Request.Apply(call.sequence(), call.command())));
-        return Commands.replies(sql("SELECT array_to_string(exchange(%d, '%s', %d, %d, '', '%s', '{}', '{}'), ' ')"
+    private List<ReplyRow> exchange(Call call) {
+        CallingSession caller = call.caller();
+        String batch = SqlCommandCodec.encodeCommands(List.of(new Request.Apply(call.sequence(), call.command())));
+        return SqlCommandCodec.parseReplies(sql("SELECT array_to_string(exchange(%d, '%s', %d, %d, '', '%s', '{}', '{}'), ' ')"
                 .formatted(
                         caller.session(), caller.secret().text(), caller.attachment(), caller.acknowledged(), batch)));
     }
 
-    private @Nullable Reply attempt(Call call) throws SQLException {
+    private @Nullable ReplyRow attempt(Call call) throws SQLException {
         return call.command() instanceof Command.Release release
                 ? calls.release(call.caller(), call.sequence(), release.key(), call.name())
                 : calls.acquire(call.caller(), call.sequence(), (Command.Acquire) call.command());
@@ -105,11 +105,11 @@ class ShortRoutinesTest {
     private boolean compare(Call call) throws SQLException {
         String before = sql("EXECUTE tables");
         sql("BEGIN; SELECT setval('counter', " + (counter += 100) + ")");
-        List<Reply> expected = exchange(call);
+        List<ReplyRow> expected = exchange(call);
         String after = sql("EXECUTE tables");
         sql("ROLLBACK; SELECT setval('counter', " + counter + ")");
 
-        Reply reply = attempt(call);
+        ReplyRow reply = attempt(call);
 
         assertThat(sql("EXECUTE tables")).isEqualTo(reply == null ? before : after);
         if (reply != null) {
@@ -118,11 +118,11 @@ class ShortRoutinesTest {
         return reply != null;
     }
 
-    private static Call acquire(Caller caller, long sequence, OwnerKey key, String name) {
+    private static Call acquire(CallingSession caller, long sequence, OwnerKey key, String name) {
         return new Call(caller, sequence, new Command.Acquire(Origin.NONE, name, key, 1, 1, 0, Waiting.QUEUE), name);
     }
 
-    private static Call release(Caller caller, long sequence, OwnerKey key, String name) {
+    private static Call release(CallingSession caller, long sequence, OwnerKey key, String name) {
         return new Call(caller, sequence, new Command.Release(Origin.NONE, key), name);
     }
 
@@ -147,7 +147,7 @@ class ShortRoutinesTest {
     /** Sessions that compete for a few names, with repeated and stale calls, expiries and revocations. */
     private final class Walk {
         private final Random random;
-        private final List<Caller> callers = new ArrayList<>(List.of(openSession(), openSession(), openSession()));
+        private final List<CallingSession> callers = new ArrayList<>(List.of(openSession(), openSession(), openSession()));
         private final long[] sequences = new long[callers.size()];
         private final List<Claim> claims = new ArrayList<>();
         private final Map<String, Integer> outcomes = new HashMap<>();
@@ -224,11 +224,11 @@ class ShortRoutinesTest {
         }
 
         private Call call(int owner, Command command, String name) {
-            Caller known = callers.get(owner);
+            CallingSession known = callers.get(owner);
             long sequence = ++sequences[owner];
             int attachment = known.attachment() + (rarely() ? random.nextInt(3) - 1 : 0);
             long acknowledged = Math.max(0, sequence - 1 - (random.nextInt(4) == 0 ? 2 : 0));
-            Caller caller = new Caller(known.session(), known.secret(), attachment, acknowledged);
+            CallingSession caller = new CallingSession(known.session(), known.secret(), attachment, acknowledged);
             callers.set(owner, attachment > known.attachment() ? caller : known);
             return new Call(caller, sequence, command, name);
         }
@@ -270,7 +270,7 @@ class ShortRoutinesTest {
                 "UPDATE origin SET claims = 0; UPDATE origin SET writer = xmin::text"
             })
     void P12_aSessionOrDatabaseInDoubtIsLeftToTheGeneralRoutine(String doubt) throws SQLException {
-        Caller caller = openSession();
+        CallingSession caller = openSession();
         OwnerKey held = new OwnerKey(1, 1);
         assertThat(compare(acquire(caller, 1, held, "a"))).isTrue();
         try {
@@ -292,7 +292,7 @@ class ShortRoutinesTest {
                 "lock = sha256('b')"
             })
     void P12_theReleaseOfAnUnusualClaimIsLeftToTheGeneralRoutine(String change) throws SQLException {
-        Caller caller = openSession();
+        CallingSession caller = openSession();
         assertThat(compare(acquire(caller, 1, new OwnerKey(1, 1), "a"))).isTrue();
         sql("UPDATE claim SET " + change);
         assertThat(compare(release(caller, 2, new OwnerKey(1, 1), "a"))).isFalse();
@@ -308,7 +308,7 @@ class ShortRoutinesTest {
 
     @Test
     void P12_aShortReleaseSeesTheWaiterThatWasBeingCommitted() throws Exception {
-        Caller holder = openSession();
+        CallingSession holder = openSession();
         assertThat(attempt(acquire(holder, 1, new OwnerKey(1, 1), "a"))).isNotNull();
         Call waiter = acquire(openSession(), 1, new OwnerKey(2, 2), "a");
         assertThat(attemptBehind(waiter, release(holder, 2, new OwnerKey(1, 1), "a"), ""))
@@ -317,7 +317,7 @@ class ShortRoutinesTest {
 
     @Test
     void P12_aShortRequestReadsTheClockWhenItHasTheGate() throws Exception {
-        Caller holder = openSession();
+        CallingSession holder = openSession();
         assertThat(attempt(acquire(holder, 1, new OwnerKey(1, 1), "a"))).isNotNull();
         Call request = acquire(openSession(), 1, new OwnerKey(2, 2), "a");
         assertThat(attemptBehind(
@@ -326,8 +326,8 @@ class ShortRoutinesTest {
     }
 
     /** Starts a short call while a general one has its gate. That one commits, after further statements, when the short one waits. */
-    private @Nullable Reply attemptBehind(Call general, Call late, String statements) throws Exception {
-        FutureTask<@Nullable Reply> reply = new FutureTask<>(() -> attempt(late));
+    private @Nullable ReplyRow attemptBehind(Call general, Call late, String statements) throws Exception {
+        FutureTask<@Nullable ReplyRow> reply = new FutureTask<>(() -> attempt(late));
         // A slow machine must not end the wait.
         sql("ALTER FUNCTION short_acquire RESET lock_timeout; ALTER FUNCTION short_release RESET lock_timeout");
         sql("BEGIN");

@@ -200,10 +200,10 @@ final class TestServer implements AutoCloseable {
         return client;
     }
 
-    Database.Settings settings(String schema) {
+    DatabaseConnection.Settings settings(String schema) {
         PGSimpleDataSource source = new PGSimpleDataSource();
         source.setUrl(jdbcUrl());
-        return new Database.Settings(new ConnectionSource.Borrowed(source), schema, Optional.empty(), PATIENCE, false);
+        return new DatabaseConnection.Settings(new ConnectionSource.DataSourceAdapter(source), schema, Optional.empty(), PATIENCE, false);
     }
 
     Connection connect() throws SQLException {

@@ -50,7 +50,7 @@ class MessagesArchitectureTest {
             "DownloadFailure.java",
             "StepDownFilter.java",
             "LdlmErrorTranslator.java",
-            "Failures.java");
+            "PostgresErrorClassifier.java");
 
     /** Looks for the names of options in an error, in any wording, to add where each was set. */
     private static final String OPTION_NAMES = "UsageErrors.java";

@@ -29,10 +29,10 @@ import org.postgresql.ssl.PKCS12KeyManager;
 import org.postgresql.util.ObjectFactory;
 
 /** Reads the files of {@code sslcert} and {@code sslkey}. The driver reads keys in DER and PKCS #12, but not in PEM. */
-final class ClientKeys {
+final class TlsClientKeyLoader {
     private static final Pattern ENCRYPTED = Pattern.compile("BEGIN ENCRYPTED PRIVATE KEY-----([^-]+)");
 
-    private ClientKeys() {}
+    private TlsClientKeyLoader() {}
 
     static boolean isPem(String file) {
         try {
@@ -42,22 +42,22 @@ final class ClientKeys {
         }
     }
 
-    static boolean isStore(String file) {
+    static boolean isKeyStore(String file) {
         return file.endsWith(".p12") || file.endsWith(".pfx");
     }
 
-    static KeyManager[] of(Properties settings)
+    static KeyManager[] load(Properties settings)
             throws BadSecurityFileException, GeneralSecurityException, IOException, SQLException {
-        String key = settings.getProperty("sslkey", LibpqSslFactory.driversFile("postgresql.pk8"));
-        Path certificate = Path.of(settings.getProperty("sslcert", LibpqSslFactory.driversFile("postgresql.crt")));
+        String key = settings.getProperty("sslkey", LibpqSslFactory.driverDefaultFile("postgresql.pk8"));
+        Path certificate = Path.of(settings.getProperty("sslcert", LibpqSslFactory.driverDefaultFile("postgresql.crt")));
         char[] password = settings.getProperty("sslpassword", "").toCharArray();
-        CallbackHandler asked = passwordSource(settings, password);
-        if (isStore(key)) {
-            return new KeyManager[] {new PKCS12KeyManager(key, asked)};
+        CallbackHandler passwordCallback = passwordSource(settings, password);
+        if (isKeyStore(key)) {
+            return new KeyManager[] {new PKCS12KeyManager(key, passwordCallback)};
         } else if (key.isEmpty() || (!settings.containsKey("sslcert") && !Files.exists(certificate))) {
             return new KeyManager[0];
         } else if (!isPem(key)) {
-            return new KeyManager[] {new LazyKeyManager(certificate.toString(), key, asked, false)};
+            return new KeyManager[] {new LazyKeyManager(certificate.toString(), key, passwordCallback, false)};
         }
         X509Certificate[] chain = Pem.read("sslcert", certificate).certificates();
         return KeyStores.managers(pemKey(Path.of(key), chain[0], password), chain);

@@ -8,44 +8,44 @@ import org.postgresql.PGNotification;
 
 /**
  * Listens for the notifications of a session, with its own connection and thread. They only save time: polls and heartbeats find the same
- * grants and losses. A connection that only receives can die silently, so it is tested now and then. Thread-safe.
+ * grants and losses. A connection that only receives can die silently, so it is tested periodically. Thread-safe.
  */
-final class Notifications {
-    /** How long the thread may take to notice {@link #stop} or {@link #doubt}. */
+final class PostgresNotificationListener {
+    /** How long the thread may take to notice {@link #stop} or {@link #recheck}. */
     private static final int WAIT_MILLIS = 250;
 
-    private static final long TEST_NANOS = 30_000_000_000L;
+    private static final long TEST_INTERVAL_NANOS = 30_000_000_000L;
     private static final long RETRY_MILLIS = 1_000;
 
-    private final Database.Settings settings;
+    private final DatabaseConnection.Settings settings;
     private final long session;
-    private final Inbox inbox;
+    private final PostgresRequestQueue queue;
     private final Thread thread = new Thread(this::run, "claviger-postgresql-listener");
     private final CountDownLatch stopped = new CountDownLatch(1);
-    private volatile @Nullable Database database;
-    private volatile boolean arrive;
+    private volatile @Nullable DatabaseConnection database;
+    private volatile boolean receiving;
 
-    private Notifications(Database.Settings settings, long session, Inbox inbox) {
+    private PostgresNotificationListener(DatabaseConnection.Settings settings, long session, PostgresRequestQueue queue) {
         this.settings = settings;
         this.session = session;
-        this.inbox = inbox;
+        this.queue = queue;
     }
 
-    static Notifications start(Database.Settings settings, long session, Inbox inbox) {
-        Notifications notifications = new Notifications(settings, session, inbox);
+    static PostgresNotificationListener start(DatabaseConnection.Settings settings, long session, PostgresRequestQueue queue) {
+        PostgresNotificationListener notifications = new PostgresNotificationListener(settings, session, queue);
         notifications.thread.setDaemon(true);
         notifications.thread.start();
         return notifications;
     }
 
     /** Returns whether notifications seem to reach this client. */
-    boolean arrive() {
-        return arrive;
+    boolean isReceiving() {
+        return receiving;
     }
 
     /** Tests the connection, because a poll has found a grant that no notification has announced. */
-    void doubt() {
-        arrive = false;
+    void recheck() {
+        receiving = false;
     }
 
     /** Lets the thread end at the next notification. The end of a session sends one. */
@@ -66,7 +66,7 @@ final class Notifications {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
-        Database stuck = database;
+        DatabaseConnection stuck = database;
         if (stuck != null) {
             stuck.abort();
         }
@@ -83,26 +83,26 @@ final class Notifications {
     }
 
     private void listen() {
-        try (Database opened = Database.open(settings)) {
+        try (DatabaseConnection opened = DatabaseConnection.open(settings)) {
             database = opened;
             long testedNanos = 0;
             while (stopped.getCount() > 0) {
-                if (!arrive || System.nanoTime() - testedNanos > TEST_NANOS) {
+                if (!receiving || System.nanoTime() - testedNanos > TEST_INTERVAL_NANOS) {
                     opened.listen(session);
                     testedNanos = System.nanoTime();
-                    arrive = true;
+                    receiving = true;
                     // Notifications may have been missed until now.
-                    inbox.wake(true);
+                    queue.wake(true);
                 }
                 for (PGNotification each : opened.awaitNotifications(WAIT_MILLIS)) {
-                    inbox.wake(each.getParameter().equals("lost"));
+                    queue.wake(each.getParameter().equals("lost"));
                 }
             }
         } catch (SQLException | RuntimeException failed) {
-            arrive = false;
+            receiving = false;
             // The other connection has probably failed too. A call finds that out.
             if (database != null) {
-                inbox.wake(true);
+                queue.wake(true);
             }
         } finally {
             database = null;

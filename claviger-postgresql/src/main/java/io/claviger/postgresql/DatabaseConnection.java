@@ -21,24 +21,24 @@ import org.postgresql.PGStatement;
  * A connection to the database, which calls the routines of the schema. Closing it restores what it has changed on a borrowed connection.
  * Used by one thread, except for {@link #abort}.
  */
-final class Database implements AutoCloseable {
+final class DatabaseConnection implements AutoCloseable {
     /** Ends a call on a dead network that no heartbeat has ended before. */
     private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
 
     /**
      * How to reach the schema.
      *
-     * @param listen empty = unless there is a pooler
+     * @param listen whether to listen for notifications; empty = yes, unless there is a pooler
      * @param reads whether the client only reads, and so needs no session in the database
      */
     record Settings(
             ConnectionSource source, String schema, Optional<Boolean> listen, Duration connectTimeout, boolean reads) {}
 
     /** An array of commands. It is bound as text, because a prepared statement would keep the id of its type over a restore. */
-    record Batch(String literal) {}
+    record CommandArray(String literal) {}
 
     /** Reads the result of a query. */
-    interface Reader<T> {
+    interface ResultSetReader<T> {
         T read(ResultSet rows) throws SQLException;
     }
 
@@ -61,10 +61,10 @@ final class Database implements AutoCloseable {
 
     private volatile boolean aborted;
 
-    private Database(ConnectionSource source, Connection connection, String schema) throws SQLException {
+    private DatabaseConnection(ConnectionSource source, Connection connection, String schema) throws SQLException {
         String product = connection.getMetaData().getDatabaseProductName();
         if (!product.equals("PostgreSQL") || !connection.isWrapperFor(PGConnection.class)) {
-            throw new Failures.Known(
+            throw new PostgresErrorClassifier.ClassifiedSqlException(
                     ConnectFailure.NOT_POSTGRESQL,
                     "the database is " + product + " with the driver "
                             + connection.getMetaData().getDriverName()
@@ -81,15 +81,15 @@ final class Database implements AutoCloseable {
     }
 
     /** Opens or borrows a connection. Blocks. */
-    static Database open(Settings settings) throws SQLException {
+    static DatabaseConnection open(Settings settings) throws SQLException {
         return open(settings, settings.source());
     }
 
-    /** Like {@link #open(Settings)}, through a source that stands in for that of the settings. */
-    static Database open(Settings settings, ConnectionSource source) throws SQLException {
+    /** Like {@link #open(Settings)}, but through another source than that of the settings. */
+    static DatabaseConnection open(Settings settings, ConnectionSource source) throws SQLException {
         Connection connection = source.open(settings.schema(), settings.connectTimeout());
         try {
-            return new Database(source, connection, settings.schema());
+            return new DatabaseConnection(source, connection, settings.schema());
         } catch (SQLException | RuntimeException failed) {
             connection.close();
             throw failed;
@@ -103,7 +103,7 @@ final class Database implements AutoCloseable {
         pooled = announced
                 != run("SELECT pg_backend_pid(), pg_is_in_recovery()", row -> {
                     if (row.next() && row.getBoolean(2)) {
-                        throw new Failures.Known(ConnectFailure.STANDBY, Failures.STANDBY);
+                        throw new PostgresErrorClassifier.ClassifiedSqlException(ConnectFailure.STANDBY, PostgresErrorClassifier.STANDBY);
                     }
                     return row.getInt(1);
                 });
@@ -112,7 +112,7 @@ final class Database implements AutoCloseable {
             return version == 0 ? 0 : row.getInt("oldest_client");
         });
         if (oldestClient > PostgresSchema.VERSION) {
-            throw new Failures.Known(
+            throw new PostgresErrorClassifier.ClassifiedSqlException(
                     ConnectFailure.SCHEMA_TOO_NEW,
                     "the schema " + schema + " is newer than this client: it needs clients for version " + oldestClient
                             + ", and this one knows version " + PostgresSchema.VERSION + ". Upgrade Claviger");
@@ -124,14 +124,17 @@ final class Database implements AutoCloseable {
         var unused = version < 2 ? call("commit_sweep") : call("commit_resume", 0L, null, 0L);
     }
 
-    /** Tells the database the last command that it has answered in a session. If it lacks that one, it was restored (P3). */
-    void resume(long session, String secret, long answered) throws SQLException {
+    /**
+     * Sends the database the number of the last command that it has committed in a session. If the database lacks that
+     * command, it was restored (P3).
+     */
+    void resume(long session, String secret, long lastCommitted) throws SQLException {
         if (version >= 2) {
-            var unused = call("commit_resume", session, secret, answered);
+            var unused = call("commit_resume", session, secret, lastCommitted);
         }
     }
 
-    /** Returns whether the schema had the routines of {@link ShortCalls} at the time of {@link #check}. */
+    /** Returns whether the schema had the routines of {@link UncontendedFastPath} at the time of {@link #check}. */
     boolean hasShortRoutines() {
         return version >= 3;
     }
@@ -149,26 +152,26 @@ final class Database implements AutoCloseable {
                 arguments);
     }
 
-    <T> T query(String function, Reader<T> reader, @Nullable Object... arguments) throws SQLException {
+    <T> T query(String function, ResultSetReader<T> reader, @Nullable Object... arguments) throws SQLException {
         return run("SELECT * FROM " + invocation(function, arguments), reader, arguments);
     }
 
     private String invocation(String routine, @Nullable Object[] arguments) {
         StringJoiner text = new StringJoiner(",", schema + "." + routine + "(", ")");
         for (Object argument : arguments) {
-            text.add(argument instanceof Batch ? "?::text::" + schema + ".command[]" : "?");
+            text.add(argument instanceof CommandArray ? "?::text::" + schema + ".command[]" : "?");
         }
         return text.toString();
     }
 
-    private <T> T run(String sql, Reader<T> reader, @Nullable Object... arguments) throws SQLException {
+    private <T> T run(String sql, ResultSetReader<T> reader, @Nullable Object... arguments) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             if (pooled) {
                 // A named statement would be missing on the pooler's next connection.
                 statement.unwrap(PGStatement.class).setPrepareThreshold(0);
             }
             for (int i = 0; i < arguments.length; i++) {
-                if (arguments[i] instanceof Batch batch) {
+                if (arguments[i] instanceof CommandArray batch) {
                     statement.setString(i + 1, batch.literal());
                 } else if (arguments[i] instanceof String literal) {
                     // The routine determines the type.
@@ -179,7 +182,7 @@ final class Database implements AutoCloseable {
             }
             try (ResultSet rows = statement.executeQuery()) {
                 for (SQLWarning each = statement.getWarnings(); each != null; each = each.getNextWarning()) {
-                    if (Failures.isUnconfirmedCommit(each)) {
+                    if (PostgresErrorClassifier.isUnconfirmedCommit(each)) {
                         throw each;
                     }
                 }
@@ -220,7 +223,7 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Notes that nothing is wrong with the connection, so {@link #close} offers it for the next attempt. */
+    /** Records that nothing is wrong with the connection, so {@link #close} offers it for the next attempt. */
     void markReusable() {
         reusable = true;
     }

@@ -8,14 +8,16 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session's claim on one connection of the application's pool, which outlasts the attempts to connect (L16). Thread-safe.
+ * Reserves one connection of the application's pool for a session, across the attempts to connect (L16). Thread-safe.
  *
  * <p>A pool serves its queue in order, and a thread that gives up starts at the end again. So the thread that has waited longest stays there, and
- * the current attempt gets its connection. Each attempt also asks anew, because a data source without timeouts may hang on a dead network.
+ * the current attempt gets its connection. Each attempt also makes a new request, because a data source without
+ * timeouts may hang on a dead network.
  *
- * <p>A connection that works passes from one attempt to the next, because the callers who wait for the client would take it from the pool.
+ * <p>A connection that works passes from one attempt to the next, because the callers that wait for the client would
+ * take it from the pool.
  */
-final class Reservation implements ConnectionSource, AutoCloseable {
+final class PooledConnectionReservation implements ConnectionSource, AutoCloseable {
     private final ConnectionSource pool;
 
     /** The threads that wait for the pool, oldest first. Guarded by this, like all fields below. */
@@ -30,11 +32,11 @@ final class Reservation implements ConnectionSource, AutoCloseable {
     private long attempts;
     private boolean closed;
 
-    Reservation(ConnectionSource pool) {
+    PooledConnectionReservation(ConnectionSource pool) {
         this.pool = pool;
     }
 
-    /** Waits for a connection. An interrupt ends this call, but keeps the place in the pool's queue. */
+    /** Waits for a connection. An interrupt ends this call, but keeps its position in the pool's queue. */
     @Override
     public synchronized Connection open(Duration timeout) throws SQLException {
         long attempt = ++attempts;

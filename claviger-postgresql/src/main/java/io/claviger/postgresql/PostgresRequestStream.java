@@ -18,30 +18,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** A connection to the database, and the thread that answers the client's frames with it. */
-final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
+/** Serves the client's frames with one database connection, on a thread of its own. */
+final class PostgresRequestStream implements Connector.Stream, PostgresSessionHandler.ResponseSink {
     /** After the end of the stream, how long its last calls may take. */
     private static final long LAST_CALLS_NANOS = 2_000_000_000L;
 
-    private final Database.Settings settings;
+    private final DatabaseConnection.Settings settings;
     private final ConnectionSource source;
-    private final SessionMemory memory;
+    private final PostgresSessionState sessionState;
     private final Executor loop;
     private final Connector.Listener listener;
-    private final Inbox inbox = new Inbox();
+    private final PostgresRequestQueue queue = new PostgresRequestQueue();
     private final AtomicBoolean ended = new AtomicBoolean();
     private final Thread thread = new Thread(this::run, "claviger-postgresql");
-    private volatile @Nullable Database database;
+    private volatile @Nullable DatabaseConnection database;
 
-    DatabaseStream(
-            Database.Settings settings,
+    PostgresRequestStream(
+            DatabaseConnection.Settings settings,
             ConnectionSource source,
-            SessionMemory memory,
+            PostgresSessionState sessionState,
             Executor loop,
             Connector.Listener listener) {
         this.settings = settings;
         this.source = source;
-        this.memory = memory;
+        this.sessionState = sessionState;
         this.loop = loop;
         this.listener = listener;
     }
@@ -53,25 +53,25 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
 
     @Override
     public void send(ByteBuffer frame) {
-        inbox.add(ClientFrame.read(new ByteReader(frame.position(frame.position() + Protocol.LENGTH_BYTES)), 0, 0));
+        queue.add(ClientFrame.read(new ByteReader(frame.position(frame.position() + Protocol.LENGTH_BYTES)), 0, 0));
     }
 
     /** With a URL, the driver has its own timeout for the port. Loading the driver and logging in may take longer. */
     @Override
     public boolean isConnecting() {
-        return database == null && settings.source() instanceof ConnectionSource.Borrowed;
+        return database == null && settings.source() instanceof ConnectionSource.DataSourceAdapter;
     }
 
     @Override
     public void end() {
         if (ended.compareAndSet(false, true)) {
-            inbox.close();
-            var unused = SystemTimeSource.INSTANCE.schedule(this::abortAside, database == null ? 0 : LAST_CALLS_NANOS);
+            queue.close();
+            var unused = SystemTimeSource.INSTANCE.schedule(this::abortInBackground, database == null ? 0 : LAST_CALLS_NANOS);
         }
     }
 
     /** Closing a socket can block, and the timer's thread reports the losses of all clients (S7). */
-    private void abortAside() {
+    private void abortInBackground() {
         if (thread.isAlive()) {
             Thread closer = new Thread(this::abort, "claviger-postgresql-close");
             closer.setDaemon(true);
@@ -80,7 +80,7 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
     }
 
     private void abort() {
-        Database open = database;
+        DatabaseConnection open = database;
         if (open == null) {
             // Ends the wait for a pool, or for several hosts.
             thread.interrupt();
@@ -90,7 +90,7 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
     }
 
     void poll() {
-        inbox.wake(true);
+        queue.wake(true);
     }
 
     void awaitEnd() {
@@ -101,9 +101,9 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
         }
     }
 
-    /** Ends the stream, and tells the client. */
+    /** Ends the stream, and notifies the client. */
     void fail(Throwable failed) {
-        Ending ending = memory.judge(Failures.describe(failed, settings));
+        Ending ending = sessionState.toReport(PostgresErrorClassifier.describe(failed, settings));
         loop.execute(() -> {
             if (!ended.get()) {
                 end();
@@ -113,7 +113,7 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
     }
 
     private void run() {
-        try (Database opened = Database.open(settings, source)) {
+        try (DatabaseConnection opened = DatabaseConnection.open(settings, source)) {
             database = opened;
             if (!ended.get()) {
                 opened.check();
@@ -125,18 +125,18 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
         }
     }
 
-    private void serve(Database opened) throws SQLException {
-        Request opening = inbox.take();
+    private void serve(DatabaseConnection opened) throws SQLException {
+        Request opening = queue.take();
         if (opening instanceof Request.Administer) {
-            AdminCalls admin = new AdminCalls(opened, settings);
+            PostgresAdminHandler admin = new PostgresAdminHandler(opened, settings);
             deliver(0, List.of(admin.open()));
-            for (Request next = inbox.take(); next != null; next = inbox.take()) {
-                deliver(0, List.of(admin.answer(next)));
+            for (Request next = queue.take(); next != null; next = queue.take()) {
+                deliver(0, List.of(admin.handle(next)));
             }
         } else if (opening != null && settings.reads()) {
-            new ReaderCalls(opened, memory, inbox, this).serve(opening);
+            new ReadOnlySessionHandler(opened, sessionState, queue, this).serve(opening);
         } else if (opening != null) {
-            try (SessionCalls session = new SessionCalls(opened, settings, memory, inbox, this)) {
+            try (PostgresSessionHandler session = new PostgresSessionHandler(opened, settings, sessionState, queue, this)) {
                 session.serve(opening);
             }
         }
@@ -144,7 +144,7 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
 
     @Override
     public void requestsFailed(SQLException failed) {
-        tell(() -> listener.requestsFailed(Failures.describe(failed, settings).message()));
+        notifyListener(() -> listener.requestsFailed(PostgresErrorClassifier.describe(failed, settings).message()));
     }
 
     @Override
@@ -156,18 +156,18 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
         int begin = ServerFrame.begin(appliedFrame, out);
         responses.forEach(response -> ServerFrame.write(response, out));
         ServerFrame.end(begin, out);
-        tell(() -> listener.received(new ByteReader(out.asBuffer().position(Protocol.LENGTH_BYTES))));
+        notifyListener(() -> listener.received(new ByteReader(out.asBuffer().position(Protocol.LENGTH_BYTES))));
     }
 
     @Override
     public void waiterEnded() {
-        tell(listener::waiterEnded);
+        notifyListener(listener::waiterEnded);
     }
 
-    private void tell(Runnable news) {
+    private void notifyListener(Runnable notification) {
         loop.execute(() -> {
             if (!ended.get()) {
-                news.run();
+                notification.run();
             }
         });
     }

@@ -26,11 +26,11 @@ import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
 
 /** Describes in one line why a call of the database failed, and how to fix it. Decides by the SQLSTATE. */
-final class Failures {
+final class PostgresErrorClassifier {
     static final String STANDBY =
             "the server is a standby or read-only. Connect to the primary, or list all hosts in the URL";
 
-    private static final String PASS_PASSWORD =
+    private static final String PASSWORD_ADVICE =
             "pass the password with password-file=FILE in the URL, PGPASSWORD or ~/.pgpass";
 
     static final String READ_ONLY = "the database is read-only for this role. Connect to the primary, or turn"
@@ -45,32 +45,32 @@ final class Failures {
     /** A pool or a driver may quote its URL. */
     private static final Pattern URL = Pattern.compile("(jdbc:|postgres(ql)?://).*");
 
-    private Failures() {}
+    private PostgresErrorClassifier() {}
 
     /** A failure that the client has found itself. */
-    static final class Known extends SQLException {
+    static final class ClassifiedSqlException extends SQLException {
         private static final long serialVersionUID = 1L;
         private final ConnectFailure reason;
 
-        Known(ConnectFailure reason, String message) {
+        ClassifiedSqlException(ConnectFailure reason, String message) {
             super(message);
             this.reason = reason;
         }
     }
 
     /** The failures of all hosts of a URL, or of all addresses of a host. */
-    static final class Several extends SQLException {
+    static final class AllHostsFailedException extends SQLException {
         private static final long serialVersionUID = 1L;
-        private final Map<String, SQLException> byPlace;
+        private final Map<String, SQLException> byHost;
 
-        Several(Map<String, SQLException> byPlace) {
-            this.byPlace = byPlace;
+        AllHostsFailedException(Map<String, SQLException> byHost) {
+            this.byHost = byHost;
         }
     }
 
     /**
-     * Returns whether a warning says that the wait for the synchronous standby was cancelled. It shares its state with other warnings, and its
-     * text is translated, so its source decides.
+     * Returns whether a warning indicates that the wait for the synchronous standby was cancelled. It shares its state
+     * with other warnings, and its text is translated, so its source decides.
      */
     static boolean isUnconfirmedCommit(SQLWarning warning) {
         String file = warning instanceof PSQLWarning detailed
@@ -80,8 +80,8 @@ final class Failures {
                 || ("01000".equals(warning.getSQLState()) && (file == null || file.endsWith("syncrep.c")));
     }
 
-    /** Returns whether the database has answered with an error, and has not ended the connection. */
-    static boolean isOfStatement(Throwable failed) {
+    /** Returns whether the database has responded with an error, and has not ended the connection. */
+    static boolean isStatementError(Throwable failed) {
         return failed instanceof PSQLException error
                 && error.getServerErrorMessage() != null
                 && !state(failed).startsWith("08")
@@ -89,37 +89,37 @@ final class Failures {
     }
 
     /** Returns whether the request itself may be the cause of an error. */
-    static boolean mayRepeat(Throwable failed) {
-        return isOfStatement(failed) && SERVER_CLASSES.stream().noneMatch(state(failed)::startsWith);
+    static boolean mayBeCausedByRequest(Throwable failed) {
+        return isStatementError(failed) && SERVER_CLASSES.stream().noneMatch(state(failed)::startsWith);
     }
 
-    static Ending describe(Throwable failed, Database.Settings settings) {
+    static Ending describe(Throwable failed, DatabaseConnection.Settings settings) {
         Ending ending = classify(failed, settings);
         return ending.named(settings.source() + ": " + ending.message());
     }
 
-    private static Ending classify(Throwable failed, Database.Settings settings) {
-        if (failed instanceof Known known) {
-            boolean passes = known.reason == ConnectFailure.STANDBY || known.reason == ConnectFailure.PAUSED;
-            Ending ending = new Ending(!passes, line(known), known.reason, passes);
+    private static Ending classify(Throwable failed, DatabaseConnection.Settings settings) {
+        if (failed instanceof ClassifiedSqlException known) {
+            boolean isTransient = known.reason == ConnectFailure.STANDBY || known.reason == ConnectFailure.PAUSED;
+            Ending ending = new Ending(!isTransient, line(known), known.reason, isTransient);
             return known.reason == ConnectFailure.PAUSED ? ending.with(new ConnectDetails(false, line(known))) : ending;
         }
-        Optional<String> missingModule = RequiredModule.explain("the JDBC driver", Failures.class, failed);
+        Optional<String> missingModule = RequiredModule.explain("the JDBC driver", PostgresErrorClassifier.class, failed);
         if (missingModule.isPresent()) {
             return new Ending(true, missingModule.get());
         }
-        if (failed instanceof Several several) {
+        if (failed instanceof AllHostsFailedException several) {
             return ofSeveral(several, settings);
         }
         String schema = PostgresSchema.identifier(settings.schema());
         String option = settings.schema().equals(PostgresSchema.DEFAULT_NAME) ? "" : " --schema " + schema;
         return switch (state(failed)) {
             case "28P01" ->
-                new Ending(true, line(failed) + ". Check the user, and " + PASS_PASSWORD, ConnectFailure.PASSWORD)
+                new Ending(true, line(failed) + ". Check the user, and " + PASSWORD_ADVICE, ConnectFailure.PASSWORD)
                         .with(ConnectDetails.WRONG_PASSWORD);
             // The driver has one state for a missing password and for a server without TLS.
             case "08004" ->
-                new Ending(true, line(failed) + ". Check sslmode, and " + PASS_PASSWORD, ConnectFailure.PASSWORD);
+                new Ending(true, line(failed) + ". Check sslmode, and " + PASSWORD_ADVICE, ConnectFailure.PASSWORD);
             // PgBouncer has one state for all its errors.
             case "08P01" ->
                 new Ending(
@@ -145,7 +145,7 @@ final class Failures {
                 new Ending(
                         true,
                         line(failed)
-                                + (isOfLogin(failed)
+                                + (isLoginError(failed)
                                         ? ". As the owner of the database, GRANT CONNECT on it to this role"
                                         : ". As the owner of the schema, run this with the name of the role: GRANT USAGE"
                                                 + " ON SCHEMA " + schema + " TO ROLE; GRANT EXECUTE ON ALL FUNCTIONS IN"
@@ -164,15 +164,18 @@ final class Failures {
                         ConnectFailure.OTHER,
                         true);
             default ->
-                isOfStatement(failed)
+                isStatementError(failed)
                         ? new Ending(false, line(failed), ConnectFailure.OTHER, true)
                         : ofConnection(failed);
         };
     }
 
-    /** Names each failure. A refusal, such as that of a password, says more than a host that is down, and so comes first. */
-    private static Ending ofSeveral(Several several, Database.Settings settings) {
-        List<Map.Entry<String, Ending>> all = several.byPlace.entrySet().stream()
+    /**
+     * Names each failure. A refusal, such as that of a password, is more informative than a host that is down, and so
+     * comes first.
+     */
+    private static Ending ofSeveral(AllHostsFailedException several, DatabaseConnection.Settings settings) {
+        List<Map.Entry<String, Ending>> all = several.byHost.entrySet().stream()
                 .map(each -> Map.entry(each.getKey(), classify(each.getValue(), settings)))
                 .sorted(Map.Entry.comparingByValue(Comparator.comparing(Ending::refused)
                         .thenComparing(Ending::full)
@@ -191,15 +194,15 @@ final class Failures {
                         .reduce(ConnectDetails.NONE, ConnectDetails::and));
     }
 
-    private static boolean isOfLogin(Throwable failed) {
+    private static boolean isLoginError(Throwable failed) {
         ServerErrorMessage details = failed instanceof PSQLException refusal ? refusal.getServerErrorMessage() : null;
         return details != null && "CheckMyDatabase".equals(details.getRoutine());
     }
 
     private static Ending ofConnection(Throwable failed) {
-        boolean ofTls = false;
+        boolean isTls = false;
         for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
-            ofTls |= cause instanceof SSLException;
+            isTls |= cause instanceof SSLException;
             if (cause instanceof UnknownHostException) {
                 return new Ending(false, "unknown host", ConnectFailure.UNKNOWN_HOST);
             } else if (cause instanceof ConnectException) {
@@ -228,7 +231,7 @@ final class Failures {
         String advice = state(failed).startsWith("08")
                 ? ". Check that PostgreSQL runs at this host and port, and that sslmode and sslrootcert fit it"
                 : "";
-        return new Ending(false, line(failed) + advice + (ofTls ? RequiredModule.adviceForTls() : ""));
+        return new Ending(false, line(failed) + advice + (isTls ? RequiredModule.adviceForTls() : ""));
     }
 
     /** Returns the first SQLSTATE of a failure or its causes; empty if there is none. */

@@ -5,7 +5,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.LossReason;
 import io.claviger.engine.OwnerKey;
 import io.claviger.internal.ConnectFailure;
-import io.claviger.postgresql.Commands.Reply;
+import io.claviger.postgresql.SqlCommandCodec.ReplyRow;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -24,29 +24,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves a session on one connection. All commands that have arrived become one call of the database, with one commit.
  *
- * <p>A server tells a client of grants and losses; the database must be asked. So this class tracks the keys that wait and hold. Each
- * heartbeat asks about all grants, and their losses reach the client before the confirmation (S7). Used by the stream's thread.
+ * <p>A server notifies a client of grants and losses; the database must be polled. So this class tracks the keys that
+ * wait and hold. Each heartbeat checks all grants, and their losses reach the client before the confirmation (S7). Used
+ * by the stream's thread.
  */
-final class SessionCalls implements AutoCloseable {
-    /** How often a waiting client looks for expired holders, and for grants if notifications do not reach it (P5). */
+final class PostgresSessionHandler implements AutoCloseable {
+    /** How often a waiting client polls for expired holders, and for grants if notifications do not reach it (P5). */
     private static final long SLOW_POLL_NANOS = 500_000_000L;
 
     private static final long FAST_POLL_NANOS = 50_000_000L;
-    private static final long SWEEP_NANOS = 60_000_000_000L;
+    private static final long SWEEP_INTERVAL_NANOS = 60_000_000_000L;
 
-    /** The first sweep comes behind the first requests of a short-lived client. */
+    /** The first sweep comes after the first requests of a short-lived client. */
     private static final long NEXT_SWEEP_NANOS = 20_000_000L;
 
-    /** The longest wait for the next requests of the callers that a call has answered. */
+    /** The maximum wait for the next requests of the callers that a call has responded to. */
     private static final long MAX_GATHER_NANOS = 1_000_000L;
 
     /** The pause after an error of the database. The next connection would succeed at once, and meet the same error. */
     private static final long RETRY_NANOS = 200_000_000L;
 
     /** The client's side of the stream. */
-    interface Client {
+    interface ResponseSink {
         /**
-         * Passes responses on.
+         * Forwards responses to the client.
          *
          * @param appliedFrame the client may forget the frames before it. With 0, the time of a late grant is unknown (S7)
          */
@@ -54,22 +55,22 @@ final class SessionCalls implements AutoCloseable {
 
         void waiterEnded();
 
-        /** Fails the unanswered requests, and ends the session. */
+        /** Fails the pending requests, and ends the session. */
         void requestsFailed(SQLException failed);
     }
 
-    private final Database database;
-    private final Database.Settings settings;
-    private final SessionMemory memory;
-    private final Inbox inbox;
-    private final Client client;
-    private final ShortCalls shortCalls;
+    private final DatabaseConnection database;
+    private final DatabaseConnection.Settings settings;
+    private final PostgresSessionState sessionState;
+    private final PostgresRequestQueue queue;
+    private final ResponseSink sink;
+    private final UncontendedFastPath fastPath;
     private final Set<OwnerKey> waiting = new HashSet<>();
 
     /** The grants that the client knows of, with their tokens; 0 = unknown. */
     private final Map<OwnerKey, Long> holding = new HashMap<>();
 
-    private @Nullable Notifications notifications;
+    private @Nullable PostgresNotificationListener notifications;
     private long session;
     private OwnerKey secret = OwnerKey.of(UUID.randomUUID());
     private int attachment = 1;
@@ -79,34 +80,34 @@ final class SessionCalls implements AutoCloseable {
     private long sweepNanos = System.nanoTime() + NEXT_SWEEP_NANOS;
     private int expected;
     private long callNanos;
-    private boolean over;
+    private boolean sessionEnded;
 
-    SessionCalls(Database database, Database.Settings settings, SessionMemory memory, Inbox inbox, Client client) {
+    PostgresSessionHandler(DatabaseConnection database, DatabaseConnection.Settings settings, PostgresSessionState sessionState, PostgresRequestQueue queue, ResponseSink sink) {
         this.database = database;
         this.settings = settings;
-        this.memory = memory;
-        this.inbox = inbox;
-        this.client = client;
-        this.shortCalls = new ShortCalls(database);
+        this.sessionState = sessionState;
+        this.queue = queue;
+        this.sink = sink;
+        this.fastPath = new UncontendedFastPath(database);
     }
 
-    /** Opens or continues the session, and answers its requests until it or the stream ends. */
+    /** Opens or continues the session, and handles its requests until it or the stream ends. */
     void serve(Request opening) throws SQLException {
         boolean listens = settings.listen().orElse(!database.isPooled());
         if (opening instanceof Request.Attach attach) {
             session = attach.session();
             secret = attach.secret();
             attachment = attach.attachment();
-            database.resume(session, secret.text(), memory.lastAnswered(session));
+            database.resume(session, secret.text(), sessionState.lastCommitted(session));
             exchange("heartbeat", List.of(), false, List.of(new Response.Accepted(Protocol.LEVEL_WITHOUT_WATCHES)));
         } else {
             open((Request.Open) opening, listens);
         }
-        if (listens && !over) {
-            notifications = Notifications.start(settings, session, inbox);
+        if (listens && !sessionEnded) {
+            notifications = PostgresNotificationListener.start(settings, session, queue);
         }
-        while (!over) {
-            Inbox.Work work = inbox.take(idleNanos(), expected, Math.min(callNanos / 2, MAX_GATHER_NANOS));
+        while (!sessionEnded) {
+            PostgresRequestQueue.WorkBatch work = queue.take(idleNanos(), expected, Math.min(callNanos / 2, MAX_GATHER_NANOS));
             if (work == null) {
                 return;
             }
@@ -114,9 +115,9 @@ final class SessionCalls implements AutoCloseable {
                 perform(work);
             } catch (SQLException failed) {
                 boolean requested = !work.commands().isEmpty() || work.next() != null;
-                if (requested && Failures.mayRepeat(failed) && memory.refused()) {
-                    client.requestsFailed(failed);
-                } else if (Failures.isOfStatement(failed)) {
+                if (requested && PostgresErrorClassifier.mayBeCausedByRequest(failed) && sessionState.recordRefusal()) {
+                    sink.requestsFailed(failed);
+                } else if (PostgresErrorClassifier.isStatementError(failed)) {
                     LockSupport.parkNanos(RETRY_NANOS);
                 }
                 throw failed;
@@ -129,13 +130,13 @@ final class SessionCalls implements AutoCloseable {
         session = Long.parseLong(database.call("commit_open", secret.text(), open.ttlNanos(), label, listens));
         if (session < 0) {
             database.markReusable();
-            throw new Failures.Known(
+            throw new PostgresErrorClassifier.ClassifiedSqlException(
                     ConnectFailure.PAUSED,
                     "the locks pause after a failover or a restore, until earlier holders have stopped. Try again in "
                             + -session + " s");
         }
-        memory.opened(session, open.ttlNanos());
-        client.deliver(0, List.of(new Response.Opened(Protocol.LEVEL_WITHOUT_WATCHES, session, secret)));
+        sessionState.opened(session, open.ttlNanos());
+        sink.deliver(0, List.of(new Response.Opened(Protocol.LEVEL_WITHOUT_WATCHES, session, secret)));
     }
 
     private long idleNanos() {
@@ -143,15 +144,15 @@ final class SessionCalls implements AutoCloseable {
     }
 
     private long untilPollNanos() {
-        boolean notified = notifications != null && notifications.arrive();
+        boolean notified = notifications != null && notifications.isReceiving();
         return polledNanos + (notified ? SLOW_POLL_NANOS : FAST_POLL_NANOS) - System.nanoTime();
     }
 
-    private void perform(Inbox.Work work) throws SQLException {
+    private void perform(PostgresRequestQueue.WorkBatch work) throws SQLException {
         acknowledged = work.acknowledged();
         appliedFrame = work.heartbeat() != 0 ? work.heartbeat() : work.frame();
         expected = 0;
-        boolean polls = work.heartbeat() == 0 && !waiting.isEmpty() && (work.warned() || untilPollNanos() <= 0);
+        boolean polls = work.heartbeat() == 0 && !waiting.isEmpty() && (work.mayBeLost() || untilPollNanos() <= 0);
         if (polls || waiting.isEmpty()) {
             polledNanos = System.nanoTime();
         }
@@ -160,20 +161,20 @@ final class SessionCalls implements AutoCloseable {
             exchange("heartbeat", work.commands(), true, List.of(new Response.HeartbeatApplied(work.heartbeat())));
         } else if (polls
                 || !work.commands().isEmpty()
-                || (work.woken() && !waiting.isEmpty())
-                || (work.warned() && !holding.isEmpty())) {
-            exchange(polls ? "poll" : "", work.commands(), work.warned(), List.of());
+                || (work.mayBeGranted() && !waiting.isEmpty())
+                || (work.mayBeLost() && !holding.isEmpty())) {
+            exchange(polls ? "poll" : "", work.commands(), work.mayBeLost(), List.of());
         }
-        if (notifications != null && !work.woken() && work.commands().isEmpty() && waiting.size() < waiters) {
-            notifications.doubt();
+        if (notifications != null && !work.mayBeGranted() && work.commands().isEmpty() && waiting.size() < waiters) {
+            notifications.recheck();
         }
         Request next = work.next();
-        if (next != null && !over) {
-            answer(next);
+        if (next != null && !sessionEnded) {
+            handle(next);
         }
-        if (!over && sweepNanos - System.nanoTime() <= 0) {
+        if (!sessionEnded && sweepNanos - System.nanoTime() <= 0) {
             boolean more = sweep();
-            sweepNanos = System.nanoTime() + (more ? NEXT_SWEEP_NANOS : SWEEP_NANOS);
+            sweepNanos = System.nanoTime() + (more ? NEXT_SWEEP_NANOS : SWEEP_INTERVAL_NANOS);
         }
     }
 
@@ -182,14 +183,14 @@ final class SessionCalls implements AutoCloseable {
         try {
             return Boolean.parseBoolean(database.call("commit_sweep"));
         } catch (SQLException failed) {
-            if (!Failures.isOfStatement(failed)) {
+            if (!PostgresErrorClassifier.isStatementError(failed)) {
                 throw failed;
             }
             return false;
         }
     }
 
-    private void answer(Request request) throws SQLException {
+    private void handle(Request request) throws SQLException {
         if (request instanceof Request.Verify verify) {
             verify.keys().forEach(key -> holding.putIfAbsent(key, 0L));
             // The losses arrive as notifications before this response.
@@ -204,75 +205,75 @@ final class SessionCalls implements AutoCloseable {
             }
             Response ended = new Response.Told(end.sequence(), new Event.SessionEnded(0, EndReason.CLOSED));
             exchange("end", List.of(), true, List.of(ended));
-            over = true;
+            sessionEnded = true;
         } else {
-            client.deliver(appliedFrame, List.of(Queries.answer(database, request)));
-            memory.answered(session, 0);
+            sink.deliver(appliedFrame, List.of(PostgresQueryHandler.handle(database, request)));
+            sessionState.recordSuccess(session, 0);
         }
     }
 
     private void exchange(String purpose, List<Request.Apply> commands, boolean verifies, List<Response> confirmations)
             throws SQLException {
         long begun = System.nanoTime();
-        List<Reply> replies = call(purpose, commands, verifies);
+        List<ReplyRow> replies = call(purpose, commands, verifies);
         callNanos = System.nanoTime() - begun;
         List<Response> notices = new ArrayList<>();
-        List<Response> answers = new ArrayList<>();
-        Set<OwnerKey> answered = new HashSet<>();
+        List<Response> responses = new ArrayList<>();
+        Set<OwnerKey> repliedKeys = new HashSet<>();
         boolean waiterEnded = false;
-        for (Reply reply : replies) {
+        for (ReplyRow reply : replies) {
             Event event = reply.toEvent();
             if (reply.sequence() != 0) {
-                answers.add(new Response.Told(reply.sequence(), event));
-                answered.add(reply.key());
+                responses.add(new Response.Told(reply.sequence(), event));
+                repliedKeys.add(reply.key());
                 track(reply.key(), event, notices);
             } else if (event instanceof Event.Rejected) {
-                over = true;
-                client.deliver(0, List.of(new Response.Told(0, event)));
+                sessionEnded = true;
+                sink.deliver(0, List.of(new Response.Told(0, event)));
                 return;
             } else if (event instanceof Event.Granted && waiting.contains(reply.key())) {
                 track(reply.key(), event, notices);
                 notices.add(new Response.Told(0, event));
-            } else if (event instanceof Event.NotHeld && !answered.contains(reply.key())) {
+            } else if (event instanceof Event.NotHeld && !repliedKeys.contains(reply.key())) {
                 waiterEnded |= waiting.contains(reply.key());
                 track(reply.key(), event, notices);
             }
         }
         if (!commands.isEmpty()) {
-            memory.answered(session, commands.get(commands.size() - 1).sequence());
+            sessionState.recordSuccess(session, commands.get(commands.size() - 1).sequence());
         }
-        answers.addAll(confirmations);
-        expected = inbox.size() + (waiting.isEmpty() ? commands.size() : 0);
-        client.deliver(0, notices);
-        client.deliver(appliedFrame, answers);
+        responses.addAll(confirmations);
+        expected = queue.size() + (waiting.isEmpty() ? commands.size() : 0);
+        sink.deliver(0, notices);
+        sink.deliver(appliedFrame, responses);
         if (waiterEnded) {
-            client.waiterEnded();
+            sink.waiterEnded();
         }
     }
 
-    private List<Reply> call(String purpose, List<Request.Apply> commands, boolean verifies) throws SQLException {
+    private List<ReplyRow> call(String purpose, List<Request.Apply> commands, boolean verifies) throws SQLException {
         if (commands.size() == 1 && purpose.isEmpty() && !verifies && waiting.isEmpty()) {
-            Reply reply = shortCalls.attempt(
-                    new ShortCalls.Caller(session, secret, attachment, acknowledged), commands.get(0));
+            ReplyRow reply = fastPath.attempt(
+                    new UncontendedFastPath.CallingSession(session, secret, attachment, acknowledged), commands.get(0));
             if (reply != null) {
                 return List.of(reply);
             }
         }
-        return Commands.replies(database.call(
+        return SqlCommandCodec.parseReplies(database.call(
                 "commit_exchange",
                 session,
                 secret.text(),
                 attachment,
                 acknowledged,
                 purpose,
-                new Database.Batch(Commands.array(commands)),
-                Commands.keys(waiting),
-                Commands.keys(verifies ? holding.keySet() : Set.of())));
+                new DatabaseConnection.CommandArray(SqlCommandCodec.encodeCommands(commands)),
+                SqlCommandCodec.encodeKeys(waiting),
+                SqlCommandCodec.encodeKeys(verifies ? holding.keySet() : Set.of())));
     }
 
-    /** Notes the new state of a key. If the client did not end its grant itself, it is told of the loss. */
+    /** Records the new state of a key. If the client did not end its grant itself, it is notified of the loss. */
     private void track(OwnerKey key, Event event, List<Response> notices) {
-        shortCalls.note(key, event);
+        fastPath.track(key, event);
         waiting.remove(key);
         if (event instanceof Event.Renewed) {
             holding.putIfAbsent(key, 0L);
@@ -282,7 +283,7 @@ final class SessionCalls implements AutoCloseable {
         boolean stays =
                 event instanceof Event.Granted granted && (token == null || token == 0 || token == granted.token());
         if (token != null && !stays && !(event instanceof Event.Released || event instanceof Event.HandedOff)) {
-            // A lease expires at the client first. So a loss that is news to the client is a revocation.
+            // A lease expires at the client first. So a loss that the client does not know of yet is a revocation.
             notices.add(0, new Response.Told(0, new Event.Lost(0, key, "", token, LossReason.REVOKED)));
         }
         if (event instanceof Event.Granted granted) {

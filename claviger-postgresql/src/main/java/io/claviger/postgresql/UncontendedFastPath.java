@@ -3,7 +3,7 @@ package io.claviger.postgresql;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
-import io.claviger.postgresql.Commands.Reply;
+import io.claviger.postgresql.SqlCommandCodec.ReplyRow;
 import io.claviger.wire.Request;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -13,21 +13,21 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a lone command with a short routine of the schema, which takes an unused name or releases a grant that has no waiter. In any other
- * case the routine changes nothing, and the command needs the general one. Such a miss costs a round trip, so this class avoids likely ones.
- * Used by the stream's thread.
+ * Applies a single command with a short routine of the schema, which takes an unused name or releases a grant that has
+ * no waiter. In any other case the routine changes nothing, and the command needs the general one. Such a miss costs a
+ * round trip, so this class avoids likely ones. Used by the stream's thread.
  */
-final class ShortCalls {
-    /** After a miss or a busy lock, so many requests go to the general routine at once. */
+final class UncontendedFastPath {
+    /** After a miss or a busy lock, this many requests go directly to the general routine. */
     private static final int SKIPPED_REQUESTS = 16;
 
     /** The states for a missing routine, as after the restore of an older dump, and for a role that may not call it. */
     private static final Set<String> UNAVAILABLE = Set.of("42883", "42501");
 
-    /** The session that calls, and the last answer that its client has acknowledged. */
-    record Caller(long session, OwnerKey secret, int attachment, long acknowledged) {}
+    /** The session that calls, and the last reply that its client has acknowledged. */
+    record CallingSession(long session, OwnerKey secret, int attachment, long acknowledged) {}
 
-    private final Database database;
+    private final DatabaseConnection database;
 
     /** The names of the grants that {@link #attempt} has made. */
     private final Map<OwnerKey, String> names = new HashMap<>();
@@ -35,14 +35,14 @@ final class ShortCalls {
     private boolean available;
     private int skips;
 
-    ShortCalls(Database database) {
+    UncontendedFastPath(DatabaseConnection database) {
         this.database = database;
         this.available = database.hasShortRoutines();
     }
 
-    /** Returns the answer to a command; null if nothing was changed. */
+    /** Returns the reply to a command; null if nothing was changed. */
     @Nullable
-    Reply attempt(Caller caller, Request.Apply apply) throws SQLException {
+    ReplyRow attempt(CallingSession caller, Request.Apply apply) throws SQLException {
         if (!available) {
             return null;
         }
@@ -57,7 +57,7 @@ final class ShortCalls {
                 return name == null ? null : release(caller, apply.sequence(), release.key(), name);
             }
         } catch (SQLException failed) {
-            if (!UNAVAILABLE.contains(Failures.state(failed))) {
+            if (!UNAVAILABLE.contains(PostgresErrorClassifier.state(failed))) {
                 throw failed;
             }
             available = false;
@@ -65,8 +65,8 @@ final class ShortCalls {
         return null;
     }
 
-    /** Notes the new state of a key, whichever routine has reported it. */
-    void note(OwnerKey key, Event event) {
+    /** Records the new state of a key, whichever routine has reported it. */
+    void track(OwnerKey key, Event event) {
         if (event instanceof Event.Queued || event instanceof Event.NotGranted) {
             skips = SKIPPED_REQUESTS;
         } else if (!(event instanceof Event.Granted || event instanceof Event.Renewed)) {
@@ -76,7 +76,7 @@ final class ShortCalls {
 
     /** Takes an unused name, for a request without a minimum hold time. Returns null if nothing was changed. */
     @Nullable
-    Reply acquire(Caller caller, long sequence, Command.Acquire request) throws SQLException {
+    ReplyRow acquire(CallingSession caller, long sequence, Command.Acquire request) throws SQLException {
         String token = database.call(
                 "commit_acquire",
                 caller.session(),
@@ -85,22 +85,22 @@ final class ShortCalls {
                 caller.acknowledged(),
                 sequence,
                 uuid(request.key()),
-                Queries.utf8(request.name()),
+                PostgresQueryHandler.utf8(request.name()),
                 request.permits(),
                 request.capacity(),
                 request.leaseNanos(),
                 request.renewing() == Command.Renewing.BY_SESSION,
-                Queries.utf8(request.actor()));
+                PostgresQueryHandler.utf8(request.actor()));
         if (token.isEmpty()) {
             return miss();
         }
         names.put(request.key(), request.name());
-        return new Reply(sequence, "granted", request.key(), Long.parseLong(token));
+        return new ReplyRow(sequence, "granted", request.key(), Long.parseLong(token));
     }
 
     /** Releases a grant of a name. Returns null if nothing was changed. */
     @Nullable
-    Reply release(Caller caller, long sequence, OwnerKey key, String name) throws SQLException {
+    ReplyRow release(CallingSession caller, long sequence, OwnerKey key, String name) throws SQLException {
         String token = database.call(
                 "commit_release",
                 caller.session(),
@@ -109,11 +109,11 @@ final class ShortCalls {
                 caller.acknowledged(),
                 sequence,
                 uuid(key),
-                Queries.utf8(name));
-        return token.isEmpty() ? miss() : new Reply(sequence, "released", key, 0);
+                PostgresQueryHandler.utf8(name));
+        return token.isEmpty() ? miss() : new ReplyRow(sequence, "released", key, 0);
     }
 
-    private @Nullable Reply miss() {
+    private @Nullable ReplyRow miss() {
         skips = SKIPPED_REQUESTS;
         return null;
     }

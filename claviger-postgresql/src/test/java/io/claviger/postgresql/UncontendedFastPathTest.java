@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Tests when a client calls the short routines, and that it works without them. */
-class ShortCallsTest {
+class UncontendedFastPathTest {
     private final TestServer server = TestServer.shared();
     private final String schema = server.install();
 

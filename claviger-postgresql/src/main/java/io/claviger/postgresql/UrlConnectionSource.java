@@ -27,10 +27,10 @@ import org.postgresql.jdbcurlresolver.PgPassParser;
  * Connects to the primary among the hosts of a URL. The driver gets one host at a time: it would wait for a silent one, try one address of each
  * name, and report only the last failure. Thread-safe.
  */
-final class UrlSource implements ConnectionSource {
+final class UrlConnectionSource implements ConnectionSource {
     private static final Duration MAX_HEAD_START = Duration.ofSeconds(2);
 
-    /** Asks whether the connection is read-only, and whether the server is a physical or a logical replica. */
+    /** Queries whether the connection is read-only, and whether the server is a physical or a logical replica. */
     private static final String IS_REPLICA = """
             SELECT current_setting('transaction_read_only')::boolean, pg_is_in_recovery() OR EXISTS (
                 SELECT FROM pg_subscription s JOIN pg_subscription_rel ON srsubid = s.oid
@@ -54,7 +54,7 @@ final class UrlSource implements ConnectionSource {
     private volatile Host preferred;
 
     /** @throws IllegalArgumentException if the file cannot be read, or has no password */
-    UrlSource(PostgresUrl url, Optional<Path> passwordFile) {
+    UrlConnectionSource(PostgresUrl url, Optional<Path> passwordFile) {
         this.url = url;
         this.passwordFile = passwordFile;
         this.password = passwordFile.isPresent()
@@ -69,8 +69,8 @@ final class UrlSource implements ConnectionSource {
         return url;
     }
 
-    UrlSource withUser(String name) {
-        return new UrlSource(url.with("user", name), passwordFile);
+    UrlConnectionSource withUser(String name) {
+        return new UrlConnectionSource(url.with("user", name), passwordFile);
     }
 
     @Override
@@ -88,12 +88,12 @@ final class UrlSource implements ConnectionSource {
         Duration share = timeout.dividedBy(hosts.size() + 1);
         Duration headStart = share.compareTo(MAX_HEAD_START) < 0 ? share : MAX_HEAD_START;
         // Ends before the client gives the attempt up, so that its message has the failure of each host.
-        Duration patience = timeout.multipliedBy(2);
+        Duration raceTimeout = timeout.multipliedBy(2);
         List<Host> order =
                 Stream.concat(Stream.of(preferred), hosts.stream()).distinct().toList();
-        return HostRace.open(order, headStart, patience, host -> {
+        return HostConnectionRace.open(order, headStart, raceTimeout, host -> {
             List<String> addresses = addresses(host);
-            Connection opened = HostRace.open(addresses, headStart, patience, address -> {
+            Connection opened = HostConnectionRace.open(addresses, headStart, raceTimeout, address -> {
                 boolean usual = host.address().isEmpty() && addresses.size() == 1;
                 Connection connection = connect(host.name(), usual ? "" : address, timeout);
                 return hosts.size() > 1 || addresses.size() > 1 ? writable(connection, schema) : connection;
@@ -143,13 +143,13 @@ final class UrlSource implements ConnectionSource {
         }
         url.tls().apply(settings);
         if (LibpqSslFactory.class.getName().equals(settings.get("sslfactory")) && !driverSeesPlugIns()) {
-            throw new Failures.Known(
+            throw new PostgresErrorClassifier.ClassifiedSqlException(
                     ConnectFailure.OTHER,
                     "the TLS options of this URL need the JDBC driver and claviger-postgresql in the same class loader."
                             + " Put them together, or pass a DataSource to PostgresConfig.of");
         }
-        String place = "jdbc:postgresql://" + host + "/" + URLEncoder.encode(url.database(), StandardCharsets.UTF_8);
-        Connection connection = new Driver().connect(place, settings);
+        String jdbcUrl = "jdbc:postgresql://" + host + "/" + URLEncoder.encode(url.database(), StandardCharsets.UTF_8);
+        Connection connection = new Driver().connect(jdbcUrl, settings);
         if (connection == null) {
             throw new SQLException("the driver does not accept the URL");
         }
@@ -161,8 +161,8 @@ final class UrlSource implements ConnectionSource {
             statement.setString(1, schema);
             ResultSet row = statement.executeQuery();
             if (row.next() && (row.getBoolean(1) || row.getBoolean(2))) {
-                throw new Failures.Known(
-                        ConnectFailure.STANDBY, row.getBoolean(2) ? Failures.STANDBY : Failures.READ_ONLY);
+                throw new PostgresErrorClassifier.ClassifiedSqlException(
+                        ConnectFailure.STANDBY, row.getBoolean(2) ? PostgresErrorClassifier.STANDBY : PostgresErrorClassifier.READ_ONLY);
             }
             return connection;
         } catch (SQLException failed) {

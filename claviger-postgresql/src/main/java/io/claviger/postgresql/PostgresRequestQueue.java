@@ -11,8 +11,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /** The requests and notifications that wait for the next call of the database. Heartbeats overtake the requests (L6). Thread-safe. */
-final class Inbox {
-    /** A call holds the gates of all its commands until it commits, so it must be short. */
+final class PostgresRequestQueue {
+    /** A call holds the advisory locks of all its commands until it commits, so it must be short. */
     private static final int MAX_COMMANDS = 256;
 
     private static final int MAX_CALL_BYTES = 1024 * 1024;
@@ -24,17 +24,17 @@ final class Inbox {
      * @param next the request behind them, if it needs a call of its own
      * @param heartbeat the frame of the newest heartbeat; 0 = none
      * @param frame the newest frame
-     * @param woken whether a waiter may have been granted
-     * @param warned whether a grant may have been lost
+     * @param mayBeGranted whether a waiter may have been granted
+     * @param mayBeLost whether a grant may have been lost
      */
-    record Work(
+    record WorkBatch(
             List<Request.Apply> commands,
             @Nullable Request next,
             long heartbeat,
             long frame,
             long acknowledged,
-            boolean woken,
-            boolean warned) {}
+            boolean mayBeGranted,
+            boolean mayBeLost) {}
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -45,12 +45,12 @@ final class Inbox {
     private long heartbeat;
     private long frame;
     private long acknowledged;
-    private boolean woken;
-    private boolean warned;
+    private boolean mayBeGranted;
+    private boolean mayBeLost;
     private boolean closed;
 
     /** The number of requests for which the stream's thread waits. */
-    private int wanted = 1;
+    private int awaitedRequests = 1;
 
     void add(ClientFrame next) {
         change(() -> {
@@ -66,11 +66,11 @@ final class Inbox {
         });
     }
 
-    /** Notes a notification of the database. */
+    /** Records a notification of the database. */
     void wake(boolean lost) {
         change(() -> {
-            woken = true;
-            warned |= lost;
+            mayBeGranted = true;
+            mayBeLost |= lost;
         });
     }
 
@@ -92,7 +92,7 @@ final class Inbox {
     }
 
     private boolean isReady() {
-        return requests.size() >= wanted || heartbeat != 0 || woken || closed;
+        return requests.size() >= awaitedRequests || heartbeat != 0 || mayBeGranted || closed;
     }
 
     /** Waits for the next request. Returns null after the end. */
@@ -112,11 +112,11 @@ final class Inbox {
     /**
      * Waits for work, at most for the timeout. Returns null after the end.
      *
-     * @param expected how many callers the last call has answered. Their next requests should share one commit
+     * @param expected how many callers the last call has responded to. Their next requests should share one commit
      * @param gatherNanos how long to wait for them
      */
     @Nullable
-    Work take(long timeoutNanos, int expected, long gatherNanos) {
+    WorkBatch take(long timeoutNanos, int expected, long gatherNanos) {
         lock.lock();
         try {
             await(Math.min(expected, MAX_COMMANDS), gatherNanos);
@@ -126,10 +126,10 @@ final class Inbox {
             }
             List<Request.Apply> commands = takeCommands();
             Request next = isCommand(requests.peek()) ? null : requests.poll();
-            Work work = new Work(commands, next, heartbeat, frame, acknowledged, woken, warned);
+            WorkBatch work = new WorkBatch(commands, next, heartbeat, frame, acknowledged, mayBeGranted, mayBeLost);
             heartbeat = 0;
-            woken = false;
-            warned = false;
+            mayBeGranted = false;
+            mayBeLost = false;
             return work;
         } finally {
             lock.unlock();
@@ -146,7 +146,7 @@ final class Inbox {
     }
 
     private void await(int count, long timeoutNanos) {
-        wanted = count;
+        awaitedRequests = count;
         try {
             long left = timeoutNanos;
             while (left > 0 && !isReady()) {
@@ -163,7 +163,7 @@ final class Inbox {
         while (commands.size() < MAX_COMMANDS && bytes < MAX_CALL_BYTES && isCommand(requests.peek())) {
             Request.Apply apply = (Request.Apply) requests.remove();
             commands.add(apply);
-            bytes += Commands.size(apply.command());
+            bytes += SqlCommandCodec.size(apply.command());
         }
         return commands;
     }

@@ -20,12 +20,12 @@ import java.util.StringJoiner;
  * Translates commands into values of the schema's type {@code command}, and values of its type {@code reply} into events. Users' text is
  * written in hexadecimal, and the whole array is one bound parameter.
  */
-final class Commands {
+final class SqlCommandCodec {
     /** The key of a reply that concerns no claim. */
     static final OwnerKey NO_KEY = new OwnerKey(0, 0);
 
     /** The fields of the type {@code command}, in order. */
-    private enum Field {
+    private enum CommandField {
         SEQ,
         OP,
         KEY,
@@ -45,17 +45,17 @@ final class Commands {
         TOKEN
     }
 
-    private static final List<Field> FIELDS = List.of(Field.values());
+    private static final List<CommandField> FIELDS = List.of(CommandField.values());
 
     /**
-     * The answer to a command, or a notification.
+     * The reply to a command, or a notification.
      *
      * @param sequence 0 for a notification
      * @param number a token, a version or the length of a lease
      */
-    record Reply(long sequence, String answer, OwnerKey key, long number) {
+    record ReplyRow(long sequence, String kind, OwnerKey key, long number) {
         Event toEvent() {
-            return switch (answer) {
+            return switch (kind) {
                 case "granted" -> new Event.Granted(0, key, "", 1, number, 0);
                 case "queued" -> new Event.Queued(0, key, "");
                 case "not_granted" -> new Event.NotGranted(0, key, "");
@@ -67,21 +67,21 @@ final class Commands {
                 case "put" -> new Event.RecordPut(0, number);
                 case "deleted" -> new Event.RecordDeleted(0, number);
                 case "version_mismatch" -> new Event.VersionMismatch(0, number);
-                default -> new Event.Rejected(0, Rejection.valueOf(answer));
+                default -> new Event.Rejected(0, Rejection.valueOf(kind));
             };
         }
     }
 
-    private final Map<Field, Object> fields = new EnumMap<>(Field.class);
+    private final Map<CommandField, Object> fields = new EnumMap<>(CommandField.class);
 
-    private Commands() {}
+    private SqlCommandCodec() {}
 
     /** Reads replies such as {@code (7,granted,KEY,12) (,lost,KEY,)}. */
-    static List<Reply> replies(String text) {
-        List<Reply> replies = new ArrayList<>();
+    static List<ReplyRow> parseReplies(String text) {
+        List<ReplyRow> replies = new ArrayList<>();
         for (String row : text.isEmpty() ? new String[0] : text.split(" ", -1)) {
             String[] field = row.substring(1, row.length() - 1).split(",", -1);
-            replies.add(new Reply(
+            replies.add(new ReplyRow(
                     number(field[0]), field[1], OwnerKey.parse(field[2]).orElse(NO_KEY), number(field[3])));
         }
         return replies;
@@ -91,7 +91,7 @@ final class Commands {
         return text.isEmpty() ? 0 : Long.parseLong(text);
     }
 
-    static String keys(Collection<OwnerKey> keys) {
+    static String encodeKeys(Collection<OwnerKey> keys) {
         StringJoiner array = new StringJoiner(",", "{", "}");
         keys.forEach(key -> array.add(key.text()));
         return array.toString();
@@ -105,10 +105,10 @@ final class Commands {
         return command instanceof Command.Acquire acquire ? acquire.name().length() : 0;
     }
 
-    static String array(List<Request.Apply> commands) {
+    static String encodeCommands(List<Request.Apply> commands) {
         StringJoiner array = new StringJoiner(",", "{", "}");
         for (Request.Apply apply : commands) {
-            Map<Field, Object> fields = of(apply.command()).with(Field.SEQ, apply.sequence()).fields;
+            Map<CommandField, Object> fields = of(apply.command()).with(CommandField.SEQ, apply.sequence()).fields;
             StringJoiner row = new StringJoiner(",", "\"(", ")\"");
             FIELDS.forEach(field -> row.add(fields.getOrDefault(field, "").toString()));
             array.add(row.toString());
@@ -116,68 +116,68 @@ final class Commands {
         return array.toString();
     }
 
-    private static Commands of(Command command) {
+    private static SqlCommandCodec of(Command command) {
         if (command instanceof Command.Acquire acquire) {
             return claim("acquire", acquire.key())
-                    .text(Field.NAME, acquire.name())
-                    .with(Field.PERMITS, acquire.permits())
-                    .with(Field.CAPACITY, acquire.capacity())
-                    .with(Field.WAIT, acquire.waiting() == Command.Waiting.QUEUE)
-                    .nanos(Field.MINIMUM, acquire.minimumNanos())
+                    .text(CommandField.NAME, acquire.name())
+                    .with(CommandField.PERMITS, acquire.permits())
+                    .with(CommandField.CAPACITY, acquire.capacity())
+                    .with(CommandField.WAIT, acquire.waiting() == Command.Waiting.QUEUE)
+                    .nanos(CommandField.MINIMUM, acquire.minimumNanos())
                     .holding(acquire.leaseNanos(), acquire.renewing(), acquire.actor());
         } else if (command instanceof Command.Release release) {
-            return claim("release", release.key()).with(Field.UNUSED, release.unused());
+            return claim("release", release.key()).with(CommandField.UNUSED, release.unused());
         } else if (command instanceof Command.Withdraw withdraw) {
             return claim("withdraw", withdraw.key());
         } else if (command instanceof Command.Renew renew) {
-            return claim("renew", renew.key()).nanos(Field.LEASE, renew.leaseNanos());
+            return claim("renew", renew.key()).nanos(CommandField.LEASE, renew.leaseNanos());
         } else if (command instanceof Command.HandOff handOff) {
             return claim("hand_off", handOff.key())
-                    .with(Field.TICKET, handOff.ticket().text())
-                    .with(Field.LEASE, handOff.parkNanos());
+                    .with(CommandField.TICKET, handOff.ticket().text())
+                    .with(CommandField.LEASE, handOff.parkNanos());
         } else if (command instanceof Command.Adopt adopt) {
             return claim("adopt", adopt.key())
-                    .with(Field.TICKET, adopt.ticket().text())
+                    .with(CommandField.TICKET, adopt.ticket().text())
                     .holding(adopt.leaseNanos(), adopt.renewing(), adopt.actor());
         } else if (command instanceof Command.PutRecord put) {
             return write("put", put.key(), put.expected(), put.guard())
-                    .bytes(Field.VALUE, put.value().toArray())
-                    .nanos(Field.LEASE, put.ttlNanos());
+                    .bytes(CommandField.VALUE, put.value().toArray())
+                    .nanos(CommandField.LEASE, put.ttlNanos());
         }
         Command.DeleteRecord delete = (Command.DeleteRecord) command;
         return write("delete", delete.key(), delete.expected(), delete.guard());
     }
 
-    private static Commands claim(String op, OwnerKey key) {
-        return new Commands().with(Field.OP, op).with(Field.KEY, key.text());
+    private static SqlCommandCodec claim(String op, OwnerKey key) {
+        return new SqlCommandCodec().with(CommandField.OP, op).with(CommandField.KEY, key.text());
     }
 
-    private static Commands write(String op, String key, long expected, Optional<RecordWriteGuard> guard) {
-        Commands row = new Commands().with(Field.OP, op).text(Field.RECORD, key);
-        guard.ifPresent(grant -> row.text(Field.NAME, grant.name()).with(Field.TOKEN, grant.token()));
-        return expected == Command.ANY_VERSION ? row : row.with(Field.EXPECTED, expected);
+    private static SqlCommandCodec write(String op, String key, long expected, Optional<RecordWriteGuard> guard) {
+        SqlCommandCodec row = new SqlCommandCodec().with(CommandField.OP, op).text(CommandField.RECORD, key);
+        guard.ifPresent(grant -> row.text(CommandField.NAME, grant.name()).with(CommandField.TOKEN, grant.token()));
+        return expected == Command.ANY_VERSION ? row : row.with(CommandField.EXPECTED, expected);
     }
 
-    private Commands holding(long leaseNanos, Command.Renewing renewing, String actor) {
-        return nanos(Field.LEASE, leaseNanos)
-                .with(Field.AUTOMATIC, renewing == Command.Renewing.BY_SESSION)
-                .text(Field.ACTOR, actor);
+    private SqlCommandCodec holding(long leaseNanos, Command.Renewing renewing, String actor) {
+        return nanos(CommandField.LEASE, leaseNanos)
+                .with(CommandField.AUTOMATIC, renewing == Command.Renewing.BY_SESSION)
+                .text(CommandField.ACTOR, actor);
     }
 
-    private Commands nanos(Field field, long nanos) {
+    private SqlCommandCodec nanos(CommandField field, long nanos) {
         return nanos == 0 ? this : with(field, nanos);
     }
 
-    private Commands text(Field field, String text) {
+    private SqlCommandCodec text(CommandField field, String text) {
         return bytes(field, text.getBytes(StandardCharsets.UTF_8));
     }
 
     /** The array and the row each remove half of the backslashes. */
-    private Commands bytes(Field field, byte[] bytes) {
+    private SqlCommandCodec bytes(CommandField field, byte[] bytes) {
         return with(field, "\\\\\\\\x" + HexFormat.of().formatHex(bytes));
     }
 
-    private Commands with(Field field, Object value) {
+    private SqlCommandCodec with(CommandField field, Object value) {
         fields.put(field, value);
         return this;
     }

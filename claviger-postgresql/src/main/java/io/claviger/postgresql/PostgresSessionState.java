@@ -3,20 +3,20 @@ package io.claviger.postgresql;
 import io.claviger.client.Connector.Ending;
 
 /**
- * The knowledge about a client's session that outlasts its connections. Thread-safe.
+ * The state of a client's session that outlasts its connections. Thread-safe.
  *
  * <p>No failure ends a running client (P9), because the database, the schema, its rows and the rights are all missing for a while during a
  * restore. Requests that fail on every connection end only their session.
  */
-final class SessionMemory {
+final class PostgresSessionState {
     private boolean running;
     private long session;
     private long ttlNanos;
-    private long answered;
+    private long lastCommitted;
     private boolean failing;
     private long failingSinceNanos;
 
-    SessionMemory(boolean lazy) {
+    PostgresSessionState(boolean lazy) {
         this.running = lazy;
     }
 
@@ -24,25 +24,25 @@ final class SessionMemory {
         running = true;
         session = id;
         ttlNanos = nanos;
-        answered = 0;
+        lastCommitted = 0;
         failing = false;
     }
 
-    /** Notes that requests were answered. The number is that of the last command; 0 for a query. */
-    synchronized void answered(long id, long sequence) {
+    /** Records that requests have succeeded. The number is that of the last command; 0 for a query. */
+    synchronized void recordSuccess(long id, long sequence) {
         if (id == session) {
-            answered = Math.max(answered, sequence);
+            lastCommitted = Math.max(lastCommitted, sequence);
             failing = false;
         }
     }
 
     /** Returns the number of the last command that the database has committed in a session; 0 = unknown. */
-    synchronized long lastAnswered(long id) {
-        return id == session ? answered : 0;
+    synchronized long lastCommitted(long id) {
+        return id == session ? lastCommitted : 0;
     }
 
-    /** Notes that the database has refused requests. Returns whether it has done so for a whole time to live. */
-    synchronized boolean refused() {
+    /** Records that the database has refused requests. Returns whether it has done so for a whole time to live. */
+    synchronized boolean recordRefusal() {
         if (!failing) {
             failing = true;
             failingSinceNanos = System.nanoTime();
@@ -51,7 +51,7 @@ final class SessionMemory {
     }
 
     /** Returns the ending to report. Only a caller that is opening the client gets a refusal. */
-    synchronized Ending judge(Ending ending) {
+    synchronized Ending toReport(Ending ending) {
         return running ? ending.retryable() : ending;
     }
 }

@@ -12,41 +12,41 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Answers a session's queries for holders and records. */
-final class Queries {
-    private Queries() {}
+/** Handles a session's queries for holders and records. */
+final class PostgresQueryHandler {
+    private PostgresQueryHandler() {}
 
     /** The names or keys from the first to the last, in the order of their UTF-8 bytes. */
-    static final class Range {
+    static final class KeyRange {
         final byte[] first;
         final byte[] last;
 
-        private Range(byte[] first, byte[] last) {
+        private KeyRange(byte[] first, byte[] last) {
             this.first = first;
             this.last = last;
         }
 
-        static Range of(String only) {
-            return new Range(utf8(only), utf8(only));
+        static KeyRange of(String only) {
+            return new KeyRange(utf8(only), utf8(only));
         }
 
         /** Returns those with a prefix that follow a name. No UTF-8 text contains the byte FF. */
-        static Range ofPage(String prefix, String after) {
+        static KeyRange ofPage(String prefix, String after) {
             byte[] start = utf8(prefix);
             byte[] behind = utf8(after + "\0");
             byte[] last = Arrays.copyOf(start, start.length + 1);
             last[start.length] = (byte) 0xff;
-            return new Range(after.isEmpty() || Arrays.compareUnsigned(start, behind) > 0 ? start : behind, last);
+            return new KeyRange(after.isEmpty() || Arrays.compareUnsigned(start, behind) > 0 ? start : behind, last);
         }
     }
 
-    static Response answer(Database database, Request query) throws SQLException {
+    static Response handle(DatabaseConnection database, Request query) throws SQLException {
         if (query instanceof Request.FindHolders find) {
-            return new Response.Holders(find.sequence(), database.query("holders", Queries::claims, utf8(find.name())));
+            return new Response.Holders(find.sequence(), database.query("holders", PostgresQueryHandler::claims, utf8(find.name())));
         }
-        Range range = query instanceof Request.ListRecords list
-                ? Range.ofPage(list.prefix(), list.after())
-                : Range.of(((Request.ReadRecord) query).key());
+        KeyRange range = query instanceof Request.ListRecords list
+                ? KeyRange.ofPage(list.prefix(), list.after())
+                : KeyRange.of(((Request.ReadRecord) query).key());
         int limit = query instanceof Request.ListRecords list ? list.limit() : 1;
         return database.query("records", rows -> records(query.sequence(), rows), range.first, range.last, limit);
     }
@@ -61,7 +61,7 @@ final class Queries {
 
     static ClaimView claim(ResultSet row) throws SQLException {
         return new ClaimView(
-                Commands.NO_KEY,
+                SqlCommandCodec.NO_KEY,
                 row.getLong("session"),
                 text(row, "label"),
                 row.getInt("permits"),

@@ -8,7 +8,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.ConnectFailure;
-import io.claviger.postgresql.Queries.Range;
+import io.claviger.postgresql.PostgresQueryHandler.KeyRange;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.ProtocolTexts;
 import io.claviger.wire.ProtocolTexts.Durability;
@@ -19,17 +19,17 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Answers the requests of an administrator's connection. */
-final class AdminCalls {
-    private final Database database;
-    private final Database.Settings settings;
+/** Handles the requests of an administrator's connection. */
+final class PostgresAdminHandler {
+    private final DatabaseConnection database;
+    private final DatabaseConnection.Settings settings;
 
     /** The sessions that follow the last page, and the id of that page's last session. */
     private List<SessionView> nextSessions = List.of();
 
     private long lastSession;
 
-    AdminCalls(Database database, Database.Settings settings) {
+    PostgresAdminHandler(DatabaseConnection database, DatabaseConnection.Settings settings) {
         this.database = database;
         this.settings = settings;
     }
@@ -39,40 +39,40 @@ final class AdminCalls {
         return new Response.Accepted(Protocol.LEVEL_WITHOUT_WATCHES);
     }
 
-    Response answer(Request request) throws SQLException {
+    Response handle(Request request) throws SQLException {
         long sequence = request.sequence();
         if (request instanceof Request.ListLocks list) {
-            return locks(sequence, Range.ofPage(list.prefix(), list.after()), list.limit(), list.maxWaiters());
+            return locks(sequence, KeyRange.ofPage(list.prefix(), list.after()), list.limit(), list.maxWaiters());
         } else if (request instanceof Request.ReadLock read) {
-            return locks(sequence, Range.of(read.name()), 1, read.maxWaiters());
+            return locks(sequence, KeyRange.of(read.name()), 1, read.maxWaiters());
         } else if (request instanceof Request.ListSessions list) {
             return sessions(list);
         } else if (request instanceof Request.ReadStatus) {
-            return new Response.Status(sequence, database.query("status", AdminCalls::state));
+            return new Response.Status(sequence, database.query("status", PostgresAdminHandler::state));
         } else if (request instanceof Request.Apply apply && apply.command() instanceof Command.Revoke revoke) {
             return new Response.Told(sequence, new Event.Revoked(revoke.name(), unlock(revoke)));
         } else if (request instanceof Request.ManageNodes) {
             return new Response.Nodes(
                     sequence, List.of(), "a database has no nodes. Only a cluster of Claviger servers has");
         }
-        throw new Failures.Known(ConnectFailure.OTHER, "a database keeps no history. Only a Claviger server does");
+        throw new PostgresErrorClassifier.ClassifiedSqlException(ConnectFailure.OTHER, "a database keeps no history. Only a Claviger server does");
     }
 
     private int unlock(Command.Revoke revoke) throws SQLException {
         try {
             return Integer.parseInt(database.call(
                     "commit_unlock",
-                    Queries.utf8(revoke.name()),
+                    PostgresQueryHandler.utf8(revoke.name()),
                     revoke.oldestToken(),
                     revoke.newestToken(),
                     revoke.urgency() == Command.Urgency.NOW,
                     revoke.key().map(OwnerKey::text).orElse(null)));
         } catch (SQLException failed) {
-            if (!Failures.state(failed).equals("42501")) {
+            if (!PostgresErrorClassifier.state(failed).equals("42501")) {
                 throw failed;
             }
             String schema = PostgresSchema.identifier(settings.schema());
-            throw new Failures.Known(
+            throw new PostgresErrorClassifier.ClassifiedSqlException(
                     ConnectFailure.RIGHTS,
                     "this role may not unlock. Connect as the owner of the schema, or let the owner run this with the name of the role: GRANT ALL ON ALL"
                             + " TABLES IN SCHEMA " + schema + " TO ROLE; GRANT ALL ON ALL SEQUENCES IN SCHEMA "
@@ -81,7 +81,7 @@ final class AdminCalls {
         }
     }
 
-    private Response locks(long sequence, Range range, int limit, int maxWaiters) throws SQLException {
+    private Response locks(long sequence, KeyRange range, int limit, int maxWaiters) throws SQLException {
         List<LockView> all = database.query(
                 "list_claims", rows -> locks(rows, maxWaiters), range.first, range.last, limit + 1, maxWaiters);
         return new Response.Locks(sequence, page(all, limit), all.size() > limit, List.of());
@@ -90,7 +90,7 @@ final class AdminCalls {
     private static List<LockView> locks(ResultSet rows, int maxWaiters) throws SQLException {
         List<LockView> locks = new ArrayList<>();
         while (rows.next()) {
-            String name = Queries.text(rows, "name");
+            String name = PostgresQueryHandler.text(rows, "name");
             if (!name.isEmpty()) {
                 int capacity = rows.getInt("capacity");
                 int available = capacity - rows.getInt("used");
@@ -98,7 +98,7 @@ final class AdminCalls {
                         name, capacity, available, new ArrayList<>(), new ArrayList<>(), rows.getInt("waiting")));
             }
             LockView lock = locks.get(locks.size() - 1);
-            ClaimView claim = Queries.claim(rows);
+            ClaimView claim = PostgresQueryHandler.claim(rows);
             if (claim.token() != 0) {
                 lock.holders().add(claim);
             } else if (maxWaiters > 0) {
@@ -112,7 +112,7 @@ final class AdminCalls {
     private Response sessions(Request.ListSessions list) throws SQLException {
         List<SessionView> all = !nextSessions.isEmpty() && list.after() == lastSession
                 ? nextSessions
-                : database.query("list_sessions", AdminCalls::sessions, list.after(), Integer.MAX_VALUE);
+                : database.query("list_sessions", PostgresAdminHandler::sessions, list.after(), Integer.MAX_VALUE);
         List<SessionView> page = page(all, list.limit());
         boolean more = all.size() > page.size();
         nextSessions = more ? all.subList(page.size(), all.size()) : List.of();
@@ -126,10 +126,10 @@ final class AdminCalls {
             sessions.add(new SessionView(
                     rows.getLong("id"),
                     SessionKind.TIMED,
-                    Queries.text(rows, "label"),
+                    PostgresQueryHandler.text(rows, "label"),
                     rows.getInt("attachment"),
                     Math.max(0, rows.getLong("age_nanos")),
-                    Queries.leftNanos(rows),
+                    PostgresQueryHandler.leftNanos(rows),
                     rows.getInt("claims")));
         }
         return sessions;

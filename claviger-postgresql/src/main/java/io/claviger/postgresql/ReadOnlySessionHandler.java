@@ -10,47 +10,47 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Serves a client that only reads. Its session holds nothing, so the database need not know it, and a pause does not concern it (P7). */
-final class ReaderCalls {
+final class ReadOnlySessionHandler {
     private static final long SESSION = 1;
 
-    private final Database database;
-    private final SessionMemory memory;
-    private final Inbox inbox;
-    private final SessionCalls.Client client;
+    private final DatabaseConnection database;
+    private final PostgresSessionState sessionState;
+    private final PostgresRequestQueue queue;
+    private final PostgresSessionHandler.ResponseSink sink;
 
-    ReaderCalls(Database database, SessionMemory memory, Inbox inbox, SessionCalls.Client client) {
+    ReadOnlySessionHandler(DatabaseConnection database, PostgresSessionState sessionState, PostgresRequestQueue queue, PostgresSessionHandler.ResponseSink sink) {
         this.database = database;
-        this.memory = memory;
-        this.inbox = inbox;
-        this.client = client;
+        this.sessionState = sessionState;
+        this.queue = queue;
+        this.sink = sink;
     }
 
-    /** Answers queries until the stream ends. */
+    /** Serves queries until the stream ends. */
     void serve(Request opening) throws SQLException {
         database.recover();
-        memory.opened(SESSION, 0);
+        sessionState.opened(SESSION, 0);
         deliver(
                 0,
                 opening instanceof Request.Attach
                         ? new Response.Accepted(Protocol.LEVEL_WITHOUT_WATCHES)
-                        : new Response.Opened(Protocol.LEVEL_WITHOUT_WATCHES, SESSION, Commands.NO_KEY));
+                        : new Response.Opened(Protocol.LEVEL_WITHOUT_WATCHES, SESSION, SqlCommandCodec.NO_KEY));
         try {
-            for (Inbox.Work work = next(); work != null; work = next()) {
+            for (PostgresRequestQueue.WorkBatch work = next(); work != null; work = next()) {
                 perform(work);
             }
         } catch (SQLException failed) {
-            if (Failures.isOfStatement(failed)) {
-                client.requestsFailed(failed);
+            if (PostgresErrorClassifier.isStatementError(failed)) {
+                sink.requestsFailed(failed);
             }
             throw failed;
         }
     }
 
-    private Inbox.@Nullable Work next() {
-        return inbox.take(Long.MAX_VALUE, 0, 0);
+    private PostgresRequestQueue.@Nullable WorkBatch next() {
+        return queue.take(Long.MAX_VALUE, 0, 0);
     }
 
-    private void perform(Inbox.Work work) throws SQLException {
+    private void perform(PostgresRequestQueue.WorkBatch work) throws SQLException {
         if (work.heartbeat() != 0) {
             deliver(work.heartbeat(), new Response.HeartbeatApplied(work.heartbeat()));
         }
@@ -62,11 +62,11 @@ final class ReaderCalls {
         if (request instanceof Request.Apply end) {
             deliver(0, new Response.Told(end.sequence(), new Event.SessionEnded(0, EndReason.CLOSED)));
         } else if (request != null) {
-            deliver(0, Queries.answer(database, request));
+            deliver(0, PostgresQueryHandler.handle(database, request));
         }
     }
 
     private void deliver(long frame, Response response) {
-        client.deliver(frame, List.of(response));
+        sink.deliver(frame, List.of(response));
     }
 }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  *
  * @param home the directory with libpq's default files; empty for a JDBC URL, which keeps the driver's defaults
  */
-record LibpqTls(Optional<String> home) {
+record LibpqTlsSettings(Optional<String> home) {
     static final String MIN_VERSION = "ssl_min_protocol_version";
     static final String MAX_VERSION = "ssl_max_protocol_version";
 
@@ -59,7 +59,7 @@ record LibpqTls(Optional<String> home) {
         return VERSIONS.indexOf(version.toLowerCase(Locale.ROOT));
     }
 
-    /** Completes the settings of one connection. <b>Blocks</b> while it looks at files. */
+    /** Completes the settings of one connection. <b>Blocks</b> while it checks files. */
     void apply(Properties settings) {
         if ("disable".equalsIgnoreCase(settings.getProperty("sslmode"))) {
             return;
@@ -76,7 +76,7 @@ record LibpqTls(Optional<String> home) {
         }
         if (OWN_CHECKS.stream().anyMatch(settings::containsKey)
                 || (system && settings.containsKey("sslkey"))
-                || ClientKeys.isPem(settings.getProperty("sslkey", ""))) {
+                || TlsClientKeyLoader.isPem(settings.getProperty("sslkey", ""))) {
             settings.putIfAbsent("sslfactory", LibpqSslFactory.class.getName());
         } else if (system) {
             settings.putIfAbsent("sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory");
@@ -102,7 +102,7 @@ record LibpqTls(Optional<String> home) {
                 settings.remove("sslcert");
                 settings.remove("sslkey");
             }
-        } else if (settings.remove("sslcert") != null && !ClientKeys.isStore(settings.getProperty("sslkey", ""))) {
+        } else if (settings.remove("sslcert") != null && !TlsClientKeyLoader.isKeyStore(settings.getProperty("sslkey", ""))) {
             // libpq goes on without a certificate.
             settings.remove("sslkey");
         }
