@@ -52,27 +52,27 @@ public final class ClavigerServer implements AutoCloseable {
 
     private final Guard guard;
     private final EventLoopGroup loops;
-    private final Service service;
+    private final ClientFacingService service;
     private volatile @Nullable HistoryTask historyTask;
     private final AtomicBoolean closing = new AtomicBoolean();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
 
     /** Creates the sequencer for the engine's thread. */
     @FunctionalInterface
-    interface Ordering {
-        Sequencer on(EventExecutor machineLoop) throws IOException;
+    interface SequencerFactory {
+        Sequencer create(EventExecutor machineLoop) throws IOException;
     }
 
-    private ClavigerServer(Guard guard, EventLoopGroup loops, Serving serving) throws IOException {
+    private ClavigerServer(Guard guard, EventLoopGroup loops, ServiceFactory serviceFactory) throws IOException {
         this.guard = guard;
         this.loops = loops;
-        this.service = serving.with(guard, loops, this::shutdownRequested);
+        this.service = serviceFactory.create(guard, loops, this::shutdownRequested);
     }
 
     /** Creates the service of a server. */
     @FunctionalInterface
-    private interface Serving {
-        Service with(Guard guard, EventLoopGroup loops, Runnable shutdown) throws IOException;
+    private interface ServiceFactory {
+        ClientFacingService create(Guard guard, EventLoopGroup loops, Runnable shutdown) throws IOException;
     }
 
     /**
@@ -91,7 +91,7 @@ public final class ClavigerServer implements AutoCloseable {
         return start(config, MemoryPlan.OF_PROCESS);
     }
 
-    /** Starts a server within a plan. The state of a cluster's node has the plan of the process. */
+    /** Starts a server with the given memory plan. The state of a cluster node always uses the plan of the process. */
     static ClavigerServer start(ServerConfig config, MemoryPlan memory) throws ServerStartException {
         History history = new History(memory);
         return config.cluster().isPresent()
@@ -99,7 +99,7 @@ public final class ClavigerServer implements AutoCloseable {
                         config,
                         memory,
                         history,
-                        (guard, loops, shutdown) -> new ClusterService(
+                        (guard, loops, shutdown) -> new ClusterNodeService(
                                 config,
                                 config.cluster().get(),
                                 guard,
@@ -112,26 +112,26 @@ public final class ClavigerServer implements AutoCloseable {
     }
 
     /** Starts a server with the given sequencer, which the history does not observe. */
-    static ClavigerServer start(ServerConfig config, Ordering ordering) throws ServerStartException {
-        return start(config, MemoryPlan.OF_PROCESS, new History(), ordering);
+    static ClavigerServer start(ServerConfig config, SequencerFactory sequencerFactory) throws ServerStartException {
+        return start(config, MemoryPlan.OF_PROCESS, new History(), sequencerFactory);
     }
 
-    private static ClavigerServer start(ServerConfig config, MemoryPlan memory, History history, Ordering ordering)
+    private static ClavigerServer start(ServerConfig config, MemoryPlan memory, History history, SequencerFactory sequencerFactory)
             throws ServerStartException {
         return open(config, memory, history, (guard, loops, shutdown) -> {
             EventExecutor machineLoop = loops.next();
-            Sequencer sequencer = ordering.on(machineLoop);
-            return new Fronts(config, guard, loops, machineLoop, sequencer, shutdown, history, ClusterControl.NONE);
+            Sequencer sequencer = sequencerFactory.create(machineLoop);
+            return new ProtocolListeners(config, guard, loops, machineLoop, sequencer, shutdown, history, ClusterControl.NONE);
         });
     }
 
-    private static ClavigerServer open(ServerConfig config, MemoryPlan memory, History history, Serving serving)
+    private static ClavigerServer open(ServerConfig config, MemoryPlan memory, History history, ServiceFactory serviceFactory)
             throws ServerStartException {
         Guard guard = openGuard(config, memory);
         EventLoopGroup loops = Transport.newLoops(config.eventLoops(), "claviger");
         ClavigerServer server;
         try {
-            server = new ClavigerServer(guard, loops, serving);
+            server = new ClavigerServer(guard, loops, serviceFactory);
         } catch (IOException unusable) {
             stop(loops, guard);
             throw ServerStartException.dataUnusable(unusable);
@@ -142,7 +142,7 @@ public final class ClavigerServer implements AutoCloseable {
         try {
             server.service.open();
             if (config.console()) {
-                server.keep(history, config);
+                server.startHistory(history, config);
             }
             return server;
         } catch (ServerStartException | RuntimeException | Error failed) {
@@ -171,10 +171,10 @@ public final class ClavigerServer implements AutoCloseable {
                         memory);
     }
 
-    private void keep(History history, ServerConfig config) {
+    private void startHistory(History history, ServerConfig config) {
         guard.password().ifPresent(check -> check.onWrong(address -> history.refused(Network.of(address))));
         String node = config.cluster().map(ClusterConfig::node).orElse("");
-        history.started(node, "version " + Version.number() + ", " + Fronts.durability(config));
+        history.started(node, "version " + Version.number() + ", " + ProtocolListeners.durability(config));
         historyTask = HistoryTask.start(history, config.dataDirectory(), service.nodes());
     }
 

@@ -33,7 +33,7 @@ public record ClusterConfig(
      *
      * @param certificate the certificate of this node (PEM), which must name its host
      * @param key the private key of the certificate (PEM, PKCS #8)
-     * @param authority the authority of all nodes' certificates (PEM). Each program with a certificate of this authority can
+     * @param authority the CA of all nodes' certificates (PEM). Any program with a certificate from this CA can
      *     change the cluster, so it must not sign certificates for clients
      */
     public record NodeTls(Path certificate, Path key, Path authority) {}
@@ -50,8 +50,8 @@ public record ClusterConfig(
     /** The default election timeout: 1.5 s. */
     public static final Duration DEFAULT_ELECTION_TIMEOUT = Duration.ofMillis(1_500);
 
-    private static final Duration LEAST_ELECTION_TIMEOUT = Duration.ofSeconds(1);
-    private static final Duration MOST_ELECTION_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration MIN_ELECTION_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration MAX_ELECTION_TIMEOUT = Duration.ofMinutes(1);
     private static final String NAME = "[A-Za-z0-9_]{1,32}";
 
     /**
@@ -79,8 +79,8 @@ public record ClusterConfig(
         if (new HashSet<>(members.values()).size() < members.size()) {
             throw new IllegalArgumentException("two nodes have the same address");
         }
-        if (electionTimeout.compareTo(LEAST_ELECTION_TIMEOUT) < 0
-                || electionTimeout.compareTo(MOST_ELECTION_TIMEOUT) > 0) {
+        if (electionTimeout.compareTo(MIN_ELECTION_TIMEOUT) < 0
+                || electionTimeout.compareTo(MAX_ELECTION_TIMEOUT) > 0) {
             throw new IllegalArgumentException("the election timeout must be between 1s and 1m");
         }
     }

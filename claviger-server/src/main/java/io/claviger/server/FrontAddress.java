@@ -17,7 +17,7 @@ public record FrontAddress(String front, InetSocketAddress address) {
     /** Returns any resolved address in the form of {@link #text()}. */
     public static String text(InetSocketAddress address) {
         if (address.getAddress().isAnyLocalAddress()) {
-            // As users write it. The socket accepts IPv6 as well.
+            // The form that users write. The socket accepts IPv6 as well.
             return "0.0.0.0:" + address.getPort();
         }
         String host = address.getAddress().getHostAddress();

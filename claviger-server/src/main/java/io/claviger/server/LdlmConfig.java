@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param leaseAfterRestart the lock timeout that locks without one get after a restart, at least 1 s
  * @param restSessionIdle how long a REST session may be idle before it expires, at least 1 s
  * @param keepAliveEvery how long a gRPC connection may be silent before the server pings the client, at least 1 s
- * @param keepAliveWithin how long the client has to answer a ping before its connection is closed, at least 1 ms
+ * @param keepAliveWithin how long the client has to respond to a ping before its connection is closed, at least 1 ms
  */
 public record LdlmConfig(
         boolean keepOnDisconnect,

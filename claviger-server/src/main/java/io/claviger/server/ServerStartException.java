@@ -7,7 +7,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 
-/** Thrown if a server cannot start. Nothing of the server keeps running. The message is one line for people. */
+/** Thrown if a server cannot start. Nothing of the server keeps running. The message is one human-readable line. */
 public final class ServerStartException extends Exception {
     private static final long serialVersionUID = 1;
 

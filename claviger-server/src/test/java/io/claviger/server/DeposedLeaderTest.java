@@ -76,14 +76,14 @@ class DeposedLeaderTest {
                         .method(parts[0], HttpRequest.BodyPublishers.noBody())
                         .build();
                 queries.drainPermits();
-                CompletableFuture<HttpResponse<String>> answer =
+                CompletableFuture<HttpResponse<String>> response =
                         client.sendAsync(request, HttpResponse.BodyHandlers.ofString());
-                calls.put(call, answer.whenComplete((early, failure) -> queries.release()));
+                calls.put(call, response.whenComplete((early, failure) -> queries.release()));
                 queries.acquire();
             }
         }
-        calls.forEach((call, answer) -> assertThat(answer.join().statusCode())
-                .as("%s: %s", call, answer.join().body())
+        calls.forEach((call, response) -> assertThat(response.join().statusCode())
+                .as("%s: %s", call, response.join().body())
                 .isEqualTo(503));
     }
 }

@@ -49,7 +49,7 @@ class ServerArchitectureTest {
 
     /** The classes that start a server. They share the root package with the settings, and may use every package. */
     private static final DescribedPredicate<JavaClass> START =
-            belongToAnyOf(ClavigerServer.class, Fronts.class, ClusterService.class, Service.class);
+            belongToAnyOf(ClavigerServer.class, ProtocolListeners.class, ClusterNodeService.class, ClientFacingService.class);
 
     private static final JavaClasses SERVER = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())

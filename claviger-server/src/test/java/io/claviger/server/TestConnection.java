@@ -71,9 +71,9 @@ public final class TestConnection implements AutoCloseable {
     public static TestConnection open(InetSocketAddress server, Request.Open request) {
         TestConnection connection = new TestConnection(server);
         connection.send(request);
-        Response answer = connection.next();
-        assertThat(answer).isInstanceOf(Response.Opened.class);
-        connection.opened = (Response.Opened) answer;
+        Response response = connection.next();
+        assertThat(response).isInstanceOf(Response.Opened.class);
+        connection.opened = (Response.Opened) response;
         return connection;
     }
 

@@ -50,9 +50,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The fronts of a server, which share one sequencer. They are the whole service of a server without a cluster. */
-final class Fronts implements Service {
-    private static final Logger log = LoggerFactory.getLogger(Fronts.class);
+/**
+ * Opens and closes the fronts of a server: one listener for each protocol. They share one sequencer. They are the whole
+ * service of a server without a cluster.
+ */
+final class ProtocolListeners implements ClientFacingService {
+    private static final Logger log = LoggerFactory.getLogger(ProtocolListeners.class);
 
     private final ServerConfig config;
     private final Guard guard;
@@ -65,19 +68,19 @@ final class Fronts implements Service {
     private final ServerStatus status;
     private final SessionIds sessions = new SessionIds();
     private final MachineLoop machine;
-    private final NativeSessions natives;
+    private final NativeSessions nativeSessions;
     private final LdlmSessions ldlm;
     private final List<Front> open = new CopyOnWriteArrayList<>();
     private volatile @Nullable LocalSocket socket;
-    private volatile @Nullable Future<?> progress;
+    private volatile @Nullable Future<?> watchTimer;
 
     /**
      * Creates the fronts, which do not listen yet.
      *
      * @param machineLoop the engine's thread
-     * @param shutdown stops the server. Runs when a client requests a shutdown and may do so
+     * @param shutdown stops the server. Runs when a client requests a shutdown and is allowed to
      */
-    Fronts(
+    ProtocolListeners(
             ServerConfig config,
             Guard guard,
             EventLoopGroup loops,
@@ -90,10 +93,10 @@ final class Fronts implements Service {
         this.guard = guard;
         this.loops = loops;
         this.machineLoop = machineLoop;
-        boolean confirms = config.console()
+        boolean measuresCommits = config.console()
                 && config.dataDirectory().isPresent()
                 && sequencer.outage().isEmpty();
-        this.sequencer = confirms ? new MeasuredSequencer(sequencer, history.metrics()) : sequencer;
+        this.sequencer = measuresCommits ? new MeasuredSequencer(sequencer, history.metrics()) : sequencer;
         this.gate = new Gate(this.sequencer, history, guard.memory());
         this.rulesChanged = rules -> machineLoop.execute(gate::rulesChanged);
         this.shutdown = shutdown;
@@ -109,29 +112,29 @@ final class Fronts implements Service {
                 gate::isShareFull,
                 guard.memory(),
                 guard.node().flatMap(NodeGuard::warning).stream().toList());
-        this.natives = new NativeSessions(
+        this.nativeSessions = new NativeSessions(
                 gate, sessions::next, new OwnerKeys()::next, machineLoop, machine::afterOthers, status);
         this.ldlm = new LdlmSessions(gate, machine, sessions::next, new OwnerKeys()::next, config.ldlm());
     }
 
     @Override
     public void open() throws ServerStartException {
-        open(new OwnSockets());
+        open(new OwnSocketSource());
     }
 
     /**
      * Starts the fronts behind the ports of a node. <b>Blocks</b> until all have started.
      *
-     * @param started gets each port with its front, as soon as that takes connections
+     * @param started receives each port with its front, as soon as the front accepts connections
      */
     void openBehind(List<ClientPort> ports, BiConsumer<ClientPort, Consumer<Channel>> started)
             throws ServerStartException {
-        open(new NodePorts(ports, started));
+        open(new ClientPortSource(ports, started));
     }
 
-    private void open(Sockets sockets) throws ServerStartException {
+    private void open(SocketSource sockets) throws ServerStartException {
         guard.access().ifPresent(file -> file.addListener(rulesChanged));
-        progress = gate.watches().start(machineLoop);
+        watchTimer = gate.watches().start(machineLoop);
         // Open a required socket before the other fronts, so that no client connects if the start fails.
         boolean socketFirst = config.socket().filter(SocketConfig::required).isPresent();
         HttpFront http = new HttpFront(config, guard, gate, machineLoop, ldlm, console());
@@ -141,7 +144,7 @@ final class Fronts implements Service {
         if (socketFirst) {
             openSocket();
         }
-        TextFront text = new TextFront(config, guard, gate, sessions, shutdown, nativesOnPorts(), machine);
+        TextFront text = new TextFront(config, guard, gate, sessions, shutdown, nativeSessionsOnPorts(), machine);
         if (config.text().isOpen()) {
             sockets.open(
                     text,
@@ -150,7 +153,7 @@ final class Fronts implements Service {
             open.add(text);
         }
         if (config.grpc().isOpen()) {
-            GrpcFront grpc = new GrpcFront(config, guard, machine, ldlm, nativesOnPorts());
+            GrpcFront grpc = new GrpcFront(config, guard, machine, ldlm, nativeSessionsOnPorts());
             sockets.open(
                     grpc,
                     config.grpc(),
@@ -185,9 +188,9 @@ final class Fronts implements Service {
             opened.close();
         }
         machineLoop.submit(ldlm::close).awaitUninterruptibly(stepMillis);
-        // Tell native clients at once that the server is closing, so that they can reconnect elsewhere.
-        machineLoop.submit(natives::close).awaitUninterruptibly(stepMillis);
-        Optional.ofNullable(progress).ifPresent(timer -> timer.cancel(false));
+        // Notify native clients at once that the server is closing, so that they can reconnect elsewhere.
+        machineLoop.submit(nativeSessions::close).awaitUninterruptibly(stepMillis);
+        Optional.ofNullable(watchTimer).ifPresent(timer -> timer.cancel(false));
         machineLoop.submit(gate.watches()::close).awaitUninterruptibly(stepMillis);
         open.forEach(front -> front.close(stepMillis));
         if (config.cluster().isEmpty()) {
@@ -197,14 +200,14 @@ final class Fronts implements Service {
     }
 
     private void openSocket() throws ServerStartException {
-        SocketConfig wanted = config.socket().orElse(null);
-        if (wanted == null || sequencer.outage().isPresent()) {
+        SocketConfig requested = config.socket().orElse(null);
+        if (requested == null || sequencer.outage().isPresent()) {
             return;
         }
         try {
-            socket = LocalSocket.open(wanted.file(), natives, machine, guard);
+            socket = LocalSocket.open(requested.file(), nativeSessions, machine, guard);
         } catch (SocketFileException failed) {
-            if (wanted.required()) {
+            if (requested.required()) {
                 Reason reason = failed.isInUse() ? Reason.SOCKET_IN_USE : Reason.SOCKET_UNUSABLE;
                 throw new ServerStartException(reason, "the socket " + failed.getMessage(), failed);
             }
@@ -212,31 +215,31 @@ final class Fronts implements Service {
         }
     }
 
-    private @Nullable NativeSessions nativesOnPorts() {
-        return config.nativeProtocol() ? natives : null;
+    private @Nullable NativeSessions nativeSessionsOnPorts() {
+        return config.nativeProtocol() ? nativeSessions : null;
     }
 
     /** Binds a front to an address. */
-    interface Listening {
-        void on(InetSocketAddress address) throws IOException;
+    interface AddressBinder {
+        void bind(InetSocketAddress address) throws IOException;
     }
 
-    /** Starts a front of Netty with a listener. */
-    private interface Starting {
-        void with(ServerChannel listener, InetSocketAddress address) throws IOException;
+    /** Starts a Netty front on a server channel. */
+    private interface NettyFrontStarter {
+        void start(ServerChannel listener, InetSocketAddress address) throws IOException;
     }
 
     /** The source of the fronts' connections. */
-    private interface Sockets {
-        void open(Front front, ListenAddress where, Starting starting) throws ServerStartException;
+    private interface SocketSource {
+        void open(Front front, ListenAddress where, NettyFrontStarter starter) throws ServerStartException;
 
         void open(HttpFront front, ListenAddress where) throws ServerStartException;
     }
 
-    private static final class OwnSockets implements Sockets {
+    private static final class OwnSocketSource implements SocketSource {
         @Override
-        public void open(Front front, ListenAddress where, Starting starting) throws ServerStartException {
-            listen(front.name(), where, address -> starting.with(Transport.newListener(), address));
+        public void open(Front front, ListenAddress where, NettyFrontStarter starter) throws ServerStartException {
+            listen(front.name(), where, address -> starter.start(Transport.newListener(), address));
         }
 
         @Override
@@ -245,17 +248,17 @@ final class Fronts implements Service {
         }
     }
 
-    private record NodePorts(List<ClientPort> ports, BiConsumer<ClientPort, Consumer<Channel>> started)
-            implements Sockets {
+    private record ClientPortSource(List<ClientPort> ports, BiConsumer<ClientPort, Consumer<Channel>> started)
+            implements SocketSource {
         @Override
-        public void open(Front front, ListenAddress where, Starting starting) throws ServerStartException {
-            Inlet inlet = new Inlet();
+        public void open(Front front, ListenAddress where, NettyFrontStarter starter) throws ServerStartException {
+            Inlet serverChannel = new Inlet();
             try {
-                starting.with(inlet, of(front).address());
+                starter.start(serverChannel, of(front).address());
             } catch (IOException failed) {
                 throw startFailure("cannot start the " + front.name() + " listener: ", failed);
             }
-            started.accept(of(front), inlet::accept);
+            started.accept(of(front), serverChannel::accept);
         }
 
         @Override
@@ -276,14 +279,14 @@ final class Fronts implements Service {
      *
      * @throws ServerStartException if the address cannot be used
      */
-    static void listen(String front, ListenAddress where, Listening listening) throws ServerStartException {
-        String cannot = "cannot open the " + front + " listener on " + where + ": ";
+    static void listen(String front, ListenAddress where, AddressBinder binder) throws ServerStartException {
+        String messagePrefix = "cannot open the " + front + " listener on " + where + ": ";
         try {
-            listening.on(resolve(where));
+            binder.bind(resolve(where));
         } catch (UnknownHostException unknown) {
-            throw new ServerStartException(Reason.UNKNOWN_HOST, cannot + "unknown host", unknown);
+            throw new ServerStartException(Reason.UNKNOWN_HOST, messagePrefix + "unknown host", unknown);
         } catch (IOException failed) {
-            throw Reasons.attach(startFailure(cannot, failed), Protocol.named(front));
+            throw Reasons.attach(startFailure(messagePrefix, failed), Protocol.named(front));
         }
     }
 
@@ -292,7 +295,7 @@ final class Fronts implements Service {
         return config.console() ? Optional.of(new Console(gate, machine, status, labels)) : Optional.empty();
     }
 
-    /** Returns what a crash does to the state of a server, for display. */
+    /** Returns how durable the state of a server is in a crash, as text for display. */
     static String durability(ServerConfig config) {
         if (config.cluster().isPresent()) {
             return Durability.REPLICATED.text();
@@ -307,16 +310,16 @@ final class Fronts implements Service {
         return new InetSocketAddress(InetAddress.getByName(where.host()), where.port());
     }
 
-    private static ServerStartException startFailure(String cannot, IOException failed) {
+    private static ServerStartException startFailure(String messagePrefix, IOException failed) {
         return switch (BindFailure.of(failed)) {
             case ADDRESS_IN_USE ->
-                new ServerStartException(Reason.ADDRESS_IN_USE, cannot + "address already in use", failed);
+                new ServerStartException(Reason.ADDRESS_IN_USE, messagePrefix + "address already in use", failed);
             case PERMISSION_DENIED ->
-                new ServerStartException(Reason.PERMISSION_DENIED, cannot + "permission denied", failed);
+                new ServerStartException(Reason.PERMISSION_DENIED, messagePrefix + "permission denied", failed);
             case OTHER -> {
                 String message = failed.getMessage() == null ? failed.getClass().getSimpleName() : failed.getMessage();
                 yield new ServerStartException(
-                        Reason.OTHER, cannot + message.lines().findFirst().orElse(""), failed);
+                        Reason.OTHER, messagePrefix + message.lines().findFirst().orElse(""), failed);
             }
         };
     }

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** The part of a server that answers clients, either alone or together with other nodes. Thread-safe. */
-interface Service {
+/** The part of a server that serves clients, either alone or together with other nodes. Thread-safe. */
+interface ClientFacingService {
     /**
      * Starts to accept clients. <b>Blocks</b> until the addresses are bound.
      *

@@ -38,10 +38,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service of a node of a cluster. Each {@link ClientPort} is bound once, and only the {@link Role} behind it changes.
- * The fronts with the engine exist while this node leads. The standby fronts have no engine, and always exist.
+ * Serves the clients of a cluster node, as its leader or as a follower. Each {@link ClientPort} is bound once, and only
+ * the {@link Role} behind it changes. The fronts with the engine exist while this node leads. The standby fronts have
+ * no engine, and always exist.
  */
-final class ClusterService implements Service, ClusterNode.Roles {
+final class ClusterNodeService implements ClientFacingService, ClusterNode.Roles {
     private static final long STEP_MILLIS = 500;
 
     private final ServerConfig config;
@@ -56,18 +57,18 @@ final class ClusterService implements Service, ClusterNode.Roles {
     private final List<ClientPort> ports = new CopyOnWriteArrayList<>();
     private @Nullable PortList portList;
     private @Nullable ClusterNode node;
-    private @Nullable Fronts standby;
-    private @Nullable Fronts leading;
+    private @Nullable ProtocolListeners standbyFronts;
+    private @Nullable ProtocolListeners leaderFronts;
     private boolean closed;
 
     /**
      * Creates the service, which does nothing yet.
      *
      * @param machineLoop the engine's thread
-     * @param shutdown stops the server. Runs when a client requests a shutdown and may do so
+     * @param shutdown stops the server. Runs when a client requests a shutdown and is allowed to
      * @param halt ends the process. Called when the disk or the engine has failed
      */
-    ClusterService(
+    ClusterNodeService(
             ServerConfig config,
             ClusterConfig cluster,
             Guard guard,
@@ -100,22 +101,22 @@ final class ClusterService implements Service, ClusterNode.Roles {
         List<String> hosts =
                 cluster.members().values().stream().map(ServerAddress::host).toList();
         nodeGuard.tls().ifPresent(tls -> tls.checkFor(cluster.address().host(), hosts));
-        PortList.Calls calls = calls(nodeGuard);
+        PortList.Calls httpTlsMode = httpTlsMode(nodeGuard);
         bind("text", config.text(), () -> Transport.bootstrap(loops), false);
         bind("gRPC", config.grpc(), () -> Transport.bootstrap(loops), false);
         bind(
                 "HTTP",
                 config.http(),
                 () -> Transport.bootstrap(httpLoop, new JdkListener()),
-                calls != PortList.Calls.NONE);
-        ClusterNode member = join(nodeGuard, calls);
+                httpTlsMode != PortList.Calls.NONE);
+        ClusterNode member = join(nodeGuard, httpTlsMode);
         node = member;
         // This also loads gRPC and Jetty, so that a new leader starts quickly.
-        standby = newFronts(new OutageSequencer(member::outage), member.control());
-        standby.openBehind(ports, ClientPort::start);
+        standbyFronts = newFronts(new OutageSequencer(member::outage), member.control());
+        standbyFronts.openBehind(ports, ClientPort::start);
     }
 
-    private PortList.Calls calls(NodeGuard nodeGuard) {
+    private PortList.Calls httpTlsMode(NodeGuard nodeGuard) {
         if (!nodeGuard.isVerifiableByNodes()) {
             return PortList.Calls.NONE;
         }
@@ -129,17 +130,17 @@ final class ClusterService implements Service, ClusterNode.Roles {
             throws ServerStartException {
         if (where.isOpen()) {
             LeaderRoute route = new LeaderRoute(loops, forwardsCalls, cluster.electionTimeout());
-            Fronts.listen(
+            ProtocolListeners.listen(
                     name,
                     where,
                     address -> ports.add(new ClientPort(name, guard.places(), bootstrap.get(), address, route)));
         }
     }
 
-    private ClusterNode join(NodeGuard nodeGuard, PortList.Calls calls) throws ServerStartException {
+    private ClusterNode join(NodeGuard nodeGuard, PortList.Calls httpTlsMode) throws ServerStartException {
         try {
             NodeAddress address = NodeAddress.of(cluster);
-            portList = new PortList(address, guard.relayed().orElseThrow().key(), calls);
+            portList = new PortList(address, guard.relayed().orElseThrow().key(), httpTlsMode);
             String announcement = portList.announce(ports);
             return new ClusterNode(
                     cluster,
@@ -160,8 +161,8 @@ final class ClusterService implements Service, ClusterNode.Roles {
         }
     }
 
-    private Fronts newFronts(Sequencer sequencer, ClusterControl control) {
-        return new Fronts(config, guard, loops, machineLoop, sequencer, shutdown, history, control);
+    private ProtocolListeners newFronts(Sequencer sequencer, ClusterControl control) {
+        return new ProtocolListeners(config, guard, loops, machineLoop, sequencer, shutdown, history, control);
     }
 
     // ------------------------------------------------------------------------------------------ roles
@@ -178,8 +179,8 @@ final class ClusterService implements Service, ClusterNode.Roles {
         ports.forEach(port -> port.route().switchTo(new Role.Elected()));
         String key = Objects.requireNonNull(portList).key();
         try {
-            leading = newFronts(sequencer, control);
-            leading.openBehind(
+            leaderFronts = newFronts(sequencer, control);
+            leaderFronts.openBehind(
                     ports,
                     (port, front) -> port.route()
                             .switchTo(
@@ -195,11 +196,11 @@ final class ClusterService implements Service, ClusterNode.Roles {
         if (closed) {
             return;
         }
-        Fronts former = leading;
+        ProtocolListeners former = leaderFronts;
         if (former != null) {
-            leading = null;
+            leaderFronts = null;
             ports.forEach(port -> port.route().switchTo(new Role.WithoutLeader()));
-            // This tells the clients of a deposed leader that their sessions are no longer served here.
+            // This notifies the clients of a deposed leader that their sessions are no longer served here.
             former.close(STEP_MILLIS);
         }
         ClusterNode member = Objects.requireNonNull(node);
@@ -234,7 +235,7 @@ final class ClusterService implements Service, ClusterNode.Roles {
 
     @Override
     public synchronized Optional<Path> socketFile() {
-        return leading == null ? Optional.empty() : leading.socketFile();
+        return leaderFronts == null ? Optional.empty() : leaderFronts.socketFile();
     }
 
     @Override
@@ -249,14 +250,14 @@ final class ClusterService implements Service, ClusterNode.Roles {
             closed = true;
         }
         ports.forEach(port -> port.close(stepMillis));
-        if (leading != null) {
-            leading.close(stepMillis);
+        if (leaderFronts != null) {
+            leaderFronts.close(stepMillis);
         }
         if (node != null) {
             node.close();
         }
-        if (standby != null) {
-            standby.close(stepMillis);
+        if (standbyFronts != null) {
+            standbyFronts.close(stepMillis);
         }
         httpLoop.shutdownGracefully(0, stepMillis, TimeUnit.MILLISECONDS).awaitUninterruptibly(stepMillis);
     }
