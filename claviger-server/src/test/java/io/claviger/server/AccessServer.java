@@ -2,7 +2,7 @@ package io.claviger.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.security.Security;
@@ -78,11 +78,11 @@ public final class AccessServer implements AutoCloseable {
 
     /** Replaces the file, and returns when the server uses it. Connections may close a little later. */
     public void change(String... entries) {
-        AccessFile access = server.guard().access().orElseThrow();
+        ReloadingAccessFile access = server.guard().access().orElseThrow();
         AccessRules before = access.rules();
         write(entries);
-        access.look();
-        access.look();
+        access.reloadIfChanged();
+        access.reloadIfChanged();
         assertThat(access.rules()).as("the file is valid and new").isNotSameAs(before);
     }
 

@@ -7,7 +7,7 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.internal.StrayCharacters;
-import io.claviger.server.access.AccessEditor;
+import io.claviger.server.access.AccessFileEditor;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Identity.Credentials;
@@ -75,7 +75,7 @@ final class AccessAddCommand extends AccessFileCommand {
             throw new BadOptionException("standard output is the access file. Redirect it to " + name + ".password");
         }
         try (AtomicFileReplacer locked = AtomicFileReplacer.open(file, true)) {
-            AccessEditor editor = new AccessEditor(file, locked.read(AccessRules.MAX_BYTES + 1));
+            AccessFileEditor editor = new AccessFileEditor(file, locked.read(AccessRules.MAX_BYTES + 1));
             boolean isNew = editor.identity(name).isEmpty();
             if (isNew && allow.isEmpty()) {
                 throw new BadOptionException(unknownIdentityMessage(name, file, editor.identities())
@@ -109,7 +109,7 @@ final class AccessAddCommand extends AccessFileCommand {
     }
 
     /** The file gets the password only if it is printed, and it is printed only if the file fits on the disk. */
-    private void addWithPassword(AtomicFileReplacer locked, AccessEditor editor, PasswordOutput output)
+    private void addWithPassword(AtomicFileReplacer locked, AccessFileEditor editor, PasswordOutput output)
             throws IOException, BadSecurityFileException {
         String password = randomPassword();
         editor.add(identity(List.of(AccessRules.hash(password))));

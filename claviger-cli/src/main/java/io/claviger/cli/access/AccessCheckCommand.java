@@ -7,12 +7,12 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.output.LibraryLogSilencer;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.gate.Need;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
@@ -50,7 +50,7 @@ final class AccessCheckCommand extends AccessFileCommand {
     int run(Path file) throws BadSecurityFileException {
         Need operation = operationFor(valid(() -> Permission.role(role)));
         LibraryLogSilencer.install();
-        AccessFile access = AccessFile.open(file, true);
+        ReloadingAccessFile access = ReloadingAccessFile.open(file, true);
         AccessRules rules = access.rules();
         Identity identity = identityName.equals(Identity.SHARED)
                 ? rules.shared()
@@ -75,7 +75,7 @@ final class AccessCheckCommand extends AccessFileCommand {
         return NOTHING;
     }
 
-    private Need operationFor(Role requested) {
+    private Need operationFor(AccessRole requested) {
         return switch (requested) {
             case LOCK -> Need.LOCK;
             case READ -> JobAndPoolNames.ofItemLock(name).isPresent() ? Need.READ_HISTORY : Need.READ_RECORD;
@@ -84,7 +84,7 @@ final class AccessCheckCommand extends AccessFileCommand {
         };
     }
 
-    private static Caller caller(AccessFile access, Identity identity) {
+    private static Caller caller(ReloadingAccessFile access, Identity identity) {
         return Caller.of(access, rules -> Optional.of(identity)).orElseThrow();
     }
 

@@ -17,7 +17,7 @@ import io.claviger.server.access.Identity;
 import io.claviger.server.access.Identity.Credentials;
 import io.claviger.server.access.Identity.Limits;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -97,7 +97,7 @@ final class AccessListCommand extends AccessFileCommand {
     }
 
     private static List<String> roles(Permission permission) {
-        return permission.roles().stream().map(Role::word).toList();
+        return permission.roles().stream().map(AccessRole::word).toList();
     }
 
     private static JsonObject json(Identity identity) {

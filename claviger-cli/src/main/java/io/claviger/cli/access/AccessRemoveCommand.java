@@ -7,13 +7,13 @@ import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.TypoSuggester;
-import io.claviger.server.access.AccessEditor;
+import io.claviger.server.access.AccessFileEditor;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Identity.Credentials;
 import io.claviger.server.access.Identity.Limits;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -76,7 +76,7 @@ final class AccessRemoveCommand extends AccessFileCommand {
         // Reports a missing or invalid file as the other commands do.
         AccessRules.read(file, true);
         try (AtomicFileReplacer locked = AtomicFileReplacer.open(file, false)) {
-            AccessEditor editor = new AccessEditor(file, locked.read(AccessRules.MAX_BYTES + 1));
+            AccessFileEditor editor = new AccessFileEditor(file, locked.read(AccessRules.MAX_BYTES + 1));
             Optional<Identity> identity = editor.identity(name);
             if (identity.isEmpty()) {
                 printNotice(unknownIdentityMessage(name, file, editor.identities()) + " To list them: claviger access ls");
@@ -101,7 +101,7 @@ final class AccessRemoveCommand extends AccessFileCommand {
     }
 
     /** Returns false, and prints the reason, if nothing can be removed. */
-    private boolean removeParts(AccessEditor editor, Identity identity) throws BadSecurityFileException {
+    private boolean removeParts(AccessFileEditor editor, Identity identity) throws BadSecurityFileException {
         Identity parts =
                 valid(() -> new Identity(name, credentials(identity), permissions(identity), limits(identity)));
         if (missing.isEmpty()) {
@@ -138,7 +138,7 @@ final class AccessRemoveCommand extends AccessFileCommand {
         for (Permission named : IdentityOptionParser.permissions(allow)) {
             present("pattern", List.of(named.pattern()), has.keySet());
             Permission known = has.getOrDefault(named.pattern(), named);
-            for (Role role : named.roles()) {
+            for (AccessRole role : named.roles()) {
                 if (!known.roles().contains(role)) {
                     missing.add(name + " has no role " + role.word() + " for '" + named.pattern() + "'.");
                 }

@@ -5,7 +5,7 @@ import io.claviger.internal.StrayCharacters;
 import io.claviger.server.access.Identity.Credentials;
 import io.claviger.server.access.Identity.Limits;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,10 +21,10 @@ final class IdentityOptionParser {
 
     /** Reads values such as {@code billing/*=lock,write}. */
     static List<Permission> permissions(List<String> given) {
-        Map<String, Set<Role>> roles = new LinkedHashMap<>();
+        Map<String, Set<AccessRole>> roles = new LinkedHashMap<>();
         for (String text : given) {
             List<String> parts = split("--allow", text, "'billing/*=lock,write'");
-            roles.computeIfAbsent(parts.get(0), pattern -> EnumSet.noneOf(Role.class))
+            roles.computeIfAbsent(parts.get(0), pattern -> EnumSet.noneOf(AccessRole.class))
                     .addAll(Permission.roles(List.of(parts.get(1).split(",", -1))));
         }
         return roles.entrySet().stream()

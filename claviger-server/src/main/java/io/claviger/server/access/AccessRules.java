@@ -15,13 +15,13 @@ import java.util.Optional;
 
 /** The content of an access file. Immutable. Each lookup takes constant time. */
 public final class AccessRules {
-    /** The longest file. */
+    /** The maximum size of a file. */
     public static final int MAX_BYTES = 1024 * 1024;
 
-    /** The most identities in a file. */
+    /** The maximum number of identities in a file. */
     public static final int MAX_IDENTITIES = 1_000;
 
-    /** The most patterns of an identity. */
+    /** The maximum number of patterns of an identity. */
     public static final int MAX_PATTERNS = 100;
 
     static final String HASH_PREFIX = "sha256:";
@@ -54,12 +54,12 @@ public final class AccessRules {
      * @throws BadSecurityFileException if the file cannot be read or is invalid; the message has the line
      */
     public static AccessRules read(Path file, boolean clientCa) throws BadSecurityFileException {
-        return parse(file, SmallFile.read(AccessYaml.WHAT, file), clientCa);
+        return parse(file, SmallFile.read(AccessYamlReader.FILE_KIND, file), clientCa);
     }
 
     /** Like {@link #read}, with the given content. The path is only for messages. */
     public static AccessRules parse(Path file, byte[] content, boolean clientCa) throws BadSecurityFileException {
-        return new AccessRules(new AccessParser(new AccessYaml(file), clientCa).identities(content), content);
+        return new AccessRules(new AccessFileParser(new AccessYamlReader(file), clientCa).identities(content), content);
     }
 
     /** Returns a password as the file stores it: {@code sha256:} and 64 hexadecimal digits. */
@@ -113,16 +113,16 @@ public final class AccessRules {
     }
 
     /** Returns whether any identity has {@code users}. */
-    public boolean namesUsers() {
+    public boolean hasUsers() {
         return !byUser.isEmpty();
     }
 
     /** Returns whether any identity has {@code certificates}. */
-    public boolean namesCertificates() {
+    public boolean hasCertificates() {
         return !byCertificate.isEmpty();
     }
 
-    /** Lowers only ASCII names, because the Kelvin sign would otherwise become a {@code k}. */
+    /** Converts only ASCII names to lower case, because the Kelvin sign would otherwise become a {@code k}. */
     static String certificateKey(String name) {
         return name.chars().allMatch(c -> c != ':' && c < 0x80) ? name.toLowerCase(Locale.ROOT) : name;
     }

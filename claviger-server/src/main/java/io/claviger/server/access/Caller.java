@@ -15,7 +15,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that has proved its identity. Each answer follows the current access file (A3). If the file no longer accepts
+ * An authenticated client and its roles. Each check uses the current access file (A3). If the file no longer accepts
  * the client's credential, the caller has no roles. Thread-safe.
  *
  * <p>The roles for a name also cover its {@linkplain JobAndPoolNames derived names}: the locks of a pool's items, and the
@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
 public final class Caller {
     /** A client of a server without an access file, or an administrator on the Unix socket. It has no name. */
     public static final Caller UNRESTRICTED =
-            new Caller(null, rules -> Optional.empty(), "", new Known(null, Identity.administrator("unrestricted")));
+            new Caller(null, rules -> Optional.empty(), "", new CachedIdentity(null, Identity.administrator("unrestricted")));
 
     /** The first character of the address of a session that belongs to an identity. */
-    private static final String OWNED = "@";
+    private static final String IDENTITY_PREFIX = "@";
 
     /** Stands for the waits of a deadlock that a caller may not see. */
     private static final Event.Wait HIDDEN = new Event.Wait("", ProtocolTexts.HIDDEN_NAME);
@@ -35,22 +35,22 @@ public final class Caller {
     private static final Identity REMOVED =
             new Identity("removed", Identity.Credentials.NONE, List.of(), Identity.Limits.NONE);
 
-    private final @Nullable AccessFile file;
+    private final @Nullable ReloadingAccessFile file;
     private final Function<AccessRules, Optional<Identity>> credential;
     private final String name;
     private final String address;
-    private volatile Known known;
+    private volatile CachedIdentity cached;
 
     /** The caller's entry in one version of the file. */
-    private record Known(@Nullable AccessRules rules, Identity identity) {}
+    private record CachedIdentity(@Nullable AccessRules rules, Identity identity) {}
 
     private Caller(
-            @Nullable AccessFile file, Function<AccessRules, Optional<Identity>> credential, String name, Known known) {
+            @Nullable ReloadingAccessFile file, Function<AccessRules, Optional<Identity>> credential, String name, CachedIdentity cached) {
         this.file = file;
         this.credential = credential;
         this.name = name;
-        this.address = name.isEmpty() || name.equals(Identity.SHARED) ? "" : OWNED + name;
-        this.known = known;
+        this.address = name.isEmpty() || name.equals(Identity.SHARED) ? "" : IDENTITY_PREFIX + name;
+        this.cached = cached;
     }
 
     /**
@@ -58,11 +58,11 @@ public final class Caller {
      *
      * @param credential finds the identity in a version of the file
      */
-    public static Optional<Caller> of(AccessFile file, Function<AccessRules, Optional<Identity>> credential) {
+    public static Optional<Caller> of(ReloadingAccessFile file, Function<AccessRules, Optional<Identity>> credential) {
         AccessRules rules = file.rules();
         return credential
                 .apply(rules)
-                .map(identity -> new Caller(file, credential, identity.name(), new Known(rules, identity)));
+                .map(identity -> new Caller(file, credential, identity.name(), new CachedIdentity(rules, identity)));
     }
 
     /** Returns the name of the identity; empty for {@link #UNRESTRICTED}. */
@@ -84,23 +84,23 @@ public final class Caller {
     /** Returns the current entry of the file: the same object until the file changes. */
     @SuppressWarnings("ReferenceEquality") // Each version of the file is one object.
     public Identity identity() {
-        Known last = known;
+        CachedIdentity last = cached;
         AccessRules rules = file == null ? null : file.rules();
         if (rules != null && rules != last.rules) {
-            last = new Known(
+            last = new CachedIdentity(
                     rules,
                     credential
                             .apply(rules)
                             .filter(found -> found.name().equals(name))
                             .orElse(REMOVED));
-            known = last;
+            cached = last;
         }
         return last.identity;
     }
 
     /** Returns a caller that keeps the current roles, for several checks that must agree. It is not {@link #isNamed}. */
-    public Caller frozen() {
-        return file == null ? this : new Caller(null, credential, name, new Known(null, identity()));
+    public Caller withFixedRoles() {
+        return file == null ? this : new Caller(null, credential, name, new CachedIdentity(null, identity()));
     }
 
     /** Returns all entries of the file: the same object until the file changes. */
@@ -111,7 +111,7 @@ public final class Caller {
     // ------------------------------------------------------------------------------------------ roles
 
     /** Returns whether the caller has a role for a lock. */
-    public boolean may(Role role, String lock) {
+    public boolean may(AccessRole role, String lock) {
         Identity identity = identity();
         return identity.may(role, lock)
                 || JobAndPoolNames.ofItemLock(lock)
@@ -120,17 +120,17 @@ public final class Caller {
     }
 
     /** Returns whether the caller has a role for a record. */
-    public boolean mayOnRecord(Role role, String key) {
+    public boolean mayOnRecord(AccessRole role, String key) {
         return identity().may(role, key) || mayOnOwner(role, key);
     }
 
-    private boolean mayOnOwner(Role role, String key) {
+    private boolean mayOnOwner(AccessRole role, String key) {
         Optional<String> owner = JobAndPoolNames.ownerOfRecord(key);
         return owner.isPresent() && may(role, owner.get());
     }
 
     /** Returns whether the caller has a role on {@code *}. */
-    public boolean mayAll(Role role) {
+    public boolean mayAll(AccessRole role) {
         return identity().mayAll(role);
     }
 
@@ -138,25 +138,25 @@ public final class Caller {
 
     /** Returns whether the caller may see a lock, with the labels and actors of its holders and waiters. */
     public boolean maySeeLock(String lock) {
-        return may(Role.LOCK, lock) || may(Role.READ, lock);
+        return may(AccessRole.LOCK, lock) || may(AccessRole.READ, lock);
     }
 
     /** Returns whether the caller may see a record and its value. */
     public boolean maySeeRecord(String key) {
-        return mayOnRecord(Role.READ, key) || mayOnOwner(Role.LOCK, key);
+        return mayOnRecord(AccessRole.READ, key) || mayOnOwner(AccessRole.LOCK, key);
     }
 
     /** Returns the locks that the caller may see with its current roles, for a listing. */
     public KeyFilter<String> visibleLocks() {
-        Caller now = frozen();
-        return now.maySeeServer() || now.mayAll(Role.LOCK)
+        Caller now = withFixedRoles();
+        return now.maySeeServer() || now.mayAll(AccessRole.LOCK)
                 ? KeyFilter.all()
                 : now.identity().visibleRanges().locks().where(now::maySeeLock);
     }
 
     /** Returns the records that the caller may see with its current roles, for a listing. */
     public KeyFilter<String> visibleRecords() {
-        Caller now = frozen();
+        Caller now = withFixedRoles();
         return now.maySeeServer() ? KeyFilter.all() : now.recordRanges().where(now::maySeeRecord);
     }
 
@@ -167,12 +167,12 @@ public final class Caller {
 
     /** Returns whether the caller may see an event of the history. */
     public boolean maySee(HistoryEvent event) {
-        return event.lock().isEmpty() ? maySeeServer() : may(Role.READ, event.lock());
+        return event.lock().isEmpty() ? maySeeServer() : may(AccessRole.READ, event.lock());
     }
 
     /** Returns whether the caller may see everything: also sessions, totals, metrics and the nodes of a cluster. */
     public boolean maySeeServer() {
-        return mayAll(Role.READ);
+        return mayAll(AccessRole.READ);
     }
 
     /** Returns the cycle of a deadlock as the caller may see it. One wait stands for each run of hidden ones. */
@@ -206,7 +206,7 @@ public final class Caller {
 
     /** Returns whether the address of a session marks an identity. */
     public static boolean isOfIdentity(String sessionAddress) {
-        return sessionAddress.startsWith(OWNED);
+        return sessionAddress.startsWith(IDENTITY_PREFIX);
     }
 
     /** Returns whether another caller has the same identity, perhaps by another credential. */

@@ -33,13 +33,13 @@ public final class Identity {
     private final List<Permission> permissions;
     private final Limits limits;
     private final long rolesDigest;
-    private final Map<Role, NameSet> names = new EnumMap<>(Role.class);
+    private final Map<AccessRole, NamePatternMatcher> names = new EnumMap<>(AccessRole.class);
 
     /** Null until the first listing. */
-    private volatile @Nullable VisibleRanges visibleRanges;
+    private volatile @Nullable VisibleNameRanges visibleRanges;
 
     /**
-     * The ways in which a client proves an identity.
+     * The credentials with which a client authenticates as an identity.
      *
      * @param passwords the results of {@link AccessRules#hash}
      * @param certificates names in client certificates
@@ -77,7 +77,7 @@ public final class Identity {
         }
     }
 
-    /** The most that an identity may have at once. Each limit is at least 1, or {@link #UNLIMITED}. */
+    /** The maximum that an identity may use at one time. Each limit is at least 1, or {@link #UNLIMITED}. */
     public record Limits(long sessions, long claims, long recordBytes) {
         /** The value of a limit that the file does not set. */
         public static final long UNLIMITED = Long.MAX_VALUE;
@@ -163,16 +163,16 @@ public final class Identity {
                                 .getBytes(StandardCharsets.UTF_8))
                         .getMostSignificantBits()
                 >>> 1;
-        for (Role role : Role.values()) {
+        for (AccessRole role : AccessRole.values()) {
             names.put(
                     role,
-                    new NameSet(permissions.stream().filter(p -> p.gives(role)).toList()));
+                    new NamePatternMatcher(permissions.stream().filter(p -> p.grants(role)).toList()));
         }
     }
 
     /** Returns an identity with {@code admin} on {@code *}, and without credentials and limits. */
     public static Identity administrator(String name) {
-        return new Identity(name, Credentials.NONE, List.of(new Permission("*", Set.of(Role.ADMIN), 0)), Limits.NONE);
+        return new Identity(name, Credentials.NONE, List.of(new Permission("*", Set.of(AccessRole.ADMIN), 0)), Limits.NONE);
     }
 
     /**
@@ -216,42 +216,42 @@ public final class Identity {
     }
 
     /** Returns whether this identity has a role for a name, or a role that includes it. Allocates nothing. */
-    public boolean may(Role role, String name) {
+    public boolean may(AccessRole role, String name) {
         return names(role).contains(name);
     }
 
     /** Returns whether this identity has a role on {@code *}. */
-    public boolean mayAll(Role role) {
+    public boolean mayAll(AccessRole role) {
         return names(role).containsAll();
     }
 
     /** Returns whether this identity has a role for all names that begin with a prefix. */
-    public boolean mayAllUnder(Role role, String prefix) {
+    public boolean mayAllUnder(AccessRole role, String prefix) {
         return names(role).containsAllUnder(prefix);
     }
 
     /** Returns whether this identity has a role for any name. */
-    public boolean maySome(Role role) {
+    public boolean maySome(AccessRole role) {
         return !names(role).isEmpty();
     }
 
-    /** Returns the first permission that gives a role for a name; empty if {@link #may} is false. */
-    public Optional<Permission> permissionFor(Role role, String name) {
+    /** Returns the first permission that grants a role for a name; empty if {@link #may} is false. */
+    public Optional<Permission> permissionFor(AccessRole role, String name) {
         return permissions.stream()
-                .filter(permission -> permission.gives(role) && permission.matches(name))
+                .filter(permission -> permission.grants(role) && permission.matches(name))
                 .findFirst();
     }
 
-    VisibleRanges visibleRanges() {
-        VisibleRanges known = visibleRanges;
-        if (known == null) {
-            known = VisibleRanges.of(permissions);
-            visibleRanges = known;
+    VisibleNameRanges visibleRanges() {
+        VisibleNameRanges cached = visibleRanges;
+        if (cached == null) {
+            cached = VisibleNameRanges.of(permissions);
+            visibleRanges = cached;
         }
-        return known;
+        return cached;
     }
 
-    private NameSet names(Role role) {
+    private NamePatternMatcher names(AccessRole role) {
         return Objects.requireNonNull(names.get(role));
     }
 

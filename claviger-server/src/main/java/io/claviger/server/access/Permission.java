@@ -14,8 +14,8 @@ import java.util.Set;
  * @param pattern an exact name, or a prefix and {@code *}
  * @param line the line of the pattern in the access file, from 1; 0 if it is in no file
  */
-public record Permission(String pattern, Set<Role> roles, int line) {
-    /** The longest pattern, in characters. */
+public record Permission(String pattern, Set<AccessRole> roles, int line) {
+    /** The maximum length of a pattern, in characters. */
     public static final int MAX_PATTERN_LENGTH = 512;
 
     private static final String ROLES = "The roles are lock, read, write and admin";
@@ -35,8 +35,8 @@ public record Permission(String pattern, Set<Role> roles, int line) {
      *
      * @throws IllegalArgumentException if a role is unknown or repeated
      */
-    public static Set<Role> roles(List<String> words) {
-        Set<Role> roles = EnumSet.noneOf(Role.class);
+    public static Set<AccessRole> roles(List<String> words) {
+        Set<AccessRole> roles = EnumSet.noneOf(AccessRole.class);
         for (String word : words) {
             if (!roles.add(role(word))) {
                 throw new IllegalArgumentException("the role " + role(word).word() + " appears twice. Remove one");
@@ -50,11 +50,11 @@ public record Permission(String pattern, Set<Role> roles, int line) {
      *
      * @throws IllegalArgumentException if the role is unknown
      */
-    public static Role role(String word) {
-        return Role.of(StrayCharacters.trim(word))
+    public static AccessRole role(String word) {
+        return AccessRole.of(StrayCharacters.trim(word))
                 .orElseThrow(() -> new IllegalArgumentException("unknown role " + StrayCharacters.quoted(word) + "."
                         + TypoSuggester.didYouMean(
-                                Arrays.stream(Role.values()).map(Role::word).toList(), word) + " " + ROLES));
+                                Arrays.stream(AccessRole.values()).map(AccessRole::word).toList(), word) + " " + ROLES));
     }
 
     private static void checkPattern(String pattern) {
@@ -83,8 +83,8 @@ public record Permission(String pattern, Set<Role> roles, int line) {
         }
     }
 
-    /** Returns whether this permission gives a role, by itself or by a role that includes it. */
-    public boolean gives(Role role) {
+    /** Returns whether this permission grants a role, by itself or by a role that includes it. */
+    public boolean grants(AccessRole role) {
         return roles.stream().anyMatch(given -> given.includes(role));
     }
 

@@ -10,7 +10,7 @@ import io.claviger.engine.SessionView;
 import io.claviger.internal.SessionIdFormat;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.metrics.LockRates;
 import io.claviger.wire.HistoryEvent;
 import java.util.LinkedHashMap;
@@ -51,14 +51,14 @@ final class Views {
             for (Permission permission : caller.identity().permissions()) {
                 allow.put(
                         permission.pattern(),
-                        permission.roles().stream().map(Role::word).toList());
+                        permission.roles().stream().map(AccessRole::word).toList());
             }
             return new Identity(
                     System.currentTimeMillis(),
                     caller.isNamed() ? caller.name() : null,
                     allow,
                     caller.maySeeServer(),
-                    caller.identity().maySome(Role.READ),
+                    caller.identity().maySome(AccessRole.READ),
                     port);
         }
     }

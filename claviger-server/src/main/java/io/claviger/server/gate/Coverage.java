@@ -4,7 +4,7 @@ import io.claviger.engine.WatchSelection;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -20,8 +20,8 @@ enum Coverage {
         if (!selection.isPrefix()) {
             return need.isMet(caller, start) ? WHOLE : NONE;
         }
-        if (caller.identity().mayAllUnder(Role.READ, start)
-                || (selection.watchesLocks() && caller.identity().mayAllUnder(Role.LOCK, start))) {
+        if (caller.identity().mayAllUnder(AccessRole.READ, start)
+                || (selection.watchesLocks() && caller.identity().mayAllUnder(AccessRole.LOCK, start))) {
             return WHOLE;
         }
         List<Permission> permissions = caller.identity().permissions();

@@ -9,7 +9,7 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.history.History;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.Admission;
@@ -145,10 +145,10 @@ public final class Gate {
 
     private List<ClientHoldingsView.Waiter> forbiddenWaiters(long session, ClientHoldingsView holdings) {
         Subscriber subscriber = subscribers.get(session);
-        return subscriber == null || subscriber.caller.mayAll(Role.LOCK)
+        return subscriber == null || subscriber.caller.mayAll(AccessRole.LOCK)
                 ? List.of()
                 : holdings.waiters(session).stream()
-                        .filter(waiter -> !subscriber.caller.may(Role.LOCK, waiter.name()))
+                        .filter(waiter -> !subscriber.caller.may(AccessRole.LOCK, waiter.name()))
                         .toList();
     }
 
@@ -224,7 +224,7 @@ public final class Gate {
 
         /** Withdraws the waiters of a continued session that have lost their role while it had no connection. */
         public void continued(long session) {
-            if (!caller.mayAll(Role.LOCK)) {
+            if (!caller.mayAll(AccessRole.LOCK)) {
                 dismissWaiters(List.of(session));
             }
         }

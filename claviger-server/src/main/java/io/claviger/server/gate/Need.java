@@ -3,36 +3,36 @@ package io.claviger.server.gate;
 import io.claviger.engine.WatchSelection;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /** Something that a request does, with the role that it needs and the words of its refusal. */
 public enum Need {
     /** Acquires a lock, or uses the key of another identity's grant. */
-    LOCK("lock", Role.LOCK),
+    LOCK("lock", AccessRole.LOCK),
     /** Reads the holders and waiters of a lock. */
-    SEE_LOCK("see", Role.READ),
+    SEE_LOCK("see", AccessRole.READ),
     /** Reads the events of a lock. */
-    READ_HISTORY("read the history of", Role.READ),
+    READ_HISTORY("read the history of", AccessRole.READ),
     /** Revokes the grants of a lock. */
-    UNLOCK("unlock", Role.ADMIN),
+    UNLOCK("unlock", AccessRole.ADMIN),
     /** Reads a record. */
-    READ_RECORD("read", Role.READ),
+    READ_RECORD("read", AccessRole.READ),
     /** Puts or deletes a record. */
-    WRITE_RECORD("write", Role.WRITE),
+    WRITE_RECORD("write", AccessRole.WRITE),
     /** Reads sessions, totals, metrics or nodes. In the place of a name, it takes words such as "list the sessions". */
-    SEE_SERVER("", Role.READ),
+    SEE_SERVER("", AccessRole.READ),
     /** Changes the cluster, or stops the server. In the place of a name, it takes words such as "stop the server". */
-    CHANGE_SERVER("", Role.ADMIN);
+    CHANGE_SERVER("", AccessRole.ADMIN);
 
     /** How many characters of a name a refusal repeats. */
     private static final int MAX_SHOWN = 200;
 
     private final String verb;
-    private final Role role;
+    private final AccessRole role;
 
-    Need(String verb, Role role) {
+    Need(String verb, AccessRole role) {
         this.verb = verb;
         this.role = role;
     }

@@ -6,7 +6,7 @@ import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +39,7 @@ final class OwnData {
                 identity,
                 version,
                 each -> each.permissions().stream()
-                        .filter(permission -> permission.isPrefix() && permission.gives(Role.LOCK))
+                        .filter(permission -> permission.isPrefix() && permission.grants(AccessRole.LOCK))
                         .map(Permission::stem)
                         .toList());
     }
@@ -66,7 +66,7 @@ final class OwnData {
         if (--callsUntilScan < 0 || Math.abs(all - scannedBytes) > all / PART_FOR_SCAN) {
             grantBytes.clear();
             holdings.forEachWithoutSession((each, bytes) -> {
-                if (caller.may(Role.LOCK, each)) {
+                if (caller.may(AccessRole.LOCK, each)) {
                     grantBytes.merge(nestedAround(each), bytes, Long::sum);
                 }
             });

@@ -6,7 +6,7 @@ import io.claviger.engine.ClientHoldingsView;
 import io.claviger.engine.OwnerKey;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -69,12 +69,12 @@ final class Permissions {
     /** Checks a command that has only a key. The engine answers for a key that is not in use. */
     private static @Nullable String ofKey(Caller caller, OwnerKey key, ClientHoldingsView holdings) {
         String name = holdings.nameOf(key);
-        if (name == null || caller.may(Role.LOCK, name)) {
+        if (name == null || caller.may(AccessRole.LOCK, name)) {
             return null;
         }
         return caller.maySeeLock(name)
                 ? Need.LOCK.denial(caller, name)
-                : Need.sentence(caller, "lock the name of this grant", Role.LOCK.word());
+                : Need.sentence(caller, "lock the name of this grant", AccessRole.LOCK.word());
     }
 
     private static @Nullable String ofWrite(

@@ -8,7 +8,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.once.Once;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -128,7 +128,7 @@ final class Quota {
         // An adoption only moves a grant that is counted already.
         long used = inSessions + claims - released.size() - (command instanceof Command.Adopt ? 1 : 0);
         return used + holdings.grantsWithoutSession() >= limit
-                && used + holdings.grantsWithoutSession(name -> caller.may(Role.LOCK, name)) >= limit;
+                && used + holdings.grantsWithoutSession(name -> caller.may(AccessRole.LOCK, name)) >= limit;
     }
 
     /** A job that has begun may always record its end. Otherwise it would run again. */

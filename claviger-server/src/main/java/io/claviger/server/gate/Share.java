@@ -7,7 +7,7 @@ import io.claviger.engine.ClientHoldingsView;
 import io.claviger.engine.EngineLimits;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
-import io.claviger.server.access.Reserve;
+import io.claviger.server.access.FairShareReserve;
 import io.claviger.server.sequencer.CommandBytes;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -96,9 +96,9 @@ final class Share {
         RecordUsage more = pending.plus(growth);
         RecordUsage free = room.minus(more);
         long freeBytes = holdings.freeBytes() - holdings.bytesWithoutSession() - more.bytes();
-        Predicate<RecordUsage> fits = own -> Reserve.isLeft(own.count() / part, free.count())
-                && Reserve.isLeft(own.bytes() / part, free.bytes())
-                && Reserve.isLeft((own.bytes() + inSessions) / part, freeBytes);
+        Predicate<RecordUsage> fits = own -> FairShareReserve.isLeft(own.count() / part, free.count())
+                && FairShareReserve.isLeft(own.bytes() / part, free.bytes())
+                && FairShareReserve.isLeft((own.bytes() + inSessions) / part, freeBytes);
         return fits.test(holdings.records().plus(more))
                         || fits.test(data(caller).records(key, holdings).plus(more))
                 ? null
@@ -109,14 +109,14 @@ final class Share {
         long writes = holdings.writes(open.address());
         long sessions = holdings.sessions(open.address());
         if (!AuxiliarySessionMarker.isWriteSession(open.session(), open.secret(), open.ttlNanos())) {
-            return Reserve.isLeft(sessions, holdings.freeSessions())
+            return FairShareReserve.isLeft(sessions, holdings.freeSessions())
                     ? null
                     : sentence(caller, "sessions", "Close a client");
         }
         // Writes also leave a reserve in the identity's own share, for its locks.
         long freeBytes = (holdings.freeBytes() - holdings.bytes(open.address())) / 2 - more;
-        return Reserve.isLeft(writes * WRITE_BYTES, freeBytes)
-                        && Reserve.isLeft(sessions + writes, holdings.freeSessions())
+        return FairShareReserve.isLeft(writes * WRITE_BYTES, freeBytes)
+                        && FairShareReserve.isLeft(sessions + writes, holdings.freeSessions())
                 ? null
                 : sentence(
                         caller,

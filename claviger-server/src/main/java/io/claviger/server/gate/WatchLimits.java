@@ -2,7 +2,7 @@ package io.claviger.server.gate;
 
 import io.claviger.engine.WatchSelection;
 import io.claviger.server.access.Caller;
-import io.claviger.server.access.Reserve;
+import io.claviger.server.access.FairShareReserve;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
- * Counts the watches of a server. Each identity leaves a {@link Reserve} of each limit to the others (W6).
+ * Counts the watches of a server. Each identity leaves a {@link FairShareReserve} of each limit to the others (W6).
  */
 final class WatchLimits {
     private static final int MAX_WATCHES = 100_000;
@@ -39,7 +39,7 @@ final class WatchLimits {
             if (used + more > most) {
                 return Optional.of("the server has reached its limit of " + words);
             }
-            boolean beyondShare = caller.isNamed() && !Reserve.isLeft(own + more, most - used - more);
+            boolean beyondShare = caller.isNamed() && !FairShareReserve.isLeft(own + more, most - used - more);
             return beyondShare
                     ? Optional.of(caller.name() + " has reached its share of the server's " + words)
                     : Optional.empty();

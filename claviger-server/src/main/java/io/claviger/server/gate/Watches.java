@@ -243,7 +243,7 @@ public final class Watches {
                 return Optional.empty();
             }
             // The access file may change at any moment, but all checks for one answer must agree.
-            Caller caller = owner.caller().frozen();
+            Caller caller = owner.caller().withFixedRoles();
             Optional<Response.OfWatch> answer = refusal(caller)
                     .or(() -> Optional.ofNullable(cursor).flatMap(from -> changes(caller, from, evenIfEmpty)));
             asked = answer.isEmpty();

@@ -5,7 +5,7 @@ import io.claviger.engine.ClientHoldingsView;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -27,10 +27,10 @@ record WritableRecords(List<String> prefixes, List<String> keys) {
             String pattern = permission.pattern();
             boolean isPrefix = pattern.endsWith("*");
             String name = isPrefix ? pattern.substring(0, pattern.length() - 1) : pattern;
-            if (permission.gives(Role.WRITE)) {
+            if (permission.grants(AccessRole.WRITE)) {
                 (isPrefix ? prefixes : keys).add(name);
             }
-            if (permission.gives(Role.WRITE) || permission.gives(Role.LOCK)) {
+            if (permission.grants(AccessRole.WRITE) || permission.grants(AccessRole.LOCK)) {
                 prefixes.add(isPrefix ? JobAndPoolNames.ONCE_PREFIX + name : JobAndPoolNames.onceRecord(name, ""));
                 (isPrefix ? prefixes : keys).add(JobAndPoolNames.poolRecord(name));
             }

@@ -14,7 +14,7 @@ import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
 import io.claviger.server.access.Caller;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.gate.Need;
 import io.claviger.server.sequencer.Acquisition;
@@ -328,7 +328,7 @@ public final class LdlmSession {
 
     private Match match(LockMachine machine, String name, Optional<OwnerKey> key) {
         boolean held = key.flatMap(machine::nameHeldBy).filter(name::equals).isPresent();
-        if (!pass.caller().may(Role.LOCK, name) && !(held && pass.holds(machine, id(), key.get()))) {
+        if (!pass.caller().may(AccessRole.LOCK, name) && !(held && pass.holds(machine, id(), key.get()))) {
             return Match.NOT_ALLOWED;
         }
         if (held) {

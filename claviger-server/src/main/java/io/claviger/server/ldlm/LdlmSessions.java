@@ -5,7 +5,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.access.Caller;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.sequencer.Acquisition;
 import io.claviger.server.sequencer.MachineLoop;
@@ -155,7 +155,7 @@ public final class LdlmSessions {
     /** Withdraws the request that has reserved a key, if there is one and the caller may lock its name. */
     void withdraw(Caller caller, OwnerKey key) {
         Pending reserved = pending.get(key);
-        if (reserved != null && caller.may(Role.LOCK, reserved.name())) {
+        if (reserved != null && caller.may(AccessRole.LOCK, reserved.name())) {
             reserved.request().abort();
         }
     }

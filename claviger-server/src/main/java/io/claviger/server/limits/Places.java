@@ -1,7 +1,7 @@
 package io.claviger.server.limits;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.access.Reserve;
+import io.claviger.server.access.FairShareReserve;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *     s. When there are too many, the one that has waited longest is closed. Regular clients send the password at once.
  * <li>A connection whose call waits for a lock counts in the limit of waiting calls, instead of the places and the memory of
  *     its address.
- * <li>In each of these limits, an identity must leave the {@link Reserve}.
+ * <li>In each of these limits, an identity must leave the {@link FairShareReserve}.
  * </ul>
  */
 public final class Places {
@@ -188,7 +188,7 @@ public final class Places {
 
     private static boolean leavesReserve(Tally.Sum used, long freePlaces, long freeBytes) {
         return used.count() == 0
-                || Reserve.isLeft(used.count(), Math.min(freePlaces, freeBytes / (used.bytes() / used.count())));
+                || FairShareReserve.isLeft(used.count(), Math.min(freePlaces, freeBytes / (used.bytes() / used.count())));
     }
 
     private synchronized boolean take(Place place, int bytes, @Nullable SocketAddress from) {

@@ -1,6 +1,6 @@
 package io.claviger.server.security;
 
-import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.Places;
@@ -52,7 +52,7 @@ public final class Guard implements AutoCloseable {
 
     private final @Nullable ReloadingTls tls;
     private final @Nullable PasswordCheck password;
-    private final @Nullable AccessFile access;
+    private final @Nullable ReloadingAccessFile access;
     private final Places places;
     private final Backlog backlog;
     private final MemoryPlan memory;
@@ -64,7 +64,7 @@ public final class Guard implements AutoCloseable {
     private Guard(
             @Nullable ReloadingTls tls,
             @Nullable Password password,
-            @Nullable AccessFile access,
+            @Nullable ReloadingAccessFile access,
             int maxConnections,
             MemoryPlan memory) {
         this.memory = memory;
@@ -119,7 +119,7 @@ public final class Guard implements AutoCloseable {
     }
 
     /** Returns the identities; empty if the server has no access file. */
-    public Optional<AccessFile> access() {
+    public Optional<ReloadingAccessFile> access() {
         return Optional.ofNullable(access);
     }
 
@@ -235,14 +235,14 @@ public final class Guard implements AutoCloseable {
         handshakes.close();
     }
 
-    private static ScheduledExecutorService startLooking(@Nullable ReloadingTls tls, @Nullable AccessFile access) {
+    private static ScheduledExecutorService startLooking(@Nullable ReloadingTls tls, @Nullable ReloadingAccessFile access) {
         ScheduledExecutorService looking =
                 Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-files", true));
         if (tls != null) {
             repeat(looking, tls::look, LOOK_EVERY);
         }
         if (access != null) {
-            repeat(looking, access::look, ACCESS_LOOK_EVERY);
+            repeat(looking, access::reloadIfChanged, ACCESS_LOOK_EVERY);
         }
         return looking;
     }

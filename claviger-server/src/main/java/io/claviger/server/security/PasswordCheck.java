@@ -1,6 +1,6 @@
 package io.claviger.server.security;
 
-import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
 import io.claviger.server.limits.Places;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PasswordCheck {
     private final @Nullable Password password;
-    private final @Nullable AccessFile access;
+    private final @Nullable ReloadingAccessFile access;
     private final Throttle throttle;
     private volatile Consumer<@Nullable SocketAddress> refused = address -> {};
 
@@ -52,7 +52,7 @@ public final class PasswordCheck {
         }
     }
 
-    PasswordCheck(@Nullable Password password, @Nullable AccessFile access, LongSupplier nanoClock) {
+    PasswordCheck(@Nullable Password password, @Nullable ReloadingAccessFile access, LongSupplier nanoClock) {
         this.access = access;
         this.password = password;
         this.throttle = new Throttle(nanoClock);
@@ -104,7 +104,7 @@ public final class PasswordCheck {
 
     /** Does the same for the verified certificates of a client, its own first. */
     public Optional<Caller> byCertificate(List<? extends Certificate> chain) {
-        if (access == null || chain.isEmpty() || !access.rules().namesCertificates()) {
+        if (access == null || chain.isEmpty() || !access.rules().hasCertificates()) {
             return Optional.empty();
         }
         List<String> names = CertificateNames.of(chain);

@@ -1,6 +1,6 @@
 package io.claviger.server.security;
 
-import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -105,8 +105,8 @@ public final class Security {
 
     /** Reads the access file; null if there is none. */
     @Nullable
-    AccessFile loadAccess() throws BadSecurityFileException {
-        return accessFile == null ? null : AccessFile.open(accessFile, tls != null && tls.clientCa() != null);
+    ReloadingAccessFile loadAccess() throws BadSecurityFileException {
+        return accessFile == null ? null : ReloadingAccessFile.open(accessFile, tls != null && tls.clientCa() != null);
     }
 
     /** Returns the settings, without secrets. */

@@ -1,6 +1,6 @@
 package io.claviger.server.wire;
 
-import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
 import io.claviger.server.limits.Places;
@@ -129,10 +129,10 @@ public final class LocalSocket implements AutoCloseable {
                         sessions, machine, password, administrator, peer, channel, place.get(), guard.backlog()));
     }
 
-    private synchronized void follow(AccessFile file) {
+    private synchronized void follow(ReloadingAccessFile file) {
         places.closeRemovedCallers();
         try {
-            socket.openToAllUsers(file.rules().namesUsers());
+            socket.openToAllUsers(file.rules().hasUsers());
         } catch (IOException failed) {
             log.warn("The permissions of the socket {} cannot be changed: {}", socket.file(), failed.getMessage());
         }

@@ -4,7 +4,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
-import io.claviger.server.access.Role;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.gate.Need;
 import io.claviger.server.history.History;
@@ -93,7 +93,7 @@ final class NativeClient {
         if (question instanceof Request.CompareStates compare) {
             return sessions.askCluster(compare);
         }
-        boolean showsKeys = sameUser && caller.mayAll(Role.ADMIN);
+        boolean showsKeys = sameUser && caller.mayAll(AccessRole.ADMIN);
         return answer(
                 question,
                 session,

@@ -105,19 +105,19 @@ class AccessRulesTest {
         assertThat(rules.byPassword(HASH.getBytes(UTF_8))).isEmpty();
         assertThat(rules.byUser("Billing")).isEmpty();
         assertThat(billing.limits()).isEqualTo(new Limits(200, Limits.UNLIMITED, 16 << 20));
-        assertThat(billing.permissionFor(Role.READ, "billing/1").orElseThrow().line())
+        assertThat(billing.permissionFor(AccessRole.READ, "billing/1").orElseThrow().line())
                 .isEqualTo(7);
-        assertThat(billing.may(Role.LOCK, "config/mode")).isFalse();
-        assertThat(billing.may(Role.READ, "config/mode2")).isFalse();
-        assertThat(billing.may(Role.ADMIN, "billing/1")).isFalse();
-        assertThat(billing.mayAll(Role.READ)).isFalse();
-        assertThat(rules.byName("other").orElseThrow().mayAll(Role.READ)).isTrue();
+        assertThat(billing.may(AccessRole.LOCK, "config/mode")).isFalse();
+        assertThat(billing.may(AccessRole.READ, "config/mode2")).isFalse();
+        assertThat(billing.may(AccessRole.ADMIN, "billing/1")).isFalse();
+        assertThat(billing.mayAll(AccessRole.READ)).isFalse();
+        assertThat(rules.byName("other").orElseThrow().mayAll(AccessRole.READ)).isTrue();
     }
 
     @Test
     void theSharedPasswordIsAnAdministratorUnlessItHasAnEntry() throws Exception {
-        assertThat(parse("{}").shared().mayAll(Role.ADMIN)).isTrue();
-        assertThat(parse("shared: {allow: {'*': read}}").shared().mayAll(Role.LOCK))
+        assertThat(parse("{}").shared().mayAll(AccessRole.ADMIN)).isTrue();
+        assertThat(parse("shared: {allow: {'*': read}}").shared().mayAll(AccessRole.LOCK))
                 .isFalse();
     }
 
@@ -131,13 +131,13 @@ class AccessRulesTest {
             List<Permission> permissions = IntStream.range(0, random.nextInt(12))
                     .mapToObj(line -> new Permission(
                             word.apply(4) + (random.nextBoolean() ? "*" : "a"),
-                            Set.of(List.of(Role.values()).get(random.nextInt(4))),
+                            Set.of(List.of(AccessRole.values()).get(random.nextInt(4))),
                             line))
                     .toList();
             Identity identity = new Identity("a", Credentials.NONE, permissions, Limits.NONE);
             for (int i = 0; i < 50; i++) {
                 String name = word.apply(6);
-                Role role = List.of(Role.values()).get(i % 4);
+                AccessRole role = List.of(AccessRole.values()).get(i % 4);
                 assertThat(identity.may(role, name))
                         .isEqualTo(identity.permissionFor(role, name).isPresent());
             }
@@ -164,7 +164,7 @@ class AccessRulesTest {
     void aWordThatYamlCouldTakeForAnotherTypeStaysText(String word) throws Exception {
         AccessRules rules = parse(word + ": {users: [" + word + "], allow: {" + word + ": lock}}");
         assertThat(rules.byUser(word).orElseThrow().name()).isEqualTo(word);
-        assertThat(rules.byUser(word).orElseThrow().may(Role.LOCK, word)).isTrue();
+        assertThat(rules.byUser(word).orElseThrow().may(AccessRole.LOCK, word)).isTrue();
     }
 
     private static String lines(int count, String format) {
@@ -255,7 +255,7 @@ class AccessRulesTest {
     @Test
     void aFileAtItsLimitsIsRead() throws Exception {
         String text = "first:\n allow: &all\n" + lines(100, "  p#: lock\n") + lines(999, "t#: {allow: *all}\n");
-        assertThat(parse(text).byName("t998").orElseThrow().may(Role.LOCK, "p99"))
+        assertThat(parse(text).byName("t998").orElseThrow().may(AccessRole.LOCK, "p99"))
                 .isTrue();
     }
 

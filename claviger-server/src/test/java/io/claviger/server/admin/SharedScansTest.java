@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,13 +31,13 @@ class SharedScansTest {
     private final SharedScans scans = new SharedScans(this::query, 2L * SharedScans.PASS_BYTES);
     private final List<String> readers = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Void> lastRecord = new CompletableFuture<>();
-    private AccessFile access;
+    private ReloadingAccessFile access;
 
     @BeforeEach
     void open(@TempDir Path folder) throws Exception {
         String entries =
                 identity("alpha", "alpha/*=lock") + identity("beta", "beta/*=lock") + identity("monitor", "*=read");
-        access = AccessFile.open(Files.writeString(folder.resolve("access.yaml"), entries), false);
+        access = ReloadingAccessFile.open(Files.writeString(folder.resolve("access.yaml"), entries), false);
     }
 
     @AfterEach

@@ -4,7 +4,7 @@ import static io.claviger.server.AccessServer.identity;
 import static io.claviger.server.AccessServer.password;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.Places;
@@ -28,10 +28,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SharedLimitsTest {
     private static final SocketAddress PROXY = new InetSocketAddress("192.0.2.1", 1);
 
-    private final AccessFile access;
+    private final ReloadingAccessFile access;
 
     SharedLimitsTest(@TempDir Path folder) throws Exception {
-        access = AccessFile.open(
+        access = ReloadingAccessFile.open(
                 Files.writeString(folder.resolve("access.yaml"), identity("billing") + identity("hr")), false);
     }
 

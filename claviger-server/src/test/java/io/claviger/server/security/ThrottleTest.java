@@ -2,7 +2,7 @@ package io.claviger.server.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
 import io.claviger.server.security.PasswordCheck.Judgement;
@@ -46,11 +46,11 @@ class ThrottleTest {
     void aRemovedPasswordDelaysNoOtherIdentity(@TempDir Path folder) throws Exception {
         Path file =
                 Files.writeString(folder.resolve("access.yaml"), "a: {passwords: [" + AccessRules.hash(WRONG) + "]}");
-        AccessFile access = AccessFile.open(file, false);
+        ReloadingAccessFile access = ReloadingAccessFile.open(file, false);
         PasswordCheck teams = new PasswordCheck(Password.of("right"), access, () -> nowNanos);
         Files.writeString(file, "{}");
-        access.look();
-        access.look();
+        access.reloadIfChanged();
+        access.reloadIfChanged();
         assertThat(teams.judge(GUESSER, WRONG).verdict()).isEqualTo(PasswordCheck.Verdict.WRONG);
         assertThat(teams.judge(GUESSER, RIGHT).delayNanos()).isZero();
 

@@ -14,7 +14,7 @@ import io.claviger.engine.SessionKind;
 import io.claviger.server.AccessServer;
 import io.claviger.server.InlineSequencer;
 import io.claviger.server.TestConnection;
-import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
@@ -63,7 +63,7 @@ class LongSearchesTest {
                 afterOthers::add,
                 new ServerStatus("1", "volatile", 0, List.of(), new History(), ClusterControl.NONE));
         Path file = Files.writeString(folder.resolve("access.yaml"), identity("team", "a/*=lock", "b/*=lock"));
-        AccessFile access = AccessFile.open(file, false);
+        ReloadingAccessFile access = ReloadingAccessFile.open(file, false);
         Caller team = Caller.of(access, rules -> rules.byName("team")).orElseThrow();
 
         CompletableFuture<? extends Response> page = new NativeClient(
@@ -73,8 +73,8 @@ class LongSearchesTest {
         sequencer.turn();
         assertThat(page).isNotDone();
         Files.writeString(file, identity("team", "b/*=lock"));
-        access.look();
-        access.look();
+        access.reloadIfChanged();
+        access.reloadIfChanged();
         while (!page.isDone()) {
             afterOthers.remove().run();
         }

@@ -2,7 +2,7 @@ package io.claviger.server.http.ldlm;
 
 import io.claviger.engine.Event;
 import io.claviger.server.access.Caller;
-import io.claviger.server.access.Reserve;
+import io.claviger.server.access.FairShareReserve;
 import io.claviger.server.admin.DeniedException;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.HttpLimits;
@@ -94,7 +94,7 @@ public final class RestSessions {
     CompletionStage<Optional<RestSession>> create(Caller caller, String ip) {
         synchronized (open) {
             int free = HttpLimits.MAX_SESSIONS - open.size();
-            if (free > 0 && (!caller.isNamed() || Reserve.isLeft(count(caller.name()), free))) {
+            if (free > 0 && (!caller.isNamed() || FairShareReserve.isLeft(count(caller.name()), free))) {
                 return CompletableFuture.completedFuture(Optional.of(add(caller, ip)));
             }
         }

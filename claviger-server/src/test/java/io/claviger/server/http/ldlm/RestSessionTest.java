@@ -7,7 +7,7 @@ import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.server.AccessServer;
 import io.claviger.server.LdlmConfig;
-import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.history.History;
@@ -114,7 +114,7 @@ class RestSessionTest {
 
     @Test
     void A6_anIdentityThatNeverEndsItsSessionsReplacesItsOwn(@TempDir Path folder) throws Exception {
-        AccessFile access = AccessFile.open(
+        ReloadingAccessFile access = ReloadingAccessFile.open(
                 Files.writeString(
                         folder.resolve("access.yaml"), AccessServer.identity("billing") + AccessServer.identity("hr")),
                 false);

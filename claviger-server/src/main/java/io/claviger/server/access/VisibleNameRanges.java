@@ -6,11 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where the names can lie that some permissions make visible, so that a listing leaps over all others. The ranges also contain names that
- * only look like derived ones. {@link Caller} decides about each name.
+ * The ranges that contain all names that some permissions make visible, so that a listing can skip all other names. The
+ * ranges also contain names that only look like derived ones. {@link Caller} decides about each name.
  */
-record VisibleRanges(NameRangeFilter locks, NameRangeFilter records) {
-    static VisibleRanges of(List<Permission> permissions) {
+record VisibleNameRanges(NameRangeFilter locks, NameRangeFilter records) {
+    static VisibleNameRanges of(List<Permission> permissions) {
         List<String> locks = new ArrayList<>();
         List<String> lockPrefixes = new ArrayList<>();
         List<String> keys = new ArrayList<>();
@@ -29,10 +29,10 @@ record VisibleRanges(NameRangeFilter locks, NameRangeFilter records) {
                 keyPrefixes.add(JobAndPoolNames.poolRecord(items));
                 keyPrefixes.add(JobAndPoolNames.onceRecord(stem, ""));
             }
-            if (permission.gives(Role.READ)) {
+            if (permission.grants(AccessRole.READ)) {
                 (permission.isPrefix() ? keyPrefixes : keys).add(stem);
             }
         }
-        return new VisibleRanges(NameRangeFilter.ofLocks(locks, lockPrefixes), NameRangeFilter.ofRecords(keys, keyPrefixes));
+        return new VisibleNameRanges(NameRangeFilter.ofLocks(locks, lockPrefixes), NameRangeFilter.ofRecords(keys, keyPrefixes));
     }
 }

@@ -13,31 +13,31 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class AccessFileTest {
+class ReloadingAccessFileTest {
     private final List<String> changes = new ArrayList<>();
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets this field.
     private Path folder;
 
-    private AccessFile open(Path file) throws Exception {
-        AccessFile access = AccessFile.open(file, false);
+    private ReloadingAccessFile open(Path file) throws Exception {
+        ReloadingAccessFile access = ReloadingAccessFile.open(file, false);
         access.addListener(rules -> changes.add(rules.identities().toString()));
         return access;
     }
 
-    private static void settle(AccessFile access) {
+    private static void settle(ReloadingAccessFile access) {
         for (int i = 0; i < 4; i++) {
-            access.look();
+            access.reloadIfChanged();
         }
     }
 
     @Test
     void aFileIsNotUsedWhileItIsBeingWritten() throws Exception {
         Path file = Files.writeString(folder.resolve("access.yaml"), "a: {}\n");
-        AccessFile access = open(file);
+        ReloadingAccessFile access = open(file);
         Files.writeString(file, "b: {}\n");
-        access.look();
+        access.reloadIfChanged();
         Files.writeString(file, "b: {}\nc: {}\n");
         settle(access);
         assertThat(changes).containsExactly("[b, c]");
@@ -47,7 +47,7 @@ class AccessFileTest {
     @ValueSource(strings = {"", "# only a comment", "b: {allow: {x: [lo", "b: {certificates: b}", "missing"})
     void anUnusableFileKeepsThePreviousRules(String text) throws Exception {
         Path file = Files.writeString(folder.resolve("access.yaml"), "a: {}\n");
-        AccessFile access = open(file);
+        ReloadingAccessFile access = open(file);
         AccessRules before = access.rules();
         Files.writeString(file, text);
         if (text.equals("missing")) {
@@ -66,7 +66,7 @@ class AccessFileTest {
             Files.writeString(Files.createDirectory(folder.resolve(version)).resolve("access.yaml"), version + ": {}");
         }
         Files.createSymbolicLink(folder.resolve("..data"), Path.of("a"));
-        AccessFile access =
+        ReloadingAccessFile access =
                 open(Files.createSymbolicLink(folder.resolve("access.yaml"), Path.of("..data/access.yaml")));
         Path next = Files.createSymbolicLink(folder.resolve("..data_tmp"), Path.of("b"));
         Files.move(next, folder.resolve("..data"), StandardCopyOption.ATOMIC_MOVE);
@@ -80,7 +80,7 @@ class AccessFileTest {
         AccessRules before =
                 rules(password + "b: {users: [b]}\nc: {certificates: [c]}\nd: {}\ne: {users: [e]}\nshared: {}");
         AccessRules after = rules("a: {}\nb: {}\nc: {}\ne: {users: [e, f]}");
-        assertThat(new Removals().note(before, after))
+        assertThat(new RemovedCredentialTracker().recordChange(before, after))
                 .containsExactly("a password of a", "a user of b", "a certificate of c", "the identity d");
     }
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a listing leaps over no name that its caller may see. */
-class VisibleRangesTest {
+class VisibleNameRangesTest {
     private static final List<String> NAMES = Stream.of("a", "a-1", "a/b", "ab", "b", "b/", "c", ".claviger/x")
             .flatMap(name -> Stream.of(name, JobAndPoolNames.itemLock(name, "x/y"), name + "/.item/x/y"))
             .flatMap(name -> Stream.of(name, JobAndPoolNames.poolRecord(name), JobAndPoolNames.onceRecord(name, "k")))
@@ -28,7 +28,7 @@ class VisibleRangesTest {
 
     private Caller caller(String... allowed) throws Exception {
         Path file = Files.writeString(folder.resolve("access.yaml"), identity("team", allowed));
-        return Caller.of(AccessFile.open(file, false), rules -> rules.byName("team"))
+        return Caller.of(ReloadingAccessFile.open(file, false), rules -> rules.byName("team"))
                 .orElseThrow();
     }
 
@@ -36,7 +36,7 @@ class VisibleRangesTest {
     @ValueSource(
             strings = {"a", "a*", "a/*", "a/b c", "a ab b/*", "a/.item/*", ".claviger/*", ".claviger/once/a/k", "*"})
     void S14_theFilterOfAListingAcceptsExactlyTheVisibleNames(String patterns) throws Exception {
-        for (Role role : Role.values()) {
+        for (AccessRole role : AccessRole.values()) {
             Caller caller = caller(Stream.of(patterns.split(" ", -1))
                     .map(pattern -> pattern + "=" + role.word())
                     .toArray(String[]::new));

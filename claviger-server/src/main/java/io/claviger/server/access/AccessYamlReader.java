@@ -26,29 +26,29 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 
 /**
- * Reads the YAML of an access file as mappings, lists and texts, each with its line. A text is as it is written, so
- * {@code no} and {@code 007} are names. No message shows a value, because it could be a password.
+ * Reads the YAML of an access file as mappings, lists and strings, each with its line. A scalar is always read as a
+ * string, so {@code no} and {@code 007} are names. No message shows a value, because it could be a password.
  */
-final class AccessYaml {
+final class AccessYamlReader {
     /** The kind of file, in messages. */
-    static final String WHAT = "access";
+    static final String FILE_KIND = "access";
 
-    /** Matches a line in which a text begins with {@code *} and has no quotes. */
+    /** Matches a line in which a string begins with {@code *} and has no quotes. */
     private static final Pattern UNQUOTED_STAR = Pattern.compile("(^|[\\s,\\[{])\\*");
 
     private final Path file;
 
     /** A key of a mapping, and its value. */
-    record Entry(String key, Node keyNode, Node value) {
+    record MappingEntry(String key, Node keyNode, Node value) {
         int line() {
-            return AccessYaml.line(keyNode);
+            return AccessYamlReader.line(keyNode);
         }
     }
 
-    /** A text in a list. */
-    record Item(String text, int line) {}
+    /** A string in a list. */
+    record ListItem(String text, int line) {}
 
-    AccessYaml(Path file) {
+    AccessYamlReader(Path file) {
         this.file = file;
     }
 
@@ -58,7 +58,7 @@ final class AccessYaml {
             String text = TextFileDecoder.decode(content);
             return text.startsWith("\uFEFF") ? text.substring(1) : text;
         } catch (IllegalArgumentException bad) {
-            throw bad(0, bad.getMessage() + ". Save it with that encoding");
+            throw error(0, bad.getMessage() + ". Save it with that encoding");
         }
     }
 
@@ -79,40 +79,40 @@ final class AccessYaml {
             while (documents.hasNext()) {
                 Node document = documents.next();
                 if (!isAbsent(document) && root.isPresent()) {
-                    throw bad(line(document), "a second YAML document begins. Remove the line --- above it");
+                    throw error(line(document), "a second YAML document begins. Remove the line --- above it");
                 }
                 root = isAbsent(document) ? root : Optional.of(document);
             }
             return root;
         } catch (StackOverflowError e) {
-            // The parser calls itself for each level, without a limit.
-            throw bad(0, "is nested too deeply");
+            // The parser recurses for each level of nesting, without a limit.
+            throw error(0, "is nested too deeply");
         } catch (MarkedYamlEngineException e) {
             throw notYaml(text, e);
         } catch (ReaderException e) {
             int end = text.indexOf(e.getCodePoint()) + 1;
-            throw bad(
+            throw error(
                     (int) text.substring(0, end).lines().count(),
                     String.format("YAML does not allow the character U+%04X. Remove it", e.getCodePoint()));
         } catch (YamlEngineException e) {
-            throw bad(0, "is not YAML: " + e.getMessage());
+            throw error(0, "is not YAML: " + e.getMessage());
         }
     }
 
     private BadSecurityFileException notYaml(String text, MarkedYamlEngineException e) {
-        int line = e.getProblemMark().map(AccessYaml::line).orElse(0);
+        int line = e.getProblemMark().map(AccessYamlReader::line).orElse(0);
         String written = text.lines().skip(Math.max(0, line - 1)).findFirst().orElse("");
         if (UNQUOTED_STAR.matcher(written).find()) {
-            return bad(line, "not YAML. A * at the start of a text needs quotes, as in \"*\": [read]");
+            return error(line, "not YAML. A * at the start of a text needs quotes, as in \"*\": [read]");
         }
         if (written.contains("${") || written.contains("{{")) {
-            return bad(line, "not YAML. Claviger does not expand a placeholder, so write the value itself");
+            return error(line, "not YAML. Claviger does not expand a placeholder, so write the value itself");
         }
         if (written.contains("\t")) {
-            return bad(line, "not YAML. Replace the tabs with spaces");
+            return error(line, "not YAML. Replace the tabs with spaces");
         }
-        int start = e.getContextMark().map(AccessYaml::line).orElse(line);
-        return bad(
+        int start = e.getContextMark().map(AccessYamlReader::line).orElse(line);
+        return error(
                 line,
                 "not YAML: " + e.getProblem() + ". Check the indentation, brackets and quotes"
                         + (start < line ? " from line " + start + " on" : ""));
@@ -124,25 +124,25 @@ final class AccessYaml {
      * @param key what a key is, such as {@code identity}
      * @param expected the message if the node is no mapping
      */
-    List<Entry> entries(Node node, String key, String expected) throws BadSecurityFileException {
+    List<MappingEntry> entries(Node node, String key, String expected) throws BadSecurityFileException {
         if (!(untagged(node) instanceof MappingNode mapping)) {
-            throw bad(line(node), expected);
+            throw error(line(node), expected);
         }
-        List<Entry> entries = new ArrayList<>();
-        Map<String, Entry> seen = new HashMap<>();
+        List<MappingEntry> entries = new ArrayList<>();
+        Map<String, MappingEntry> seen = new HashMap<>();
         for (NodeTuple tuple : mapping.getValue()) {
             if (!(untagged(tuple.getKeyNode()) instanceof ScalarNode scalar)) {
-                throw bad(line(tuple.getKeyNode()), expected);
+                throw error(line(tuple.getKeyNode()), expected);
             }
-            Entry entry = new Entry(scalar.getValue(), scalar, tuple.getValueNode());
+            MappingEntry entry = new MappingEntry(scalar.getValue(), scalar, tuple.getValueNode());
             if (scalar.isPlain() && entry.key().equals("<<")) {
-                throw bad(
+                throw error(
                         entry.line(),
                         "merging with << is not supported. Use an alias for the whole value, as in allow: *common");
             }
-            Entry first = seen.putIfAbsent(entry.key(), entry);
+            MappingEntry first = seen.putIfAbsent(entry.key(), entry);
             if (first != null) {
-                throw bad(
+                throw error(
                         entry.line(),
                         "the " + key + " " + StrayCharacters.quoted(entry.key()) + " is also in line " + first.line()
                                 + ". Join the two entries");
@@ -153,9 +153,9 @@ final class AccessYaml {
     }
 
     /** Returns the value of an entry, which must be present. */
-    Node value(Entry entry) throws BadSecurityFileException {
+    Node value(MappingEntry entry) throws BadSecurityFileException {
         if (isAbsent(entry.value())) {
-            throw bad(
+            throw error(
                     entry.line(),
                     StrayCharacters.quoted(entry.key())
                             + " has no value. Write one after the colon, indent the next lines, or remove the line");
@@ -163,12 +163,12 @@ final class AccessYaml {
         return entry.value();
     }
 
-    /** Returns the texts of a list. A single text counts as a list of one. */
-    List<Item> items(Entry entry, String expected) throws BadSecurityFileException {
+    /** Returns the strings of a list. A single string counts as a list of one. */
+    List<ListItem> items(MappingEntry entry, String expected) throws BadSecurityFileException {
         Node node = untagged(value(entry));
-        List<Item> items = new ArrayList<>();
+        List<ListItem> items = new ArrayList<>();
         for (Node item : node instanceof SequenceNode list ? list.getValue() : List.of(node)) {
-            items.add(new Item(scalar(item, expected), line(item)));
+            items.add(new ListItem(scalar(item, expected), line(item)));
         }
         return items;
     }
@@ -177,12 +177,12 @@ final class AccessYaml {
         if (untagged(node) instanceof ScalarNode scalar && !isAbsent(node)) {
             return scalar.getValue();
         }
-        throw bad(line(node), expected);
+        throw error(line(node), expected);
     }
 
     private Node untagged(Node node) throws BadSecurityFileException {
         if (!node.getTag().getValue().startsWith(Tag.PREFIX) && !node.getTag().equals(Tag.ENV_TAG)) {
-            throw bad(line(node), "a text begins with !, which is a tag in YAML. Remove the !");
+            throw error(line(node), "a text begins with !, which is a tag in YAML. Remove the !");
         }
         return node;
     }
@@ -194,12 +194,12 @@ final class AccessYaml {
     }
 
     /** @param line the wrong line, from 1; 0 if the problem is the whole file */
-    BadSecurityFileException bad(int line, String problem) {
-        return new BadSecurityFileException(WHAT, file, (line == 0 ? "" : "line " + line + ": ") + problem);
+    BadSecurityFileException error(int line, String problem) {
+        return new BadSecurityFileException(FILE_KIND, file, (line == 0 ? "" : "line " + line + ": ") + problem);
     }
 
     static int line(Node node) {
-        return node.getStartMark().map(AccessYaml::line).orElse(0);
+        return node.getStartMark().map(AccessYamlReader::line).orElse(0);
     }
 
     private static int line(Mark mark) {

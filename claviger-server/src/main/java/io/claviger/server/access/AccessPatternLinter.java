@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Finds valid patterns that were probably meant in another syntax. Their characters are all legal in names. */
-public final class PatternMistakes {
+public final class AccessPatternLinter {
     private static final String LITERAL = ", but only a * at the end is special, and all else matches itself. ";
     private static final String PREFIX = "For a prefix, write it as in 'billing/*'";
 
@@ -32,7 +32,7 @@ public final class PatternMistakes {
                     "^/\\*$|(?<!:)//",
                     "has an empty part, as from a variable that is not set. Check the name before the /"));
 
-    private PatternMistakes() {}
+    private AccessPatternLinter() {}
 
     /** Returns a warning with the remedy; empty if the pattern looks right. */
     public static Optional<String> of(String pattern) {

@@ -2,7 +2,7 @@ package io.claviger.server.access;
 
 import com.google.gson.JsonPrimitive;
 import io.claviger.internal.StrayCharacters;
-import io.claviger.server.access.AccessYaml.Entry;
+import io.claviger.server.access.AccessYamlReader.MappingEntry;
 import io.claviger.server.access.Identity.Credentials;
 import io.claviger.server.access.Identity.Limits;
 import io.claviger.tls.BadSecurityFileException;
@@ -29,17 +29,17 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 
 /**
  * Changes the content of an access file, and keeps its comments, layout, line ends and encoding. After each change it
- * reads the new content, and refuses the change unless that means exactly what was asked for. Not thread-safe.
+ * reads the new content, and refuses the change unless it means exactly what was requested. Not thread-safe.
  */
-public final class AccessEditor {
-    /** Matches text that all versions of YAML read as a text without quotes. */
+public final class AccessFileEditor {
+    /** Matches text that all versions of YAML read as a string without quotes. */
     private static final Pattern PLAIN =
             Pattern.compile("(?i)(?!(y|n|yes|no|on|off|true|false|null)$)([a-z][\\w.-]*(:\\w+)?|\\d+[KMG]iB)");
 
     private final Path file;
-    private final AccessYaml yaml;
+    private final AccessYamlReader yaml;
     private final Charset charset;
-    private final String mark;
+    private final String byteOrderMark;
     private String text;
     private List<Identity> identities = List.of();
 
@@ -48,18 +48,18 @@ public final class AccessEditor {
      *
      * @throws BadSecurityFileException if the content is invalid
      */
-    public AccessEditor(Path file, byte[] content) throws BadSecurityFileException {
+    public AccessFileEditor(Path file, byte[] content) throws BadSecurityFileException {
         int first = content.length == 0 ? 0 : content[0] & 0xFF;
         this.file = file;
-        this.yaml = new AccessYaml(file);
+        this.yaml = new AccessYamlReader(file);
         if (content.length > AccessRules.MAX_BYTES) {
-            throw yaml.bad(0, "is longer than 1 MiB");
+            throw yaml.error(0, "is longer than 1 MiB");
         }
         this.text = yaml.text(content);
         this.charset = first == 0xFF
                 ? StandardCharsets.UTF_16LE
                 : first == 0xFE ? StandardCharsets.UTF_16BE : StandardCharsets.UTF_8;
-        this.mark = first == 0xFF || first == 0xFE || first == 0xEF ? "\uFEFF" : "";
+        this.byteOrderMark = first == 0xFF || first == 0xFE || first == 0xEF ? "\uFEFF" : "";
         if (yaml.root(text).isPresent()) {
             this.identities = AccessRules.parse(file, content, true).identities();
         }
@@ -67,7 +67,7 @@ public final class AccessEditor {
 
     /** Returns the content with all changes so far. */
     public byte[] content() {
-        return (mark + text).getBytes(charset);
+        return (byteOrderMark + text).getBytes(charset);
     }
 
     /** Returns the identities with all changes so far. */
@@ -85,25 +85,25 @@ public final class AccessEditor {
      *
      * @return whether the content has changed
      */
-    public boolean add(Identity more) throws BadSecurityFileException {
+    public boolean add(Identity addition) throws BadSecurityFileException {
         String before = text;
-        String name = more.name();
-        Optional<Identity> known = identity(name);
-        if (known.isEmpty()) {
-            addIdentity(more);
+        String name = addition.name();
+        Optional<Identity> existing = identity(name);
+        if (existing.isEmpty()) {
+            addIdentity(addition);
             return true;
         }
-        Credentials has = known.get().credentials();
-        addCredentials(name, "passwords", more.credentials().passwords(), has.passwords());
-        addCredentials(name, "certificates", more.credentials().certificates(), has.certificates());
-        addCredentials(name, "users", more.credentials().users(), has.users());
-        for (Map.Entry<String, Long> limit : more.limits().byName().entrySet()) {
-            if (!limit.getValue().equals(known.get().limits().byName().get(limit.getKey()))) {
+        Credentials has = existing.get().credentials();
+        addCredentials(name, "passwords", addition.credentials().passwords(), has.passwords());
+        addCredentials(name, "certificates", addition.credentials().certificates(), has.certificates());
+        addCredentials(name, "users", addition.credentials().users(), has.users());
+        for (Map.Entry<String, Long> limit : addition.limits().byName().entrySet()) {
+            if (!limit.getValue().equals(existing.get().limits().byName().get(limit.getKey()))) {
                 setLimit(name, limit.getKey(), limit.getValue());
             }
         }
-        for (Permission permission : more.permissions()) {
-            addRoles(known.get(), permission);
+        for (Permission permission : addition.permissions()) {
+            addRoles(existing.get(), permission);
         }
         return !text.equals(before);
     }
@@ -128,7 +128,7 @@ public final class AccessEditor {
             }
         }
         for (Permission permission : parts.permissions()) {
-            for (String role : words(permission.roles())) {
+            for (String role : roleNames(permission.roles())) {
                 removeItem(List.of(name, "allow", permission.pattern()), role);
             }
         }
@@ -138,11 +138,11 @@ public final class AccessEditor {
         }
     }
 
-    /** Removes a text from the list at a path, and the list with its last text. */
+    /** Removes a string from the list at a path, and the list itself with its last string. */
     private void removeItem(List<String> path, String unwanted) throws BadSecurityFileException {
         Node list = node(path).orElseThrow();
         List<Node> items = list instanceof SequenceNode sequence ? sequence.getValue() : List.of(list);
-        // The file may write roles and hashes in capitals, and several roles as one text.
+        // The file may write roles and hashes in capitals, and several roles as one string.
         boolean isExact = path.get(1).equals("users") || path.get(1).equals("certificates");
         for (Node item : items) {
             List<String> rest = new ArrayList<>();
@@ -167,14 +167,14 @@ public final class AccessEditor {
     private void addIdentity(Identity identity) throws BadSecurityFileException {
         Optional<Node> root = yaml.root(text);
         List<String> lines = new ArrayList<>(List.of(word(identity.name()) + ":"));
-        fields(identity, AccessEditor::word).forEach(field -> lines.add(YamlEdits.INDENT + field));
+        fields(identity, AccessFileEditor::word).forEach(field -> lines.add(YamlTextEditor.INDENT + field));
         if (!identity.permissions().isEmpty()) {
-            lines.add(YamlEdits.INDENT + "allow:");
-            patterns(identity, AccessEditor::word).forEach(entry -> lines.add(YamlEdits.INDENT.repeat(2) + entry));
+            lines.add(YamlTextEditor.INDENT + "allow:");
+            patterns(identity, AccessFileEditor::word).forEach(entry -> lines.add(YamlTextEditor.INDENT.repeat(2) + entry));
         }
         // Braces around all identities usually mean that the file is JSON.
-        List<String> json = fields(identity, AccessEditor::quoted);
-        json.add("\"allow\": " + braces(patterns(identity, AccessEditor::quoted)));
+        List<String> json = fields(identity, AccessFileEditor::quoted);
+        json.add("\"allow\": " + braces(patterns(identity, AccessFileEditor::quoted)));
         String flow = quoted(identity.name()) + ": " + braces(json);
         change(
                 identity.name(),
@@ -182,31 +182,31 @@ public final class AccessEditor {
                 facts -> facts.addAll(facts(List.of(identity))));
     }
 
-    private static List<String> fields(Identity identity, Function<String, String> written) {
+    private static List<String> fields(Identity identity, Function<String, String> quote) {
         List<String> fields = new ArrayList<>();
         credentials(identity).forEach(field -> {
             if (!field.getValue().isEmpty()) {
-                fields.add(written.apply(field.getKey()) + ": " + list(field.getValue(), written));
+                fields.add(quote.apply(field.getKey()) + ": " + list(field.getValue(), quote));
             }
         });
         List<String> limits = identity.limits().byName().entrySet().stream()
-                .map(limit -> written.apply(limit.getKey()) + ": " + amount(limit.getKey(), limit.getValue(), written))
+                .map(limit -> quote.apply(limit.getKey()) + ": " + amount(limit.getKey(), limit.getValue(), quote))
                 .toList();
         if (!limits.isEmpty()) {
-            fields.add(written.apply("limits") + ": " + braces(limits));
+            fields.add(quote.apply("limits") + ": " + braces(limits));
         }
         return fields;
     }
 
-    private static List<String> patterns(Identity identity, Function<String, String> written) {
+    private static List<String> patterns(Identity identity, Function<String, String> quote) {
         return identity.permissions().stream()
-                .map(permission -> quoted(permission.pattern()) + ": " + list(words(permission.roles()), written))
+                .map(permission -> quoted(permission.pattern()) + ": " + list(roleNames(permission.roles()), quote))
                 .toList();
     }
 
-    private void addCredentials(String name, String field, List<String> wanted, List<String> present)
+    private void addCredentials(String name, String field, List<String> requested, List<String> present)
             throws BadSecurityFileException {
-        for (String credential : wanted) {
+        for (String credential : requested) {
             if (!present.contains(credential)) {
                 change(
                         name,
@@ -216,13 +216,13 @@ public final class AccessEditor {
         }
     }
 
-    private void addRoles(Identity known, Permission permission) throws BadSecurityFileException {
-        Set<Role> missing = EnumSet.copyOf(permission.roles());
-        known.permissions().stream()
+    private void addRoles(Identity existing, Permission permission) throws BadSecurityFileException {
+        Set<AccessRole> missing = EnumSet.copyOf(permission.roles());
+        existing.permissions().stream()
                 .filter(other -> other.pattern().equals(permission.pattern()))
                 .forEach(other -> missing.removeAll(other.roles()));
-        String name = known.name();
-        for (String role : words(missing)) {
+        String name = existing.name();
+        for (String role : roleNames(missing)) {
             change(
                     name,
                     withItem(List.of(name, "allow", permission.pattern()), role),
@@ -243,8 +243,8 @@ public final class AccessEditor {
     /** Returns the text with one more item in the list at a path. */
     private String withItem(List<String> path, String item) throws BadSecurityFileException {
         Optional<Node> list = node(path);
-        String written = style().apply(item);
-        return list.isPresent() ? edits().addItem(list.get(), written) : withEntry(path, "[" + written + "]");
+        String quote = style().apply(item);
+        return list.isPresent() ? edits().addItem(list.get(), quote) : withEntry(path, "[" + quote + "]");
     }
 
     /** Returns the text with a new entry at a path. Creates the mapping around it, if that is missing. */
@@ -259,26 +259,26 @@ public final class AccessEditor {
 
     private String without(List<String> path) throws BadSecurityFileException {
         Node mapping = node(path.subList(0, path.size() - 1)).orElseThrow();
-        Entry entry = entry(mapping, path.get(path.size() - 1)).orElseThrow();
+        MappingEntry entry = entry(mapping, path.get(path.size() - 1)).orElseThrow();
         return edits().removeEntry((MappingNode) mapping, entry.keyNode(), entry.value());
     }
 
     private Optional<Node> node(List<String> path) throws BadSecurityFileException {
         Optional<Node> node = yaml.root(text);
         for (String key : path) {
-            node = node.isEmpty() ? node : entry(node.get(), key).map(Entry::value);
+            node = node.isEmpty() ? node : entry(node.get(), key).map(MappingEntry::value);
         }
         return node;
     }
 
-    private Optional<Entry> entry(Node mapping, String key) throws BadSecurityFileException {
+    private Optional<MappingEntry> entry(Node mapping, String key) throws BadSecurityFileException {
         return yaml.entries(mapping, "key", "expected a mapping").stream()
                 .filter(entry -> entry.key().equals(key))
                 .findAny();
     }
 
     /**
-     * Takes the new text if it has the expected meaning.
+     * Accepts the new text if it has the expected meaning.
      *
      * @param effect turns the {@link #facts} of the present text into those of the new one
      */
@@ -286,25 +286,25 @@ public final class AccessEditor {
             throws BadSecurityFileException {
         List<List<String>> expected = facts(identities);
         effect.accept(expected);
-        byte[] content = (mark + changed).getBytes(charset);
+        byte[] content = (byteOrderMark + changed).getBytes(charset);
         if (content.length > AccessRules.MAX_BYTES) {
-            throw yaml.bad(0, "would be longer than 1 MiB. Remove identities or patterns");
+            throw yaml.error(0, "would be longer than 1 MiB. Remove identities or patterns");
         }
         try {
             yaml.root(changed);
         } catch (BadSecurityFileException broken) {
-            throw unusualForm(name);
+            throw unsupportedSyntax(name);
         }
         List<Identity> result = AccessRules.parse(file, content, true).identities();
         if (!Set.copyOf(facts(result)).equals(Set.copyOf(expected))) {
-            throw unusualForm(name);
+            throw unsupportedSyntax(name);
         }
         text = changed;
         identities = result;
     }
 
-    private BadSecurityFileException unusualForm(String name) {
-        return yaml.bad(
+    private BadSecurityFileException unsupportedSyntax(String name) {
+        return yaml.error(
                 0,
                 "the change of " + name + " would also change other parts, for example because of an anchor or an"
                         + " alias. Edit the file by hand");
@@ -323,7 +323,7 @@ public final class AccessEditor {
                     .byName()
                     .forEach((limit, value) -> facts.add(List.of(name, "limits", limit, String.valueOf(value))));
             for (Permission permission : identity.permissions()) {
-                words(permission.roles())
+                roleNames(permission.roles())
                         .forEach(role -> facts.add(List.of(name, "allow", permission.pattern(), role)));
             }
         }
@@ -341,28 +341,28 @@ public final class AccessEditor {
         return fact.size() >= path.size() && fact.subList(0, path.size()).equals(path);
     }
 
-    private YamlEdits edits() {
-        return new YamlEdits(text);
+    private YamlTextEditor edits() {
+        return new YamlTextEditor(text);
     }
 
-    /** Returns how this file writes a text. */
+    /** Returns how this file quotes a string. */
     private Function<String, String> style() throws BadSecurityFileException {
         boolean json =
                 yaml.root(text).orElseThrow() instanceof MappingNode root && root.getFlowStyle() == FlowStyle.FLOW;
-        return json ? AccessEditor::quoted : AccessEditor::word;
+        return json ? AccessFileEditor::quoted : AccessFileEditor::word;
     }
 
-    private static String amount(String limit, long value, Function<String, String> written) {
+    private static String amount(String limit, long value, Function<String, String> quote) {
         String amount = Limits.text(limit, value);
-        return amount.matches("\\d+") ? amount : written.apply(amount);
+        return amount.matches("\\d+") ? amount : quote.apply(amount);
     }
 
-    private static List<String> words(Set<Role> roles) {
-        return roles.stream().map(Role::word).toList();
+    private static List<String> roleNames(Set<AccessRole> roles) {
+        return roles.stream().map(AccessRole::word).toList();
     }
 
-    private static String list(List<String> items, Function<String, String> written) {
-        return items.stream().map(written).collect(Collectors.joining(", ", "[", "]"));
+    private static String list(List<String> items, Function<String, String> quote) {
+        return items.stream().map(quote).collect(Collectors.joining(", ", "[", "]"));
     }
 
     private static String braces(List<String> entries) {

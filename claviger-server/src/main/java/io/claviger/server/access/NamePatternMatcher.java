@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The names that match any of several patterns. A test takes logarithmic time and allocates nothing. Immutable. */
-final class NameSet {
+/** Matches names against several patterns. A match takes logarithmic time and allocates nothing. Immutable. */
+final class NamePatternMatcher {
     private final Set<String> exact;
 
     /** Sorted, and none begins with another. So only the last one that sorts before a name can be its prefix. */
     private final String[] prefixes;
 
-    NameSet(List<Permission> permissions) {
+    NamePatternMatcher(List<Permission> permissions) {
         this.exact = permissions.stream()
                 .filter(permission -> !permission.isPrefix())
                 .map(Permission::pattern)

@@ -15,7 +15,7 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
  * <p>Each method takes nodes that were parsed from this text, and returns a new text. The node of an alias has the
  * position of its anchor, so the caller must check what the new text means.
  */
-final class YamlEdits {
+final class YamlTextEditor {
     static final String INDENT = "  ";
 
     private static final Pattern LINE_END = Pattern.compile("\r\n|\r|\n");
@@ -27,7 +27,7 @@ final class YamlEdits {
     private final String text;
     private final String lineEnd;
 
-    YamlEdits(String text) {
+    YamlTextEditor(String text) {
         Matcher first = LINE_END.matcher(text);
         this.text = text;
         this.lineEnd = first.find() ? first.group() : "\n";
@@ -60,7 +60,7 @@ final class YamlEdits {
         return insertLines(entryEnd(key), " ".repeat(key - lineStart(key)), lines);
     }
 
-    /** Adds an item at the end of a list. A single text becomes a list. */
+    /** Adds an item at the end of a list. A single string becomes a list. */
     String addItem(Node list, String item) {
         if (!(list instanceof SequenceNode sequence)) {
             return replace(start(list), end(list), "[" + text.substring(start(list), end(list)) + ", " + item + "]");
@@ -74,7 +74,7 @@ final class YamlEdits {
                 : insertLines(nextLine(end(last)), text.substring(lineStart(start(last)), start(last)), List.of(item));
     }
 
-    /** Replaces a text. */
+    /** Replaces a scalar. */
     String set(Node scalar, String value) {
         return replace(start(scalar), end(scalar), value);
     }

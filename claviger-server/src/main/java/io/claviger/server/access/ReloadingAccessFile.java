@@ -11,34 +11,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rules that follow changes of the access file. Thread-safe.
+ * Holds the rules of the access file, and reloads them when the file changes. Thread-safe.
  *
  * <p>Each check reads the whole file by its path, because timestamps and lengths miss some changes, such as those of
  * links. A changed file is used only if the next check finds the same content, so a file is not used while it is being
  * written. If the file cannot be used, this is logged once and the previous rules stay.
  */
-public final class AccessFile {
-    private static final Logger log = LoggerFactory.getLogger(AccessFile.class);
+public final class ReloadingAccessFile {
+    private static final Logger log = LoggerFactory.getLogger(ReloadingAccessFile.class);
 
     private final Path file;
     private final boolean clientCa;
     private final List<Consumer<AccessRules>> listeners = new CopyOnWriteArrayList<>();
-    private final Removals removals = new Removals();
+    private final RemovedCredentialTracker removedCredentials = new RemovedCredentialTracker();
     private volatile AccessRules rules;
 
     /** The result of the last check. */
-    private Reading seen;
+    private ReadResult lastRead;
 
     /** The last result that was either used or refused. */
-    private Reading decided;
+    private ReadResult lastHandled;
 
-    private AccessFile(Path file, boolean clientCa) throws BadSecurityFileException {
-        byte[] content = SmallFile.read(AccessYaml.WHAT, file);
+    private ReloadingAccessFile(Path file, boolean clientCa) throws BadSecurityFileException {
+        byte[] content = SmallFile.read(AccessYamlReader.FILE_KIND, file);
         this.file = file;
         this.clientCa = clientCa;
         this.rules = AccessRules.parse(file, content, clientCa);
-        this.decided = new Reading(content, "");
-        this.seen = decided;
+        this.lastHandled = new ReadResult(content, "");
+        this.lastRead = lastHandled;
     }
 
     /**
@@ -47,8 +47,8 @@ public final class AccessFile {
      * @param clientCa whether the server verifies client certificates; if not, {@code certificates} is an error
      * @throws BadSecurityFileException if the file cannot be read or is invalid
      */
-    public static AccessFile open(Path file, boolean clientCa) throws BadSecurityFileException {
-        return new AccessFile(file, clientCa);
+    public static ReloadingAccessFile open(Path file, boolean clientCa) throws BadSecurityFileException {
+        return new ReloadingAccessFile(file, clientCa);
     }
 
     public Path path() {
@@ -62,10 +62,10 @@ public final class AccessFile {
 
     /** Returns whether a change has removed this password since the file was opened. */
     public boolean hasRemoved(byte[] password) {
-        return removals.hasPassword(AccessRules.hash(password));
+        return removedCredentials.hasPassword(AccessRules.hash(password));
     }
 
-    /** Adds a listener, which {@link #look} calls after {@link #rules} has changed. It must not block. */
+    /** Adds a listener, which {@link #reloadIfChanged} calls after {@link #rules} has changed. It must not block. */
     public void addListener(Consumer<AccessRules> listener) {
         listeners.add(listener);
     }
@@ -78,41 +78,41 @@ public final class AccessFile {
      * Checks the file for changes. Must be called regularly; a change takes effect with the second call. Never throws,
      * because a scheduler would then stop the calls.
      */
-    public synchronized void look() {
+    public synchronized void reloadIfChanged() {
         try {
-            Reading found = read();
-            boolean settled = found.isSame(seen);
-            seen = found;
-            if (settled && !found.isSame(decided)) {
-                decided = found;
-                use(found);
+            ReadResult found = read();
+            boolean stable = found.isSame(lastRead);
+            lastRead = found;
+            if (stable && !found.isSame(lastHandled)) {
+                lastHandled = found;
+                apply(found);
             }
         } catch (RuntimeException broken) {
             log.error("The access file cannot be checked for changes", broken);
         }
     }
 
-    private Reading read() {
+    private ReadResult read() {
         try {
-            return new Reading(SmallFile.read(AccessYaml.WHAT, file), "");
+            return new ReadResult(SmallFile.read(AccessYamlReader.FILE_KIND, file), "");
         } catch (BadSecurityFileException bad) {
-            return new Reading(new byte[0], String.valueOf(bad.getMessage()));
+            return new ReadResult(new byte[0], String.valueOf(bad.getMessage()));
         }
     }
 
-    private void use(Reading found) {
+    private void apply(ReadResult found) {
         if (!found.problem.isEmpty()) {
-            refuse(found.problem);
+            warnAndKeepPrevious(found.problem);
             return;
         }
         AccessRules changed;
         try {
             changed = AccessRules.parse(file, found.content, clientCa);
         } catch (BadSecurityFileException bad) {
-            refuse(String.valueOf(bad.getMessage()));
+            warnAndKeepPrevious(String.valueOf(bad.getMessage()));
             return;
         }
-        List<String> removed = removals.note(rules, changed);
+        List<String> removed = removedCredentials.recordChange(rules, changed);
         rules = changed;
         if (!removed.isEmpty()) {
             log.warn(
@@ -134,21 +134,21 @@ public final class AccessFile {
         }
     }
 
-    private static void refuse(String problem) {
+    private static void warnAndKeepPrevious(String problem) {
         log.warn("{}. Keeping the previous identities", problem);
     }
 
     /** The content of the file, or the reason why it cannot be read. */
-    private static final class Reading {
+    private static final class ReadResult {
         final byte[] content;
         final String problem;
 
-        Reading(byte[] content, String problem) {
+        ReadResult(byte[] content, String problem) {
             this.content = content;
             this.problem = problem;
         }
 
-        boolean isSame(Reading other) {
+        boolean isSame(ReadResult other) {
             return Arrays.equals(content, other.content) && problem.equals(other.problem);
         }
     }

@@ -19,19 +19,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-class AccessEditorTest {
+class AccessFileEditorTest {
     private static final String SECOND = AccessRules.hash("second");
     private static final String CI = "ci:\n  allow:\n    \"ci/*\": [lock]\n";
 
-    private static AccessEditor editor(String text) throws BadSecurityFileException {
-        return new AccessEditor(FILE, text.getBytes(UTF_8));
+    private static AccessFileEditor editor(String text) throws BadSecurityFileException {
+        return new AccessFileEditor(FILE, text.getBytes(UTF_8));
     }
 
     private static Identity identity(String text) throws BadSecurityFileException {
         return parse(text).identities().get(0);
     }
 
-    private static String text(AccessEditor editor) {
+    private static String text(AccessFileEditor editor) {
         return new String(editor.content(), UTF_8);
     }
 
@@ -42,7 +42,7 @@ class AccessEditorTest {
     @ParameterizedTest
     @MethodSource("forms")
     void eachChangeWorksInEachForm(String form) throws Exception {
-        AccessEditor editor = editor(form);
+        AccessFileEditor editor = editor(form);
         editor.add(identity(CI));
         editor.add(identity("billing: {passwords: " + SECOND + ", users: 'no', limits: {sessions: 5, claims: 6},"
                 + " allow: {config/mode: lock, 'a \"b\" #c': read}}"));
@@ -70,7 +70,7 @@ class AccessEditorTest {
     @ParameterizedTest
     @MethodSource("forms")
     void eachPartCanBeRemovedInEachForm(String form) throws Exception {
-        AccessEditor editor = editor(form);
+        AccessFileEditor editor = editor(form);
         editor.remove("other");
         editor.remove(identity("billing: {passwords: " + HASH + ", certificates: billing.example.org, users: billing,"
                 + " limits: {sessions: 1, record-bytes: 1}, allow: {billing/*: write, config/mode: read}}"));
@@ -80,7 +80,7 @@ class AccessEditorTest {
     @ParameterizedTest
     @MethodSource("forms")
     void addingAndRemovingAnIdentityRestoresTheText(String form) throws Exception {
-        AccessEditor editor = editor(form);
+        AccessFileEditor editor = editor(form);
         editor.add(identity(CI));
         editor.remove("ci");
         assertThat(text(editor).stripTrailing()).isEqualTo(form.stripTrailing());
@@ -89,7 +89,7 @@ class AccessEditorTest {
     @Test
     void commentsLineEndsAndTheEncodingStay() throws Exception {
         String before = "\uFEFF# teams\r\na: # ours\r\n  users: [a]\r\n  # inside\r\n\r\n# about b\r\nb: {}\r\n";
-        AccessEditor editor = new AccessEditor(FILE, before.getBytes(UTF_16LE));
+        AccessFileEditor editor = new AccessFileEditor(FILE, before.getBytes(UTF_16LE));
         editor.add(identity(CI));
         editor.remove("a");
         assertThat(new String(editor.content(), UTF_16LE))
@@ -98,7 +98,7 @@ class AccessEditorTest {
 
     @Test
     void withoutItsLastIdentityTheFileIsStillValid() throws Exception {
-        AccessEditor editor = editor("# teams");
+        AccessFileEditor editor = editor("# teams");
         editor.add(identity(CI));
         editor.remove(identity(CI));
         editor.remove("ci");
@@ -110,7 +110,7 @@ class AccessEditorTest {
     @Test
     void aChangeThatWouldReachAnotherIdentityIsRefused() throws Exception {
         String before = "a:\n  allow: &both {x: [lock]}\nb:\n  allow: *both\n";
-        AccessEditor editor = editor(before);
+        AccessFileEditor editor = editor(before);
         assertThatThrownBy(() -> editor.add(identity("b: {allow: {y: admin}}"))).hasMessageContaining("by hand");
         assertThatThrownBy(() -> editor.remove(identity("a: {allow: {x: lock}}")))
                 .hasMessageContaining("by hand");

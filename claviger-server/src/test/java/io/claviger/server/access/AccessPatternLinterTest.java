@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class PatternMistakesTest {
+class AccessPatternLinterTest {
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
             regular expression ; billing/.* .* billing.* billing-.* billing/.+ ^billing/* a$ a/[0-9]* a/\\d+ (a|b)/* a? {a,b}/*
@@ -18,7 +18,7 @@ class PatternMistakesTest {
     void anotherSyntaxIsNamed(String words, String patterns) {
         assertThat(patterns.split(" ", -1))
                 .allSatisfy(pattern ->
-                        assertThat(PatternMistakes.of(pattern).orElse("")).contains("'" + pattern + "'", words));
+                        assertThat(AccessPatternLinter.of(pattern).orElse("")).contains("'" + pattern + "'", words));
     }
 
     @Test
@@ -33,6 +33,6 @@ class PatternMistakesTest {
                         "a%20b",
                         "c++",
                         "a:*"))
-                .allSatisfy(pattern -> assertThat(PatternMistakes.of(pattern)).isEmpty());
+                .allSatisfy(pattern -> assertThat(AccessPatternLinter.of(pattern)).isEmpty());
     }
 }

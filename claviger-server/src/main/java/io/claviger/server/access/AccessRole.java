@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** A kind of permission that an identity has for a name. */
-public enum Role {
+public enum AccessRole {
     /** Acquire, renew, release, hand off and adopt locks, and see these locks. */
     LOCK,
     /** See locks, records and their history. */
@@ -16,7 +16,7 @@ public enum Role {
     ADMIN;
 
     /** Returns the role with this word, in any case; empty if there is none. */
-    public static Optional<Role> of(String word) {
+    public static Optional<AccessRole> of(String word) {
         return Arrays.stream(values())
                 .filter(role -> role.word().equals(word.toLowerCase(Locale.ROOT)))
                 .findAny();
@@ -28,7 +28,7 @@ public enum Role {
     }
 
     /** Returns whether this role allows everything that the other role allows. */
-    public boolean includes(Role other) {
+    public boolean includes(AccessRole other) {
         return this == other || this == ADMIN || (this == WRITE && other == READ);
     }
 }
