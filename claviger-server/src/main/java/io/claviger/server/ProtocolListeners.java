@@ -4,8 +4,8 @@ import io.claviger.internal.Reasons;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.admin.ClusterControl;
-import io.claviger.server.admin.Console;
-import io.claviger.server.admin.Labels;
+import io.claviger.server.admin.AdminConsoleService;
+import io.claviger.server.admin.SessionLabelFormat;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.cluster.relay.ClientPort;
 import io.claviger.server.gate.Gate;
@@ -290,9 +290,9 @@ final class ProtocolListeners implements ClientFacingService {
         }
     }
 
-    private Optional<Console> console() {
-        Labels labels = guard.access().isPresent() ? Labels.WITH_IDENTITY : Labels.PLAIN;
-        return config.console() ? Optional.of(new Console(gate, machine, status, labels)) : Optional.empty();
+    private Optional<AdminConsoleService> console() {
+        SessionLabelFormat labels = guard.access().isPresent() ? SessionLabelFormat.WITH_IDENTITY : SessionLabelFormat.PLAIN;
+        return config.console() ? Optional.of(new AdminConsoleService(gate, machine, status, labels)) : Optional.empty();
     }
 
     /** Returns how durable the state of a server is in a crash, as text for display. */

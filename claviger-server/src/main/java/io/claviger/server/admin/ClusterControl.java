@@ -10,24 +10,24 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Tells administrators about the nodes of the cluster, and lets nodes in. */
+/** Reports the nodes of the cluster to administrators, and handles their requests to change its members. */
 public interface ClusterControl {
-    /** Answers for a server without a cluster. */
+    /** The implementation for a server without a cluster. */
     ClusterControl NONE = new ClusterControl() {
         @Override
-        public CompletionStage<Response.Nodes> answer(Request.ManageNodes request) {
+        public CompletionStage<Response.Nodes> manageNodes(Request.ManageNodes request) {
             return CompletableFuture.completedFuture(
                     new Response.Nodes(request.sequence(), List.of(), "this server is not a node of a cluster"));
         }
 
         @Override
-        public List<Node> nodes() {
+        public List<NodeStatus> nodes() {
             return List.of();
         }
     };
 
-    /** Answers a request. Must not block. */
-    CompletionStage<Response.Nodes> answer(Request.ManageNodes request);
+    /** Handles a request. Must not block. */
+    CompletionStage<Response.Nodes> manageNodes(Request.ManageNodes request);
 
     /** Makes the nodes compare their states. Must not block. */
     default CompletionStage<Response.Comparison> compare(Request.CompareStates request) {
@@ -36,35 +36,35 @@ public interface ClusterControl {
     }
 
     /** Returns the names of the nodes whose state differs from that of the majority, as the comparisons have found. */
-    default Set<String> differing() {
+    default Set<String> differingNodes() {
         return Set.of();
     }
 
-    /** Returns the nodes as the leader knows them, without asking them; empty without a cluster. */
-    List<Node> nodes();
+    /** Returns the nodes as the leader knows them, without querying them; empty without a cluster. */
+    List<NodeStatus> nodes();
 
-    /** Asks the nodes about themselves. The stage completes when all have answered, or after half a second. */
+    /** Queries the nodes for their status. The stage completes when all have responded, or after half a second. */
     default CompletionStage<Void> refresh() {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Returns the nodes with the states that their last answers show. */
+    /** Returns the nodes with the states that their last responses show. */
     default List<Response.Node> states() {
         return List.of();
     }
 
-    /** Returns how many healthy nodes may stop. It is negative if they are no majority. */
-    default int spare() {
+    /** Returns how many healthy nodes may stop. It is negative if they are no quorum. */
+    default int spareNodes() {
         return 0;
     }
 
     /** Returns why this node confirms no changes or serves no clients; empty if it does both. Never blocks. */
-    default Optional<String> unready() {
+    default Optional<String> notReadyReason() {
         return Optional.empty();
     }
 
-    /** Returns the figures of this node; empty without a cluster. Never blocks. */
-    default Optional<OwnFigures> ownFigures() {
+    /** Returns the statistics of this node; empty without a cluster. Never blocks. */
+    default Optional<LocalNodeStats> localStats() {
         return Optional.empty();
     }
 
@@ -74,16 +74,16 @@ public interface ClusterControl {
      * @param certificateExpiry when each certificate in use expires, by its purpose
      */
     default String nodeMetrics(Map<String, Instant> certificateExpiry) {
-        return NodeMetrics.text(ownFigures(), unready().isEmpty(), certificateExpiry);
+        return NodeMetrics.text(localStats(), notReadyReason().isEmpty(), certificateExpiry);
     }
 
     /**
-     * The figures of this node.
+     * The statistics of this node.
      *
      * @param elections the terms with a leader that it has seen since its start
-     * @param lag the confirmed entries that it has heard of, and not stored
+     * @param lag the committed entries that it knows of, but has not stored
      */
-    record OwnFigures(
+    record LocalNodeStats(
             String name,
             boolean leads,
             boolean hasLeader,
@@ -94,24 +94,24 @@ public interface ClusterControl {
             boolean diskFull) {}
 
     /**
-     * The facts that only a node itself knows.
+     * The status that only a node itself knows.
      *
      * @param diskNanos how long its recent writes to the log took; 0 if there were none
      * @param commit the commit of its build; empty if that is unknown
      */
-    record Vitals(long uptimeNanos, long diskNanos, boolean diskFull, String version, String commit) {}
+    record NodeVitals(long uptimeNanos, long diskNanos, boolean diskFull, String version, String commit) {}
 
     /**
      * A node of the cluster.
      *
      * @param row its state, as {@code claviger cluster status} shows it
-     * @param answers whether it answers the leader
-     * @param silentMillis how long ago the node answered the leader
-     * @param entry the number of the last log entry that the node has confirmed
-     * @param vitals empty if it has not answered the last query
+     * @param responsive whether it responds to the leader
+     * @param silentMillis how long ago the node responded to the leader
+     * @param entry the number of the last log entry that the node has acknowledged
+     * @param vitals empty if it has not responded to the last query
      */
-    record Node(
-            Response.Node row, boolean leads, boolean answers, long silentMillis, long entry, Optional<Vitals> vitals) {
+    record NodeStatus(
+            Response.Node row, boolean leads, boolean responsive, long silentMillis, long entry, Optional<NodeVitals> vitals) {
         public String name() {
             return row.name();
         }

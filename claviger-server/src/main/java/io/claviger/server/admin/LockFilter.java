@@ -2,7 +2,7 @@ package io.claviger.server.admin;
 
 import io.claviger.engine.LockSummary;
 
-/** Selects locks. The admin API uses the names of the constants in lower case. */
+/** Selects the locks of a listing. The admin API uses the names of the constants in lower case. */
 public enum LockFilter {
     /** All locks in use. */
     ALL,

@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 
-/** The metrics of one process, whatever its role. {@link PrometheusPage} has those of the leader. */
+/** The metrics of one process, whatever its role. {@link PrometheusExporter} has those of the leader. */
 public final class NodeMetrics {
     private static final double NANOS_PER_SECOND = 1e9;
 
@@ -18,7 +18,7 @@ public final class NodeMetrics {
 
     /** Returns the page for Prometheus. {@code node} is empty without a cluster. */
     public static String text(
-            Optional<ClusterControl.OwnFigures> node, boolean isReady, Map<String, Instant> certificateExpiry) {
+            Optional<ClusterControl.LocalNodeStats> node, boolean isReady, Map<String, Instant> certificateExpiry) {
         NodeMetrics page = new NodeMetrics();
         node.ifPresent(page::add);
         Runtime runtime = Runtime.getRuntime();
@@ -38,7 +38,7 @@ public final class NodeMetrics {
         }
     }
 
-    private void add(ClusterControl.OwnFigures node) {
+    private void add(ClusterControl.LocalNodeStats node) {
         registry.config().commonTags("node", node.name());
         Map.of("leader", node.leads(), "follower", node.hasLeader() && !node.leads(), "none", !node.hasLeader())
                 .forEach((role, has) -> gauge("role", "1 for the role of this node", has ? 1 : 0, "role", role));

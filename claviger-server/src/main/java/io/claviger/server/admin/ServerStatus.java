@@ -17,9 +17,9 @@ import java.util.stream.Stream;
  * @param startedNanos when the server started, on the clock of {@link System#nanoTime()}
  * @param fronts the open fronts; more may be added while the server starts
  * @param history what happened to the locks
- * @param cluster answers requests about the cluster
+ * @param cluster handles requests about the cluster
  * @param diskFull returns whether the disk is full
- * @param shareFull returns whether an identity was refused at its share lately
+ * @param shareFull returns whether an identity has recently exceeded its share
  * @param memory the division of the heap
  * @param warnings the weaknesses of the settings, each with its remedy
  */

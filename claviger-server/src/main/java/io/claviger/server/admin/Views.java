@@ -21,8 +21,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answers of the admin API. Each record is a JSON object with the same fields, such as {@code held_seconds}. A field
- * that is null is left out. Ids are texts, because JavaScript cannot represent all of them as numbers.
+ * The responses of the admin API. Each record is a JSON object with the same fields, such as {@code held_seconds}. A
+ * field that is null is left out. Ids are strings, because JavaScript cannot represent all of them as numbers.
  */
 final class Views {
     private static final double NANOS_PER_SECOND = 1e9;
@@ -83,7 +83,7 @@ final class Views {
             @Nullable Lock lock,
             @Nullable Double usualSeconds,
             List<Wait> suspectedCycle,
-            List<Happened> events,
+            List<EventView> events,
             boolean mayReadHistory,
             boolean mayUnlock) {}
 
@@ -95,25 +95,25 @@ final class Views {
             long waitedSeconds,
             List<Claim> holders,
             List<Claim> waiters) {
-        static Lock of(Labels labels, LockView lock, long waitedSeconds) {
-            return of(labels, lock, waitedSeconds, Claim.all(labels, lock.waiters()));
+        static Lock of(SessionLabelFormat labelFormat, LockView lock, long waitedSeconds) {
+            return of(labelFormat, lock, waitedSeconds, Claim.all(labelFormat, lock.waiters()));
         }
 
-        static Lock of(Labels labels, LockView lock, long waitedSeconds, List<Claim> waiters) {
+        static Lock of(SessionLabelFormat labelFormat, LockView lock, long waitedSeconds, List<Claim> waiters) {
             return new Lock(
                     lock.name(),
                     lock.capacity(),
                     lock.available(),
                     lock.waiting(),
                     waitedSeconds,
-                    Claim.all(labels, lock.holders()),
+                    Claim.all(labelFormat, lock.holders()),
                     waiters);
         }
     }
 
     record Claim(
             String session,
-            Client client,
+            ParsedClientLabel client,
             int permits,
             long token,
             long seconds,
@@ -122,15 +122,15 @@ final class Views {
             boolean parked,
             boolean kept,
             List<String> alsoHolds) {
-        static List<Claim> all(Labels labels, List<ClaimView> claims) {
-            return claims.stream().map(claim -> of(labels, claim, List.of())).toList();
+        static List<Claim> all(SessionLabelFormat labelFormat, List<ClaimView> claims) {
+            return claims.stream().map(claim -> of(labelFormat, claim, List.of())).toList();
         }
 
         /** Describes a claim of a client that also holds other locks, for which others wait. */
-        static Claim of(Labels labels, ClaimView claim, List<String> alsoHolds) {
+        static Claim of(SessionLabelFormat labelFormat, ClaimView claim, List<String> alsoHolds) {
             return new Claim(
                     SessionIdFormat.format(claim.session()),
-                    labels.client(claim.label()),
+                    labelFormat.client(claim.label()),
                     claim.permits(),
                     claim.token(),
                     claim.seconds(),
@@ -142,9 +142,9 @@ final class Views {
         }
     }
 
-    record Wait(Client client, String lock) {
-        static Wait of(Labels labels, Event.Wait wait) {
-            return new Wait(labels.client(wait.actor()), wait.name());
+    record Wait(ParsedClientLabel client, String lock) {
+        static Wait of(SessionLabelFormat labelFormat, Event.Wait wait) {
+            return new Wait(labelFormat.client(wait.actor()), wait.name());
         }
     }
 
@@ -152,17 +152,17 @@ final class Views {
 
     record Session(
             String id,
-            Client client,
+            ParsedClientLabel client,
             String kind,
             double ageSeconds,
             @Nullable Double endsInSeconds,
             int claims,
             List<String> holds,
             List<String> waitsFor) {
-        static Session of(Labels labels, SessionView session, List<SessionClaim> claims) {
+        static Session of(SessionLabelFormat labelFormat, SessionView session, List<SessionClaim> claims) {
             return new Session(
                     SessionIdFormat.format(session.id()),
-                    labels.client(session.label()),
+                    labelFormat.client(session.label()),
                     session.kind() == SessionKind.TIMED ? "native" : "connection",
                     session.ageNanos() / NANOS_PER_SECOND,
                     secondsLeft(session.leftNanos()),
@@ -189,32 +189,32 @@ final class Views {
         }
     }
 
-    record Events(long timeMillis, List<Happened> events, boolean more) {}
+    record Events(long timeMillis, List<EventView> events, boolean more) {}
 
-    record Happened(
+    record EventView(
             long number,
             long timeMillis,
             String kind,
             String title,
             boolean problem,
             @Nullable String lock,
-            @Nullable Client client,
+            @Nullable ParsedClientLabel client,
             @Nullable Double heldSeconds,
             @Nullable Integer exitStatus,
             @Nullable String detail) {
-        static List<Happened> all(Labels labels, List<HistoryEvent> events) {
-            return events.stream().map(event -> of(labels, event)).toList();
+        static List<EventView> all(SessionLabelFormat labelFormat, List<HistoryEvent> events) {
+            return events.stream().map(event -> of(labelFormat, event)).toList();
         }
 
-        private static Happened of(Labels labels, HistoryEvent event) {
-            return new Happened(
+        private static EventView of(SessionLabelFormat labelFormat, HistoryEvent event) {
+            return new EventView(
                     event.number(),
                     event.timeMillis(),
                     event.kind().name().toLowerCase(Locale.ROOT),
                     event.title(),
                     event.isProblem(),
                     event.lock().isEmpty() ? null : event.lock(),
-                    event.client().isEmpty() ? null : labels.client(event.client()),
+                    event.client().isEmpty() ? null : labelFormat.client(event.client()),
                     event.heldMillis() == HistoryEvent.NONE ? null : event.heldMillis() / 1e3,
                     event.exitStatus() == HistoryEvent.NONE ? null : event.exitStatus(),
                     event.detail().isEmpty() ? null : event.detail());
@@ -231,7 +231,7 @@ final class Views {
             long heapMaxBytes,
             List<Node> nodes,
             int spareNodes,
-            List<Happened> events,
+            List<EventView> events,
             List<LockRates.Second> rates) {}
 
     record Node(
@@ -250,26 +250,26 @@ final class Views {
             boolean differs,
             String state,
             boolean healthy) {
-        static Node of(ClusterControl.Node node, long newestEntry, ClusterControl cluster) {
-            Optional<ClusterControl.Vitals> vitals = node.vitals();
+        static Node of(ClusterControl.NodeStatus node, long newestEntry, ClusterControl cluster) {
+            Optional<ClusterControl.NodeVitals> vitals = node.vitals();
             return new Node(
                     node.name(),
                     node.row().address(),
                     node.leads(),
-                    node.answers(),
+                    node.responsive(),
                     node.silentMillis() / MILLIS_PER_SECOND,
                     node.entry(),
                     newestEntry - node.entry(),
-                    vitals.map(told -> told.uptimeNanos() / NANOS_PER_SECOND).orElse(null),
-                    vitals.filter(told -> told.diskNanos() > 0)
-                            .map(told -> told.diskNanos() / NANOS_PER_SECOND)
+                    vitals.map(reported -> reported.uptimeNanos() / NANOS_PER_SECOND).orElse(null),
+                    vitals.filter(reported -> reported.diskNanos() > 0)
+                            .map(reported -> reported.diskNanos() / NANOS_PER_SECOND)
                             .orElse(null),
-                    vitals.map(ClusterControl.Vitals::diskFull).orElse(null),
-                    vitals.map(ClusterControl.Vitals::version).orElse(null),
-                    vitals.map(ClusterControl.Vitals::commit)
+                    vitals.map(ClusterControl.NodeVitals::diskFull).orElse(null),
+                    vitals.map(ClusterControl.NodeVitals::version).orElse(null),
+                    vitals.map(ClusterControl.NodeVitals::commit)
                             .filter(commit -> !commit.isEmpty())
                             .orElse(null),
-                    cluster.differing().contains(node.name()),
+                    cluster.differingNodes().contains(node.name()),
                     node.row().state(),
                     node.row().healthy());
         }

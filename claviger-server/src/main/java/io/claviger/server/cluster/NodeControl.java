@@ -31,7 +31,7 @@ final class NodeControl implements ClusterControl {
     }
 
     @Override
-    public CompletionStage<Response.Nodes> answer(Request.ManageNodes request) {
+    public CompletionStage<Response.Nodes> manageNodes(Request.ManageNodes request) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     String problem = changes.manage(request);
@@ -47,17 +47,17 @@ final class NodeControl implements ClusterControl {
     }
 
     @Override
-    public Set<String> differing() {
+    public Set<String> differingNodes() {
         return checks.differing();
     }
 
     @Override
-    public List<Node> nodes() {
+    public List<NodeStatus> nodes() {
         return survey.latest().figures();
     }
 
     @Override
-    public int spare() {
+    public int spareNodes() {
         return survey.latest().spare();
     }
 
@@ -72,12 +72,12 @@ final class NodeControl implements ClusterControl {
     }
 
     @Override
-    public Optional<String> unready() {
+    public Optional<String> notReadyReason() {
         return survey.latest().unready();
     }
 
     @Override
-    public Optional<OwnFigures> ownFigures() {
+    public Optional<LocalNodeStats> localStats() {
         return Optional.of(survey.figures());
     }
 }

@@ -2,7 +2,7 @@ package io.claviger.server.http;
 
 import io.claviger.server.FrontAddress;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.admin.Console;
+import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.cluster.relay.ClientPort;
 import io.claviger.server.cluster.relay.LeaderRoute;
 import io.claviger.server.gate.Gate;
@@ -65,7 +65,7 @@ public final class HttpFront implements Front {
     private final ServerConfig config;
     private final Guard guard;
     private final Gate gate;
-    private final Optional<Console> console;
+    private final Optional<AdminConsoleService> console;
     private final LdlmSessions ldlm;
     private final RestSessions sessions;
     private final MachineLoop loop;
@@ -93,7 +93,7 @@ public final class HttpFront implements Front {
             Gate gate,
             EventExecutor machineLoop,
             LdlmSessions ldlm,
-            Optional<Console> console) {
+            Optional<AdminConsoleService> console) {
         this.config = config;
         this.guard = guard;
         this.gate = gate;

@@ -1,6 +1,6 @@
 package io.claviger.server.http;
 
-import io.claviger.server.admin.DeniedException;
+import io.claviger.server.admin.RequestDeniedException;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.Api;
@@ -75,7 +75,7 @@ final class Routes {
         javalin.after(context -> api(context).after(context));
         javalin.exception(BadBodyException.class, (bad, context) -> bad.answer().answer(context));
         javalin.exception(
-                DeniedException.class,
+                RequestDeniedException.class,
                 (denied, context) -> Answer.denied(denied).answer(context));
         javalin.exception(MethodNotAllowedResponse.class, Routes::wrongMethod);
         javalin.exception(

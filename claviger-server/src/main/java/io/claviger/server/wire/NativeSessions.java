@@ -78,7 +78,7 @@ public final class NativeSessions {
 
     /** Asks the cluster, which answers on a thread of its own. The stage completes on the confining thread. */
     CompletionStage<Response.Nodes> askCluster(Request.ManageNodes request) {
-        return status.cluster().answer(request).whenCompleteAsync((nodes, failure) -> {}, turns);
+        return status.cluster().manageNodes(request).whenCompleteAsync((nodes, failure) -> {}, turns);
     }
 
     /** Makes the nodes compare their states. The stage completes on the confining thread. */

@@ -37,8 +37,8 @@ class JobListingsTest {
 
     private final long now = System.currentTimeMillis();
     private final LockMachine machine = new LockMachine(1, 1);
-    private final SharedScans scans = new SharedScans(this::query, 16 << 10);
-    private final JobStates states = new JobStates(scans, Caller.UNRESTRICTED);
+    private final RecordScanScheduler scans = new RecordScanScheduler(this::query, 16 << 10);
+    private final JobStatusQueries states = new JobStatusQueries(scans, Caller.UNRESTRICTED);
     private final long writer = openSession();
     private int queries;
 
@@ -111,8 +111,8 @@ class JobListingsTest {
         return machine.holders(name, 1).get(0).token();
     }
 
-    private LatestJobs.Figures figures() {
-        return scans.runBeside(LatestJobs.Figures::read, Duration.ofHours(1)).join();
+    private JobMetricsCache.JobStats figures() {
+        return scans.runWithoutSlot(JobMetricsCache.JobStats::read, Duration.ofHours(1)).join();
     }
 
     private List<String> listed() {
@@ -126,12 +126,12 @@ class JobListingsTest {
                 .toList();
     }
 
-    private JobStates.Listing page(int number) {
-        return (JobStates.Listing) states.page("", number).join();
+    private JobStatusQueries.Listing page(int number) {
+        return (JobStatusQueries.Listing) states.page("", number).join();
     }
 
-    private JobStates.Listing one(String name) {
-        return (JobStates.Listing) states.one(name).join();
+    private JobStatusQueries.Listing one(String name) {
+        return (JobStatusQueries.Listing) states.one(name).join();
     }
 
     @ParameterizedTest
@@ -192,10 +192,10 @@ class JobListingsTest {
         assertThat(with(JobMetric.FAILED)).containsExactly("nightly", "once", "twice");
         assertThat(with(JobMetric.FAILED_ONCE)).containsExactly("once");
         assertThat(with(JobMetric.MUTED)).containsExactly("broken", "paused");
-        assertThat(page(1)).returns(2, JobStates.Listing::muted).returns(3, JobStates.Listing::failed);
+        assertThat(page(1)).returns(2, JobStatusQueries.Listing::muted).returns(3, JobStatusQueries.Listing::failed);
         assertThat(one("paused").jobs().get(0).mutedUntilMillis()).isEqualTo(now + DAY);
-        assertThat(((JobStates.Listing) states.troubled().join()).jobs())
-                .map(JobStates.Job::name)
+        assertThat(((JobStatusQueries.Listing) states.troubled().join()).jobs())
+                .map(JobStatusQueries.Job::name)
                 .containsExactly("nightly", "once", "twice");
     }
 
@@ -204,7 +204,7 @@ class JobListingsTest {
         put(
                 JobAndPoolNames.onceStart("report"),
                 "format=1&key=k&host=web1&error=not+found&status=127&started_ms=" + now + occurrence(now, DAY));
-        JobStates.Job job = page(1).jobs().get(0);
+        JobStatusQueries.Job job = page(1).jobs().get(0);
         assertThat(job.failure()).contains("web1", "not found", "127");
         assertThat(job.runs()).isEmpty();
         assertThat(with(JobMetric.FAILED)).containsExactly("report");
@@ -246,8 +246,8 @@ class JobListingsTest {
         }
         assertThat(IntStream.rangeClosed(1, 4).mapToObj(this::page))
                 .allMatch(page -> page.found() == 121 && page.complete())
-                .flatMap(JobStates.Listing::jobs)
-                .map(JobStates.Job::name)
+                .flatMap(JobStatusQueries.Listing::jobs)
+                .map(JobStatusQueries.Job::name)
                 .isEqualTo(expected);
     }
 
@@ -260,15 +260,15 @@ class JobListingsTest {
             (job % 2 == 0 ? failed : others).add("job" + job);
         }
         failed.addAll(others);
-        JobStates inMoreMemory = new JobStates(new SharedScans(this::query, 80 << 10), Caller.UNRESTRICTED);
+        JobStatusQueries inMoreMemory = new JobStatusQueries(new RecordScanScheduler(this::query, 80 << 10), Caller.UNRESTRICTED);
         inMoreMemory.page("", 1).join();
-        int ofOneScan = queries - Console.PAGE;
+        int ofOneScan = queries - AdminConsoleService.PAGE_SIZE;
         for (int page : List.of(1, 10, 21, 40)) {
             queries = 0;
-            assertThat(((JobStates.Listing) inMoreMemory.page("", page).join()).jobs())
-                    .map(JobStates.Job::name)
-                    .isEqualTo(failed.subList((page - 1) * Console.PAGE, page * Console.PAGE));
-            assertThat(queries).isLessThanOrEqualTo(2 * ofOneScan + Console.PAGE);
+            assertThat(((JobStatusQueries.Listing) inMoreMemory.page("", page).join()).jobs())
+                    .map(JobStatusQueries.Job::name)
+                    .isEqualTo(failed.subList((page - 1) * AdminConsoleService.PAGE_SIZE, page * AdminConsoleService.PAGE_SIZE));
+            assertThat(queries).isLessThanOrEqualTo(2 * ofOneScan + AdminConsoleService.PAGE_SIZE);
         }
     }
 
@@ -289,7 +289,7 @@ class JobListingsTest {
         }
         assertThat(jobsWithRuns())
                 .allMatch(job -> job.runs().size() == 2)
-                .map(JobSearch.Job::name)
+                .map(JobPageSearch.Job::name)
                 .isEqualTo(List.copyOf(names));
     }
 
@@ -297,14 +297,14 @@ class JobListingsTest {
     void aPageOfRunsReadsNoRecordsOfDistantPages() {
         IntStream.range(10_000, 15_000).forEach(job -> putRun("job" + job, "succeeded"));
         assertThat(jobsWithRuns()).hasSize(5_000);
-        assertThat(queries).isEqualTo(2 * 5_000 / Console.PAGE);
+        assertThat(queries).isEqualTo(2 * 5_000 / AdminConsoleService.PAGE_SIZE);
     }
 
-    private List<JobSearch.Job> jobsWithRuns() {
-        List<JobSearch.Job> all = new ArrayList<>();
+    private List<JobPageSearch.Job> jobsWithRuns() {
+        List<JobPageSearch.Job> all = new ArrayList<>();
         for (boolean more = true; more; ) {
             String after = all.isEmpty() ? "" : all.get(all.size() - 1).name();
-            JobSearch.Jobs page = (JobSearch.Jobs) scans.ask(Caller.UNRESTRICTED, new JobSearch.Scan("", after), 1)
+            JobPageSearch.Jobs page = (JobPageSearch.Jobs) scans.submit(Caller.UNRESTRICTED, new JobPageSearch.Scan("", after), 1)
                     .join();
             assertThat(page.complete()).isTrue();
             all.addAll(page.jobs());
@@ -320,28 +320,28 @@ class JobListingsTest {
                     JobAndPoolNames.onceRecord("odd", run + "k".repeat(900)),
                     run("failed", 1, now).replace("web1", "h".repeat(20_000)) + occurrence(now, DAY));
         }
-        JobStates.Listing page = page(1);
-        assertThat(page.toString()).hasSizeLessThan(2 * JobStates.MAX_RUNS_LENGTH);
+        JobStatusQueries.Listing page = page(1);
+        assertThat(page.toString()).hasSizeLessThan(2 * JobStatusQueries.MAX_RUNS_LENGTH);
         assertThat(page.complete()).isFalse();
         assertThat(one("odd").jobs().get(0).runs()).hasSize(30);
     }
 
     @Test
     void O27_jobsThatAreNestedTooDeeplyAreCounted_andHideNoOther() {
-        for (int depth = 0; depth < JobScan.MAX_NESTED_JOBS + 3; depth++) {
+        for (int depth = 0; depth < JobStatusScanner.MAX_NESTED_JOBS + 3; depth++) {
             putRun("alpha" + "/a".repeat(depth), "succeeded");
         }
         putRun("beta", "failed");
-        assertThat(listed()).hasSize(JobScan.MAX_NESTED_JOBS + 1).contains("beta");
+        assertThat(listed()).hasSize(JobStatusScanner.MAX_NESTED_JOBS + 1).contains("beta");
         assertThat(figures().jobs().omittedTroubled()).isEqualTo(3);
         assertThat(page(1).complete()).isFalse();
     }
 
     @Test
     void O27_oneJobIsReadWithoutTheJobsBelowItsName() {
-        IntStream.range(0, 5 * RecordScan.STEP_RECORDS).forEach(job -> putRun("a/0/" + job, "failed"));
+        IntStream.range(0, 5 * RecordScanner.STEP_RECORDS).forEach(job -> putRun("a/0/" + job, "failed"));
         putRun("a", "succeeded");
-        assertThat(one("a").jobs()).singleElement().returns("ok", JobStates.Job::state);
+        assertThat(one("a").jobs()).singleElement().returns("ok", JobStatusQueries.Job::state);
         assertThat(queries).isEqualTo(2);
     }
 }

@@ -70,7 +70,7 @@ class NodeSurveyE2eTest {
         }
 
         Response.Nodes ask(Request.ManageNodes request) {
-            return control.answer(request).toCompletableFuture().join();
+            return control.manageNodes(request).toCompletableFuture().join();
         }
 
         List<String> states() {
@@ -132,7 +132,7 @@ class NodeSurveyE2eTest {
         Node c = new Node(folder, "c");
         List<String> healthy = List.of("leads", "follows", "follows");
         await(() -> a.states().equals(healthy));
-        assertThat(b.control.unready()).isEmpty();
+        assertThat(b.control.notReadyReason()).isEmpty();
         assertThat(b.control.nodeMetrics(Map.of("server", Instant.ofEpochSecond(7))))
                 .contains(
                         "claviger_node_role{node=\"b\",role=\"follower\"} 1.0",
@@ -142,17 +142,17 @@ class NodeSurveyE2eTest {
         c.problem = Optional.of("cannot reach the leader");
         await(() -> a.control
                 .refresh()
-                .thenApply(asked -> a.control.spare() == 0)
+                .thenApply(asked -> a.control.spareNodes() == 0)
                 .toCompletableFuture()
                 .join());
-        assertThat(c.control.unready()).contains("node c is not ready: cannot reach the leader");
+        assertThat(c.control.notReadyReason()).contains("node c is not ready: cannot reach the leader");
         c.problem = Optional.empty();
 
         // No client writes, so only the leader's own entries show the fault and its end.
         b.disk.hang();
         await(() -> a.states().equals(List.of("leads", "follows, disk hangs", "follows")));
-        assertThat(a.control.spare()).isZero();
-        assertThat(b.control.unready()).contains("node b is not ready: disk hangs");
+        assertThat(a.control.spareNodes()).isZero();
+        assertThat(b.control.notReadyReason()).contains("node b is not ready: disk hangs");
         assertThat(a.ask(Request.ManageNodes.lead(1, "b")).problem()).contains("cannot lead", "disk hangs");
         b.disk.repair();
         await(() -> a.states().equals(healthy));
@@ -166,7 +166,7 @@ class NodeSurveyE2eTest {
         assertThat(c.control.nodeMetrics(Map.of()))
                 .contains("role=\"none\"} 1.0", "claviger_node_ready{node=\"c\"} 0.0");
         b.disk.repair();
-        await(() -> c.control.unready().isEmpty());
+        await(() -> c.control.notReadyReason().isEmpty());
     }
 
     @Test
@@ -196,12 +196,12 @@ class NodeSurveyE2eTest {
             lead(b, a);
             lead(a, b);
             await(() -> c.server.log().tenure().equals(b.server.log().tenure()));
-            assertThat(c.control.unready()).isPresent();
+            assertThat(c.control.notReadyReason()).isPresent();
         } finally {
             resumed.complete(null);
         }
 
-        await(() -> c.control.unready().isEmpty());
+        await(() -> c.control.notReadyReason().isEmpty());
         assertThat(followed).endsWith("new");
     }
 

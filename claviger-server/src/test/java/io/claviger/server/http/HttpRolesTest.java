@@ -6,8 +6,8 @@ import io.claviger.server.AccessServer;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.admin.ClusterControl;
-import io.claviger.server.admin.Console;
-import io.claviger.server.admin.Labels;
+import io.claviger.server.admin.AdminConsoleService;
+import io.claviger.server.admin.SessionLabelFormat;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.history.History;
@@ -41,7 +41,7 @@ class HttpRolesTest {
                 gate,
                 loop.executor(),
                 new LdlmSessions(gate, loop, () -> 1, new OwnerKeys()::next, LdlmConfig.DEFAULT),
-                Optional.of(new Console(gate, loop, status, Labels.PLAIN)));
+                Optional.of(new AdminConsoleService(gate, loop, status, SessionLabelFormat.PLAIN)));
         assertThat(RouteRow.all().stream().map(RouteRow::route).distinct())
                 .containsExactlyInAnyOrderElementsOf(front.routes());
     }

@@ -12,7 +12,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
-import io.claviger.server.admin.Console;
+import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.wire.Request;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ class HttpSecrecyTest {
             + "&schedule=&zone=&scheduled_ms=0&next_ms=2&due_ms=3";
 
     /** The hidden names sort before the visible ones, and fill more than a page. */
-    private static final int MANY = Console.PAGE + 5;
+    private static final int MANY = AdminConsoleService.PAGE_SIZE + 5;
 
     private static final List<String> LISTS = List.of(
             "locks?sort=name",
@@ -165,7 +165,7 @@ class HttpSecrecyTest {
         assertThat(overview.getAsJsonArray("rates")).isEmpty();
         assertThat(overview.keySet()).doesNotContain("sessions", "holders");
         for (String list : List.of("records", "jobs", "events")) {
-            assertThat(get(OWNER, list).getAsJsonArray(list)).hasSize(Console.PAGE);
+            assertThat(get(OWNER, list).getAsJsonArray(list)).hasSize(AdminConsoleService.PAGE_SIZE);
             assertThat(get(OWNER, list).get("more").getAsBoolean()).isTrue();
         }
     }

@@ -47,7 +47,7 @@ class MonitoringFilesE2eTest {
     private static Set<String> exported() {
         try (RestServer server = RestServer.withConsole(ServerConfig.builder())) {
             JobStatesE2eTest.putRun(server, "backup", "succeeded", 0);
-            ClusterControl.OwnFigures node = new ClusterControl.OwnFigures("a", true, true, 1, 1, 0, 0, false);
+            ClusterControl.LocalNodeStats node = new ClusterControl.LocalNodeStats("a", true, true, 1, 1, 0, 0, false);
             return metrics(JobStatesE2eTest.metrics(server)
                     + NodeMetrics.text(Optional.of(node), true, Map.of("server", Instant.EPOCH)));
         }

@@ -275,12 +275,12 @@ class NativeStreamTest {
         CompletableFuture<Response.Nodes> second = new CompletableFuture<>();
         ClusterControl cluster = new ClusterControl() {
             @Override
-            public CompletionStage<Response.Nodes> answer(Request.ManageNodes request) {
+            public CompletionStage<Response.Nodes> manageNodes(Request.ManageNodes request) {
                 return request.sequence() == 1 ? first : second;
             }
 
             @Override
-            public List<Node> nodes() {
+            public List<NodeStatus> nodes() {
                 return List.of();
             }
         };

@@ -1,7 +1,7 @@
 package io.claviger.server.cluster.survey;
 
 import io.claviger.server.admin.ClusterControl;
-import io.claviger.server.admin.ClusterControl.Vitals;
+import io.claviger.server.admin.ClusterControl.NodeVitals;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.raft.LogGauges;
 import io.claviger.wire.ProtocolTexts;
@@ -242,7 +242,7 @@ public final class Census {
     }
 
     private Response.Node row(Seen node) {
-        Optional<Vitals> vitals = node.report().map(NodeReport::vitals);
+        Optional<NodeVitals> vitals = node.report().map(NodeReport::vitals);
         // A node without the member's data has neither its entries nor its state. Its text ends with a command.
         boolean hasData = state(node).isMember() || state(node) == NodeState.SILENT;
         boolean differs = hasData && differing.contains(node.name());
@@ -251,8 +251,8 @@ public final class Census {
                 node.name(),
                 node.address().toString(),
                 differs ? ProtocolTexts.withFault(text(node), ProtocolTexts.STATE_DIFFERS) : text(node),
-                vitals.map(Vitals::version).orElse(""),
-                vitals.map(Vitals::commit).orElse(""),
+                vitals.map(NodeVitals::version).orElse(""),
+                vitals.map(NodeVitals::commit).orElse(""),
                 differs,
                 isLagKnown ? lag(node) : Response.Node.UNKNOWN_LAG,
                 isHealthy(node),
@@ -260,9 +260,9 @@ public final class Census {
     }
 
     /** Returns the nodes for the console and the metrics of the leader. */
-    public List<ClusterControl.Node> figures() {
+    public List<ClusterControl.NodeStatus> figures() {
         return nodes.stream()
-                .map(node -> new ClusterControl.Node(
+                .map(node -> new ClusterControl.NodeStatus(
                         row(node),
                         node.peer().equals(own.leader()) && !node.peer().isEmpty(),
                         answersLeader(node),

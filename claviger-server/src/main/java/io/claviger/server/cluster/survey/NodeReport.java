@@ -1,7 +1,7 @@
 package io.claviger.server.cluster.survey;
 
 import io.claviger.internal.UrlEncodedFields;
-import io.claviger.server.admin.ClusterControl.Vitals;
+import io.claviger.server.admin.ClusterControl.NodeVitals;
 import io.claviger.server.cluster.port.NodeQuery;
 import io.claviger.server.cluster.port.NodeQuery.Codec;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param leader the id of the leader that the node knows; empty if there is none
  * @param details empty for a node of 0.1.0
  */
-record NodeReport(Card card, String leader, Vitals vitals, Optional<Details> details) {
+record NodeReport(Card card, String leader, NodeVitals vitals, Optional<Details> details) {
     static final NodeQuery<NodeQuery.None, NodeReport> QUERY =
             NodeQuery.of("report with fields", new Codec<>(NodeReport::encode, NodeReport::decode));
 
@@ -90,7 +90,7 @@ record NodeReport(Card card, String leader, Vitals vitals, Optional<Details> det
         if (parts.length != PARTS) {
             throw new IllegalArgumentException("a node of another version answers");
         }
-        Vitals vitals = new Vitals(
+        NodeVitals vitals = new NodeVitals(
                 Long.parseLong(parts[0]), Long.parseLong(parts[1]), Boolean.parseBoolean(parts[2]), version, commit);
         return new NodeReport(Card.decode(parts[4]), parts[3], vitals, details);
     }

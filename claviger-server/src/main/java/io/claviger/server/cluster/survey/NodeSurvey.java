@@ -3,7 +3,7 @@ package io.claviger.server.cluster.survey;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
-import io.claviger.server.admin.ClusterControl.Vitals;
+import io.claviger.server.admin.ClusterControl.NodeVitals;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.NodeQueries;
 import io.claviger.server.cluster.raft.LogGauges;
@@ -157,7 +157,7 @@ public final class NodeSurvey {
     }
 
     private NodeReport report(Card own) {
-        Vitals vitals = new Vitals(
+        NodeVitals vitals = new NodeVitals(
                 System.nanoTime() - startedNanos,
                 gauges.diskNanos(),
                 gauges.isDiskFull(),
@@ -173,8 +173,8 @@ public final class NodeSurvey {
     }
 
     /** Returns the figures of this node. Never blocks. */
-    public ClusterControl.OwnFigures figures() {
-        return new ClusterControl.OwnFigures(
+    public ClusterControl.LocalNodeStats figures() {
+        return new ClusterControl.LocalNodeStats(
                 config.node(),
                 entries.leads(),
                 !leader().isEmpty(),

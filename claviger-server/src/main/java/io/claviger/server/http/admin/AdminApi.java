@@ -8,11 +8,11 @@ import static io.javalin.http.HandlerType.POST;
 import com.google.gson.Gson;
 import com.google.gson.JsonObject;
 import io.claviger.server.access.Caller;
-import io.claviger.server.admin.Console;
-import io.claviger.server.admin.DeniedException;
-import io.claviger.server.admin.JobStates;
+import io.claviger.server.admin.AdminConsoleService;
+import io.claviger.server.admin.RequestDeniedException;
+import io.claviger.server.admin.JobStatusQueries;
 import io.claviger.server.admin.LockFilter;
-import io.claviger.server.admin.LockSort;
+import io.claviger.server.admin.LockSortOrder;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.Api;
@@ -57,13 +57,13 @@ public final class AdminApi implements Api {
 
     private static final Logger log = LoggerFactory.getLogger(AdminApi.class);
 
-    private final Console console;
+    private final AdminConsoleService console;
     private final JsonAnswers json;
     private final boolean identities;
     private final NodePages node;
 
     /** Creates the API of a server. */
-    public AdminApi(Console console, Guard guard) {
+    public AdminApi(AdminConsoleService console, Guard guard) {
         this.json = new JsonAnswers(guard.backlog());
         this.console = console;
         this.identities = guard.access().isPresent();
@@ -145,7 +145,7 @@ public final class AdminApi implements Api {
                                 caller(context),
                                 text(context, "q"),
                                 constant(context, "show", LockFilter.ALL),
-                                constant(context, "sort", LockSort.WAITERS),
+                                constant(context, "sort", LockSortOrder.WAITERS),
                                 page(context),
                                 threads(context)))),
                 get("lock", asked(context -> console.lock(caller(context), required(context, "name")))),
@@ -196,7 +196,7 @@ public final class AdminApi implements Api {
     }
 
     private CompletableFuture<Object> jobStates(Context context) {
-        JobStates jobs = console.jobStates(caller(context));
+        JobStatusQueries jobs = console.jobStates(caller(context));
         String name = text(context, "name");
         String prefix = text(context, "q");
         boolean troubled = isSet(context, "troubled");
@@ -247,7 +247,7 @@ public final class AdminApi implements Api {
     }
 
     private static void fail(Context context, Throwable failure) {
-        if (failure.getCause() instanceof DeniedException denied) {
+        if (failure.getCause() instanceof RequestDeniedException denied) {
             Answer.denied(denied).answer(context);
             return;
         }

@@ -6,7 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
-import io.claviger.server.admin.Console;
+import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.http.route.Answer;
 import io.claviger.wire.Shortage;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Answers the health checks. They need no password, so an answer names no client and no lock. */
-record Health(Console console) {
+record Health(AdminConsoleService console) {
     static final Answer LIVE = answer(200, "live", List.of());
     static final Answer READY = answer(200, "ready", List.of());
     static final Answer NOT_READY = answer(503, "not ready", List.of());

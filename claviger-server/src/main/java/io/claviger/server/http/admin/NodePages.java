@@ -1,6 +1,6 @@
 package io.claviger.server.http.admin;
 
-import io.claviger.server.admin.Console;
+import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.http.node.NodeConnector;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Answer;
@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /** The pages about the node that a client has connected to. They need neither a leader nor the engine. */
-record NodePages(Console console, Guard guard) {
+record NodePages(AdminConsoleService console, Guard guard) {
     static final String READY = "/node/ready";
     static final String METRICS = "/node/metrics";
 
@@ -40,7 +40,7 @@ record NodePages(Console console, Guard guard) {
     }
 
     private Answer ready() {
-        return console.nodeUnready()
+        return console.nodeNotReadyReason()
                 .map(reason -> Health.because(Health.NOT_READY, reason))
                 .orElseGet(() -> console.isNodeDiskFull() ? DISK_FULL : Health.READY);
     }

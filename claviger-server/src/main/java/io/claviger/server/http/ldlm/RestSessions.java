@@ -3,7 +3,7 @@ package io.claviger.server.http.ldlm;
 import io.claviger.engine.Event;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.FairShareReserve;
-import io.claviger.server.admin.DeniedException;
+import io.claviger.server.admin.RequestDeniedException;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.ldlm.LdlmReply;
@@ -138,7 +138,7 @@ public final class RestSessions {
     /**
      * Returns the session with the given id; null if it does not exist or has expired.
      *
-     * @throws DeniedException if it belongs to another identity (A2)
+     * @throws RequestDeniedException if it belongs to another identity (A2)
      */
     @Nullable
     RestSession find(Caller caller, String id) {
@@ -147,7 +147,7 @@ public final class RestSessions {
             return null;
         }
         if (!session.ldlm().accepts(caller)) {
-            throw new DeniedException(ldlm.gate().foreignSession(caller));
+            throw new RequestDeniedException(ldlm.gate().foreignSession(caller));
         }
         return session;
     }
@@ -215,7 +215,7 @@ public final class RestSessions {
 
             @Override
             public void denied(Event.Rejected refusal) {
-                response.completeExceptionally(new DeniedException(refusal));
+                response.completeExceptionally(new RequestDeniedException(refusal));
             }
         })));
         return new Asked<>(response, () -> withdrawal.thenAccept(loop::run));
@@ -233,7 +233,7 @@ public final class RestSessions {
                             if (failure == null) {
                                 return form.apply(answer);
                             }
-                            if (failure instanceof DeniedException denied) {
+                            if (failure instanceof RequestDeniedException denied) {
                                 return Answer.denied(denied);
                             }
                             // Withdraw the request first, because the server may be configured to keep the locks of

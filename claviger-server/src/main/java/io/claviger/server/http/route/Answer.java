@@ -1,7 +1,7 @@
 package io.claviger.server.http.route;
 
 import com.google.gson.JsonPrimitive;
-import io.claviger.server.admin.DeniedException;
+import io.claviger.server.admin.RequestDeniedException;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.http.Context;
 import java.nio.charset.StandardCharsets;
@@ -27,8 +27,8 @@ public record Answer(int status, String contentType, String body) {
         return new Answer(status, JSON, body);
     }
 
-    public static Answer denied(DeniedException denied) {
-        return error(denied.refusal().isAtLimit() ? 429 : 403, denied.refusal().denial());
+    public static Answer denied(RequestDeniedException denied) {
+        return error(denied.rejection().isAtLimit() ? 429 : 403, denied.rejection().denial());
     }
 
     /** Sends this answer. */

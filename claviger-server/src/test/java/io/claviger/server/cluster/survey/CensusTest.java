@@ -3,7 +3,7 @@ package io.claviger.server.cluster.survey;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
-import io.claviger.server.admin.ClusterControl.Vitals;
+import io.claviger.server.admin.ClusterControl.NodeVitals;
 import io.claviger.server.cluster.raft.LogGauges;
 import io.claviger.wire.Response;
 import java.util.List;
@@ -37,7 +37,7 @@ class CensusTest {
     private static Seen node(String name, String group, String leader, boolean diskFull, NodeReport.Details details) {
         Card card = new Card(name, name + "-1", "a,b,c", group, false, "");
         NodeReport report =
-                new NodeReport(card, leader, new Vitals(1, 2, diskFull, "0.2.0", "abc"), Optional.of(details));
+                new NodeReport(card, leader, new NodeVitals(1, 2, diskFull, "0.2.0", "abc"), Optional.of(details));
         return seen(name, NodeReport.decode(report.encode()));
     }
 
@@ -241,7 +241,7 @@ class CensusTest {
         NodeReport report = new NodeReport(
                 new Card("c", "c-2", "a,b,c", "", true, ""),
                 "",
-                new Vitals(1, 2, false, "0.2.0", ""),
+                new NodeVitals(1, 2, false, "0.2.0", ""),
                 Optional.empty());
         Seen restored = seen("c", report);
         Census states = of(restored, member("a", "a-1"), member("b", "a-1"));

@@ -26,81 +26,83 @@ import java.util.function.Predicate;
  *
  * <ul>
  *   <li>Requests for the same scan share one <i>pass</i> over the records, if their callers see the same records. A request
- *       also joins a pass that has begun, so its answer can be as old as that pass.
- *   <li>The memory is divided among a few passes. Further ones wait, and an identity leaves one place to the others.
- *   <li>Each pass has a thread, but they take turns at each query. So they use one core, a short scan overtakes a long one,
- *       and the engine has a pause after each step.
+ *       also joins a pass that has begun, so its result can be as old as that pass.
+ *   <li>The memory is divided among a few passes. Further ones wait, and an identity leaves one slot to the others.
+ *   <li>Each pass has a thread, but only one runs at a time, and they switch at each query. So they use one core, a
+ *       short scan overtakes a long one, and the engine has a pause after each step.
  *   <li>A pass ends at its next query when no request waits for it.
  * </ul>
  */
-final class SharedScans {
+final class RecordScanScheduler {
     /** How many requests of one identity may wait. */
     static final int MAX_WAITING = 256;
 
     /** How many passes run at a time, if the memory allows that. */
     static final int MAX_PASSES = 4;
 
-    /** The least memory of a pass. */
+    /** The minimum memory of a pass. */
     static final int PASS_BYTES = 1 << 20;
 
-    /** How often a pass that waits for the engine looks whether it is still needed. */
-    private static final long LOOK_MILLIS = 200;
+    /** How often a pass that waits for the engine checks whether it is still needed. */
+    private static final long POLL_MILLIS = 200;
 
     /** A search among the records. Equal scans share a pass. */
     interface Scan {
-        /** Reads the records, and returns the answer for each number of a page. That function may read them too. */
-        IntFunction<Object> run(RecordScan records);
+        /**
+         * Reads the records, and returns a function from a page number to its result. That function may read them too.
+         */
+        IntFunction<Object> run(RecordScanner records);
     }
 
     /** Runs a function on the engine's thread. */
-    interface Queries {
-        <T> CompletionStage<T> query(Function<LockMachine, T> question);
+    interface EngineQueries {
+        <T> CompletionStage<T> query(Function<LockMachine, T> query);
     }
 
-    private record Request(int page, CompletableFuture<Object> answer) {}
+    private record Request(int page, CompletableFuture<Object> result) {}
 
     private enum Stage {
         WAITING,
         SCANNING,
-        ANSWERING,
+        RESPONDING,
         ENDING
     }
 
     /** Its fields are guarded by the enclosing object. */
-    private static final class Pass {
+    private static final class ScanPass {
         final Caller reader;
         final Scan scan;
         final List<Request> requests = new ArrayList<>();
         Stage stage = Stage.WAITING;
 
-        Pass(Caller reader, Scan scan) {
+        ScanPass(Caller reader, Scan scan) {
             this.reader = reader;
             this.scan = scan;
         }
 
-        /** A pass that answers takes no further pages, or steady requests would keep its result forever. */
+        /** A pass that is responding accepts no further pages, or steady requests would keep its result forever. */
         boolean serves(int page) {
             return switch (stage) {
                 case WAITING, SCANNING -> true;
-                case ANSWERING -> requests.stream().anyMatch(request -> request.page() == page);
+                case RESPONDING -> requests.stream().anyMatch(request -> request.page() == page);
                 case ENDING -> false;
             };
         }
     }
 
-    private final Queries queries;
-    private final int places;
+    private final EngineQueries queries;
+    private final int slots;
     private final long passBytes;
-    private final Semaphore turn = new Semaphore(1, true);
+    private final Semaphore runPermit = new Semaphore(1, true);
 
     /** In the order of their arrival. Guarded by this. */
-    private final List<Pass> passes = new ArrayList<>();
+    private final List<ScanPass> passes = new ArrayList<>();
 
     /** @param maxBytes the memory of all passes together */
-    SharedScans(Queries queries, long maxBytes) {
+    RecordScanScheduler(EngineQueries queries, long maxBytes) {
         this.queries = queries;
-        this.places = (int) Math.max(1, Math.min(MAX_PASSES, maxBytes / PASS_BYTES));
-        this.passBytes = maxBytes / places;
+        this.slots = (int) Math.max(1, Math.min(MAX_PASSES, maxBytes / PASS_BYTES));
+        this.passBytes = maxBytes / slots;
     }
 
     /**
@@ -108,49 +110,51 @@ final class SharedScans {
      *
      * @return fails with a {@link RejectedExecutionException} if too many requests of the identity are waiting
      */
-    synchronized CompletableFuture<Object> ask(Caller caller, Scan scan, int page) {
+    synchronized CompletableFuture<Object> submit(Caller caller, Scan scan, int page) {
         Caller reader = caller.maySeeServer() ? Caller.UNRESTRICTED : caller;
-        passes.forEach(SharedScans::dropEnded);
+        passes.forEach(RecordScanScheduler::dropEnded);
         passes.removeIf(pass -> pass.stage == Stage.WAITING && pass.requests.isEmpty());
-        List<Pass> own =
+        List<ScanPass> own =
                 passes.stream().filter(pass -> pass.reader.isSameAs(reader)).toList();
         if (own.stream().mapToInt(pass -> pass.requests.size()).sum() >= MAX_WAITING) {
             return CompletableFuture.failedFuture(new RejectedExecutionException("too many searches are waiting"));
         }
-        Pass shared = own.stream()
+        ScanPass shared = own.stream()
                 .filter(pass -> pass.scan.equals(scan) && pass.serves(page))
                 .findFirst()
                 .orElse(null);
         if (shared == null) {
-            shared = new Pass(reader, scan);
+            shared = new ScanPass(reader, scan);
             passes.add(shared);
         }
         Request request = new Request(page, new CompletableFuture<>());
         shared.requests.add(request);
         startWaiting();
-        return request.answer();
+        return request.result();
     }
 
-    /** Runs a scan of all records that takes its turns, but needs no place. The caller starts one at a time. */
-    <T> CompletableFuture<T> runBeside(Function<RecordScan, T> scan, Duration timeLimit) {
-        long end = System.nanoTime() + timeLimit.toNanos();
-        RecordScan records = records(Caller.UNRESTRICTED, () -> end - System.nanoTime() > 0);
+    /**
+     * Runs a scan of all records that alternates with the passes, but needs no slot. The caller starts one at a time.
+     */
+    <T> CompletableFuture<T> runWithoutSlot(Function<RecordScanner, T> scan, Duration timeout) {
+        long end = System.nanoTime() + timeout.toNanos();
+        RecordScanner records = records(Caller.UNRESTRICTED, () -> end - System.nanoTime() > 0);
         return CompletableFuture.supplyAsync(() -> scan.apply(records), this::startThread);
     }
 
     private void startWaiting() {
-        for (Pass pass : passes) {
-            int ownPlaces = pass.reader.isNamed() ? Math.max(1, places - 1) : places;
+        for (ScanPass pass : passes) {
+            int ownSlots = pass.reader.isNamed() ? Math.max(1, slots - 1) : slots;
             if (pass.stage == Stage.WAITING
-                    && running(any -> true) < places
-                    && running(other -> other.reader.isSameAs(pass.reader)) < ownPlaces) {
+                    && running(any -> true) < slots
+                    && running(other -> other.reader.isSameAs(pass.reader)) < ownSlots) {
                 pass.stage = Stage.SCANNING;
                 startThread(() -> run(pass));
             }
         }
     }
 
-    private long running(Predicate<Pass> counted) {
+    private long running(Predicate<ScanPass> counted) {
         return passes.stream()
                 .filter(pass -> pass.stage != Stage.WAITING && counted.test(pass))
                 .count();
@@ -159,11 +163,11 @@ final class SharedScans {
     private void startThread(Runnable task) {
         Thread thread = new Thread(
                 () -> {
-                    turn.acquireUninterruptibly();
+                    runPermit.acquireUninterruptibly();
                     try {
                         task.run();
                     } finally {
-                        turn.release();
+                        runPermit.release();
                     }
                 },
                 "claviger-scan");
@@ -171,29 +175,29 @@ final class SharedScans {
         thread.start();
     }
 
-    private void run(Pass pass) {
+    private void run(ScanPass pass) {
         try {
             IntFunction<Object> pages = pass.scan.run(records(pass.reader, () -> isNeeded(pass)));
             for (OptionalInt next = nextPage(pass); next.isPresent(); next = nextPage(pass)) {
                 int page = next.getAsInt();
-                Object answer = pages.apply(page);
+                Object result = pages.apply(page);
                 take(pass, request -> request.page() == page)
-                        .forEach(request -> request.answer().complete(answer));
+                        .forEach(request -> request.result().complete(result));
             }
         } catch (RuntimeException failure) {
-            end(pass).forEach(request -> request.answer().completeExceptionally(failure));
+            end(pass).forEach(request -> request.result().completeExceptionally(failure));
         } finally {
             end(pass);
         }
     }
 
-    private synchronized OptionalInt nextPage(Pass pass) {
-        pass.stage = Stage.ANSWERING;
+    private synchronized OptionalInt nextPage(ScanPass pass) {
+        pass.stage = Stage.RESPONDING;
         dropEnded(pass);
         return pass.requests.stream().mapToInt(Request::page).min();
     }
 
-    private synchronized boolean isNeeded(Pass pass) {
+    private synchronized boolean isNeeded(ScanPass pass) {
         dropEnded(pass);
         if (pass.requests.isEmpty()) {
             pass.stage = Stage.ENDING;
@@ -201,34 +205,34 @@ final class SharedScans {
         return pass.stage != Stage.ENDING;
     }
 
-    private static void dropEnded(Pass pass) {
-        pass.requests.removeIf(request -> request.answer().isDone());
+    private static void dropEnded(ScanPass pass) {
+        pass.requests.removeIf(request -> request.result().isDone());
     }
 
-    private synchronized List<Request> take(Pass pass, Predicate<Request> answered) {
-        List<Request> taken = pass.requests.stream().filter(answered).toList();
-        pass.requests.removeIf(answered);
+    private synchronized List<Request> take(ScanPass pass, Predicate<Request> completed) {
+        List<Request> taken = pass.requests.stream().filter(completed).toList();
+        pass.requests.removeIf(completed);
         return taken;
     }
 
-    /** Frees the place of a pass, and returns the requests that it has not answered. */
-    private synchronized List<Request> end(Pass pass) {
+    /** Frees the slot of a pass, and returns its pending requests. */
+    private synchronized List<Request> end(ScanPass pass) {
         passes.remove(pass);
         startWaiting();
         return take(pass, any -> true);
     }
 
-    private RecordScan records(Caller reader, BooleanSupplier isNeeded) {
-        RecordScan.Engine engine = new RecordScan.Engine() {
+    private RecordScanner records(Caller reader, BooleanSupplier isNeeded) {
+        RecordScanner.BlockingEngine engine = new RecordScanner.BlockingEngine() {
             @Override
-            public <T> T query(Function<LockMachine, T> question) {
-                turn.release();
-                turn.acquireUninterruptibly();
+            public <T> T query(Function<LockMachine, T> query) {
+                runPermit.release();
+                runPermit.acquireUninterruptibly();
                 require(isNeeded);
-                CompletableFuture<T> answer = queries.query(question).toCompletableFuture();
+                CompletableFuture<T> result = queries.query(query).toCompletableFuture();
                 while (true) {
                     try {
-                        return answer.get(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                        return result.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
                     } catch (TimeoutException slow) {
                         require(isNeeded);
                     } catch (ExecutionException failed) {
@@ -240,7 +244,7 @@ final class SharedScans {
                 }
             }
         };
-        return new RecordScan(engine, reader, passBytes);
+        return new RecordScanner(engine, reader, passBytes);
     }
 
     private static void require(BooleanSupplier isNeeded) {

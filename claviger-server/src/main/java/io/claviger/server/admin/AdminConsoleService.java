@@ -11,7 +11,7 @@ import io.claviger.engine.SessionView;
 import io.claviger.internal.SessionIdFormat;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.access.Caller;
-import io.claviger.server.admin.PrometheusPage.State;
+import io.claviger.server.admin.PrometheusExporter.EngineCounts;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.gate.Need;
 import io.claviger.server.sequencer.MachineLoop;
@@ -43,20 +43,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the questions of the console. Each method returns an object of {@link Views}, which becomes the JSON of the
+ * Serves the queries of the web console. Each method returns an object of {@link Views}, which becomes the JSON of the
  * admin API. Thread-safe; never blocks.
  *
- * <p>The engine's thread only copies the facts, in short steps. Other threads search and sort them. Simultaneous
+ * <p>The engine's thread only copies the data, in short steps. Other threads search and sort them. Simultaneous
  * searches share a copy.
  *
- * <p>A search leaves out the names that its caller may not see before it counts or cuts a page (S14). Other questions
- * throw a {@link DeniedException} if the caller lacks a role.
+ * <p>A search leaves out the names that its caller may not see before it counts or cuts a page (S14). Other queries
+ * throw a {@link RequestDeniedException} if the caller lacks a role.
  */
-public final class Console {
+public final class AdminConsoleService {
     /** How many locks, sessions, records or events are on a page. */
-    public static final int PAGE = 50;
+    public static final int PAGE_SIZE = 50;
 
-    private static final Logger log = LoggerFactory.getLogger(Console.class);
+    private static final Logger log = LoggerFactory.getLogger(AdminConsoleService.class);
 
     private static final Comparator<LockSummary> BY_WAITING_TIME =
             Comparator.comparingLong(LockSummary::waitedSeconds).reversed().thenComparing(LockSummary::name);
@@ -78,30 +78,30 @@ public final class Console {
 
     private final Gate gate;
     private final Sequencer sequencer;
-    private final Labels labels;
+    private final SessionLabelFormat labelFormat;
     private final MachineLoop loop;
     private final ServerStatus server;
-    private final SharedCopy<Described> contention;
-    private final SharedCopy<IncrementalLockCopy> allLocks;
-    private final SharedCopy<AllSessions> allSessions;
-    private final SharedScans scans;
-    private final LatestJobs latestJobs = new LatestJobs(Duration.ofSeconds(1));
-    private volatile @Nullable PrometheusPage metrics;
+    private final SharedStateCopy<DescribedContention> contention;
+    private final SharedStateCopy<IncrementalLockCopy> allLocks;
+    private final SharedStateCopy<SessionListing> allSessions;
+    private final RecordScanScheduler scans;
+    private final JobMetricsCache jobMetrics = new JobMetricsCache(Duration.ofSeconds(1));
+    private volatile @Nullable PrometheusExporter metrics;
 
     /** Creates the console of a server. */
-    public Console(Gate gate, MachineLoop loop, ServerStatus server, Labels labels) {
+    public AdminConsoleService(Gate gate, MachineLoop loop, ServerStatus server, SessionLabelFormat labelFormat) {
         this.gate = gate;
         this.sequencer = gate.sequencer();
-        this.labels = labels;
+        this.labelFormat = labelFormat;
         this.loop = loop;
         this.server = server;
-        this.scans = new SharedScans(sequencer::query, server.memory().scans());
-        this.contention = new SharedCopy<>(
-                () -> copy(true).thenComposeAsync(this::contention).thenApply(Described::new));
-        this.allLocks = new SharedCopy<>(() -> copy(false));
-        this.allSessions = new SharedCopy<>(() -> copy(true)
+        this.scans = new RecordScanScheduler(sequencer::query, server.memory().scans());
+        this.contention = new SharedStateCopy<>(
+                () -> copy(true).thenComposeAsync(this::contention).thenApply(DescribedContention::new));
+        this.allLocks = new SharedStateCopy<>(() -> copy(false));
+        this.allSessions = new SharedStateCopy<>(() -> copy(true)
                 .thenCompose(contended ->
-                        copySessions().thenApply(all -> new AllSessions(all.sessions(), contended.waitingSessions()))));
+                        copySessions().thenApply(all -> new SessionListing(all.sessions(), contended.waitingSessions()))));
     }
 
     /** Copies the locks, or those with waiters. */
@@ -115,7 +115,7 @@ public final class Console {
         return sequencer.query(LockMachine::startSessionCopy).thenCompose(copy -> complete(copy, IncrementalSessionCopy::advance));
     }
 
-    /** Makes the steps of a copy. The engine serves its clients between them. */
+    /** Runs the steps of a copy. The engine serves its clients between them. */
     private <C> CompletionStage<C> complete(C copy, Predicate<C> step) {
         return sequencer
                 .query(machine -> step.test(copy))
@@ -138,16 +138,16 @@ public final class Console {
      * Returns the locks with the most waiting time, and the rates of the last minutes.
      *
      * @param ratesAfter only rates after this time, in milliseconds since 1970
-     * @param threads describes the locks
+     * @param executor describes the locks
      */
-    public CompletionStage<Object> overview(Caller caller, long ratesAfter, Executor threads) {
+    public CompletionStage<Object> overview(Caller caller, long ratesAfter, Executor executor) {
         if (!caller.maySeeServer()) {
-            return allLocks.search(all -> visibleOverview(caller, all, threads), threads)
+            return allLocks.search(all -> visibleOverview(caller, all, executor), executor)
                     .thenCompose(Function.identity());
         }
         return contention.search(
                 copy -> {
-                    State state = copy.found.state();
+                    EngineCounts state = copy.found.state();
                     return new Views.Overview(
                             System.currentTimeMillis(),
                             state.locks(),
@@ -158,14 +158,14 @@ public final class Console {
                             copy.locks(),
                             server.history().metrics().rates().after(ratesAfter));
                 },
-                threads);
+                executor);
     }
 
     /** The rates and the sessions belong to all identities together, so they are left out. */
-    private CompletionStage<Object> visibleOverview(Caller caller, IncrementalLockCopy all, Executor threads) {
-        Counts counts = new Counts();
+    private CompletionStage<Object> visibleOverview(Caller caller, IncrementalLockCopy all, Executor executor) {
+        LockCounts counts = new LockCounts();
         Stream<LockSummary> contended = visible(caller, all).peek(counts::add).filter(LockFilter.WAITED::matches);
-        List<LockSummary> worst = first(contended, BY_WAITING_TIME, PAGE);
+        List<LockSummary> worst = first(contended, BY_WAITING_TIME, PAGE_SIZE);
         return contention(worst, counts.waited)
                 .thenApplyAsync(
                         found -> new Views.Overview(
@@ -175,39 +175,39 @@ public final class Console {
                                 counts.waiters,
                                 null,
                                 found.locks(),
-                                found.describe(labels),
+                                found.describe(labelFormat),
                                 List.of()),
-                        threads);
+                        executor);
     }
 
-    private CompletionStage<Contention> contention(IncrementalLockCopy contended) {
-        return contention(first(contended.stream(), BY_WAITING_TIME, PAGE), contended.size());
+    private CompletionStage<LockContentionReport> contention(IncrementalLockCopy contended) {
+        return contention(first(contended.stream(), BY_WAITING_TIME, PAGE_SIZE), contended.size());
     }
 
-    private CompletionStage<Contention> contention(List<LockSummary> worst, int contended) {
-        return sequencer.query(machine -> new Contention(
-                State.of(machine),
+    private CompletionStage<LockContentionReport> contention(List<LockSummary> worst, int contended) {
+        return sequencer.query(machine -> new LockContentionReport(
+                EngineCounts.of(machine),
                 contended,
                 worst.stream()
                         .flatMap(lock -> machine.lock(lock.name(), MAX_HOLDERS, MAX_WAITERS).stream()
                                 // The waiters may have left since the copy.
                                 .filter(view -> view.waiting() > 0)
-                                .map(view -> new Contention.Blocked(view, lock.waitedSeconds())))
+                                .map(view -> new LockContentionReport.ContendedLock(view, lock.waitedSeconds())))
                         .toList()));
     }
 
     /** The locks with waiters. The first search describes them for all others, which follow on the same thread. */
-    private final class Described {
-        final Contention found;
+    private final class DescribedContention {
+        final LockContentionReport found;
         private @Nullable List<Views.Lock> locks;
 
-        Described(Contention found) {
+        DescribedContention(LockContentionReport found) {
             this.found = found;
         }
 
         List<Views.Lock> locks() {
             if (locks == null) {
-                locks = found.describe(labels);
+                locks = found.describe(labelFormat);
             }
             return locks;
         }
@@ -218,19 +218,19 @@ public final class Console {
      *
      * @param text a part of the name or of the first holder's label, in any case
      * @param page the number of the page, from 1
-     * @param threads runs the search
+     * @param executor runs the search
      */
     public CompletionStage<Object> locks(
-            Caller caller, String text, LockFilter filter, LockSort sort, int page, Executor threads) {
-        Predicate<LockSummary> wanted = matches(text, lock -> lock.name() + '\n' + lock.label());
+            Caller caller, String text, LockFilter filter, LockSortOrder sort, int page, Executor executor) {
+        Predicate<LockSummary> requested = matches(text, lock -> lock.name() + '\n' + lock.label());
         return allLocks.search(
                         all -> {
-                            Counts counts = new Counts();
+                            LockCounts counts = new LockCounts();
                             Stream<LockSummary> found = visible(caller, all)
                                     .peek(counts::add)
-                                    .filter(wanted.and(filter::matches))
+                                    .filter(requested.and(filter::matches))
                                     .peek(lock -> counts.matching++);
-                            List<LockSummary> shown = page(first(found, sort.order(), page * PAGE), page);
+                            List<LockSummary> shown = page(first(found, sort.order(), page * PAGE_SIZE), page);
                             return sequencer.<Object>query(machine -> new Views.Locks(
                                     System.currentTimeMillis(),
                                     counts.all,
@@ -242,12 +242,15 @@ public final class Console {
                                             .flatMap(lock -> view(machine, lock, 1, 0))
                                             .toList()));
                         },
-                        threads)
+                        executor)
                 .thenCompose(Function.identity());
     }
 
-    /** The numbers of locks beside a search. They are counted in its pass, because each pass creates all summaries anew. */
-    private static final class Counts {
+    /**
+     * The lock counts that are shown with a search. They are counted in its pass, because each pass creates all
+     * summaries anew.
+     */
+    private static final class LockCounts {
         int all;
         int matching;
         int waiters;
@@ -276,30 +279,30 @@ public final class Console {
                     System.currentTimeMillis(),
                     name,
                     lock.isPresent(),
-                    lock.map(view -> Views.Lock.of(labels, view, 0)).orElse(null),
+                    lock.map(view -> Views.Lock.of(labelFormat, view, 0)).orElse(null),
                     usual.isPresent() ? usual.getAsLong() / 1e3 : null,
                     caller.visible(machine.suspectedCycle(name)).stream()
-                            .map(wait -> Views.Wait.of(labels, wait))
+                            .map(wait -> Views.Wait.of(labelFormat, wait))
                             .toList(),
-                    Views.Happened.all(labels, events),
+                    Views.EventView.all(labelFormat, events),
                     withHistory,
                     Need.UNLOCK.isMet(caller, name));
         });
     }
 
     /**
-     * Takes a lock back from one holder.
+     * Revokes the grant of one holder.
      *
      * @param token the token of the grant
-     * @param administrator who does this, for the history
+     * @param administrator the administrator who revokes it, for the history
      */
     public CompletionStage<Object> unlock(Caller caller, String name, long token, String administrator) {
         require(caller, Need.UNLOCK, name);
         loop.run(() -> server.history().unlocking(name, caller.label(administrator)));
         Command revoke = new Command.Revoke(name, Optional.empty(), token, token, Command.Urgency.WHEN_SAFE);
         return gate.submit(caller, revoke).thenApply(reply -> {
-            if (reply instanceof Event.Rejected refusal && refusal.isNotAllowed()) {
-                throw new DeniedException(refusal);
+            if (reply instanceof Event.Rejected rejection && rejection.isNotAllowed()) {
+                throw new RequestDeniedException(rejection);
             }
             int holders = reply instanceof Event.Revoked revoked ? revoked.count() : 0;
             if (caller.isNamed()) {
@@ -319,13 +322,13 @@ public final class Console {
      * @param text a part of the label, in any case
      * @param onlyWaiting whether to return only sessions that wait for a lock
      * @param page the number of the page, from 1
-     * @param threads runs the search
+     * @param executor runs the search
      */
     public CompletionStage<Object> sessions(
-            Caller caller, String text, boolean onlyWaiting, int page, Executor threads) {
+            Caller caller, String text, boolean onlyWaiting, int page, Executor executor) {
         require(caller, Need.SEE_SERVER, "list the sessions");
         OptionalLong id = SessionIdFormat.parse(text);
-        Predicate<SessionView> wanted =
+        Predicate<SessionView> requested =
                 matches(text, SessionView::label).or(session -> id.equals(OptionalLong.of(session.id())));
         return allSessions
                 .search(
@@ -333,9 +336,9 @@ public final class Console {
                             List<SessionView> found = all.sessions().stream()
                                     .filter(session ->
                                             !onlyWaiting || all.waiting().contains(session.id()))
-                                    .filter(wanted)
+                                    .filter(requested)
                                     .toList();
-                            List<SessionView> shown = page(first(found.stream(), BY_CLAIMS, page * PAGE), page);
+                            List<SessionView> shown = page(first(found.stream(), BY_CLAIMS, page * PAGE_SIZE), page);
                             int total = all.sessions().size();
                             int matching = found.size();
                             int waiting = all.waiting().size();
@@ -346,14 +349,14 @@ public final class Console {
                                     waiting,
                                     shown.stream()
                                             .map(session -> Views.Session.of(
-                                                    labels, session, machine.claims(session.id(), MAX_CLAIMS)))
+                                                    labelFormat, session, machine.claims(session.id(), MAX_CLAIMS)))
                                             .toList()));
                         },
-                        threads)
+                        executor)
                 .thenCompose(Function.identity());
     }
 
-    private record AllSessions(List<SessionView> sessions, Set<Long> waiting) {}
+    private record SessionListing(List<SessionView> sessions, Set<Long> waiting) {}
 
     /**
      * Returns a page of the key-value store, without the values. A caller that stops waiting completes the future.
@@ -361,15 +364,15 @@ public final class Console {
      * @param after the last key of the previous page; empty for the first page
      */
     public CompletableFuture<Object> records(Caller caller, String prefix, String after) {
-        return scans.ask(caller, new RecordPage(prefix, after), 1);
+        return scans.submit(caller, new RecordPageScan(prefix, after), 1);
     }
 
-    private record RecordPage(String prefix, String after) implements SharedScans.Scan {
+    private record RecordPageScan(String prefix, String after) implements RecordScanScheduler.Scan {
         @Override
-        public IntFunction<Object> run(RecordScan records) {
+        public IntFunction<Object> run(RecordScanner records) {
             List<Views.StoredRecord> found = new ArrayList<>();
             boolean complete = records.visit(
-                    prefix, after, record -> found.size() < PAGE && found.add(Views.StoredRecord.of(record)));
+                    prefix, after, record -> found.size() < PAGE_SIZE && found.add(Views.StoredRecord.of(record)));
             int total = records.count();
             return page -> new Views.Records(System.currentTimeMillis(), total, found, !complete);
         }
@@ -382,12 +385,12 @@ public final class Console {
      * @param after the last name of the previous page; empty for the first page
      */
     public CompletableFuture<Object> jobs(Caller caller, String prefix, String after) {
-        return scans.ask(caller, new JobSearch.Scan(prefix, after), 1);
+        return scans.submit(caller, new JobPageSearch.Scan(prefix, after), 1);
     }
 
     /** Returns the states of the jobs that a caller may see. */
-    public JobStates jobStates(Caller caller) {
-        return new JobStates(scans, caller);
+    public JobStatusQueries jobStates(Caller caller) {
+        return new JobStatusQueries(scans, caller);
     }
 
     /**
@@ -401,31 +404,31 @@ public final class Console {
         if (!lock.isEmpty()) {
             require(caller, Need.READ_HISTORY, lock);
         }
-        Predicate<HistoryEvent> wanted =
+        Predicate<HistoryEvent> requested =
                 matches(text, event -> event.lock() + '\n' + event.client() + '\n' + event.detail());
         List<HistoryEvent> found = server.history()
                 .newest(
                         lock,
-                        wanted.and(caller::maySee).and(event -> !onlyProblems || event.isProblem()),
+                        requested.and(caller::maySee).and(event -> !onlyProblems || event.isProblem()),
                         before,
-                        PAGE + 1);
+                        PAGE_SIZE + 1);
         return new Views.Events(
-                System.currentTimeMillis(), Views.Happened.all(labels, page(found, 1)), found.size() > PAGE);
+                System.currentTimeMillis(), Views.EventView.all(labelFormat, page(found, 1)), found.size() > PAGE_SIZE);
     }
 
     /**
-     * Returns facts about the server itself, and about the nodes of its cluster.
+     * Returns the status of the server itself, and of the nodes of its cluster.
      *
      * @param ratesAfter only rates after this time, in milliseconds since 1970
-     * @param threads describes the server
+     * @param executor describes the server
      */
-    public CompletionStage<Object> server(Caller caller, long ratesAfter, Executor threads) {
+    public CompletionStage<Object> server(Caller caller, long ratesAfter, Executor executor) {
         require(caller, Need.SEE_SERVER, "read the status of the server");
         if (server.cluster().nodes().isEmpty()) {
             return CompletableFuture.completedFuture(server(ratesAfter));
         }
-        // The query fails if this node has lost its majority, and does not know it yet.
-        return shortages().thenCombineAsync(server.cluster().refresh(), (full, asked) -> server(ratesAfter), threads);
+        // The query fails if this node has lost its quorum, and does not know it yet.
+        return shortages().thenCombineAsync(server.cluster().refresh(), (full, refreshed) -> server(ratesAfter), executor);
     }
 
     /** Returns the nodes of the cluster with their states, as {@code claviger cluster status} shows them to the caller. */
@@ -434,8 +437,8 @@ public final class Console {
     }
 
     private Object server(long ratesAfter) {
-        List<ClusterControl.Node> nodes = server.cluster().nodes();
-        long newest = nodes.stream().mapToLong(ClusterControl.Node::entry).max().orElse(0);
+        List<ClusterControl.NodeStatus> nodes = server.cluster().nodes();
+        long newest = nodes.stream().mapToLong(ClusterControl.NodeStatus::entry).max().orElse(0);
         Runtime runtime = Runtime.getRuntime();
         return new Views.Server(
                 System.currentTimeMillis(),
@@ -453,8 +456,8 @@ public final class Console {
                 nodes.stream()
                         .map(node -> Views.Node.of(node, newest, server.cluster()))
                         .toList(),
-                server.cluster().spare(),
-                Views.Happened.all(labels, server.history().newest("", Console::isAboutServers, 0, MAX_STARTS)),
+                server.cluster().spareNodes(),
+                Views.EventView.all(labelFormat, server.history().newest("", AdminConsoleService::isAboutServers, 0, MAX_STARTS)),
                 server.history().metrics().rates().after(ratesAfter));
     }
 
@@ -465,16 +468,16 @@ public final class Console {
     /**
      * Returns the metrics as text for Prometheus.
      *
-     * @param threads writes the text
+     * @param executor writes the text
      */
-    public CompletionStage<String> metrics(Caller caller, String contentType, Executor threads) {
+    public CompletionStage<String> metrics(Caller caller, String contentType, Executor executor) {
         require(caller, Need.SEE_SERVER, "read the metrics");
         CompletionStage<?> jobs =
-                latestJobs.refresh(() -> scans.runBeside(LatestJobs.Figures::read, LatestJobs.MAX_AGE));
+                jobMetrics.refresh(() -> scans.runWithoutSlot(JobMetricsCache.JobStats::read, JobMetricsCache.MAX_AGE));
         return sequencer
-                .query(State::of)
-                .thenCombineAsync(shortages(), (state, full) -> prometheus().update(state, full), threads)
-                .thenCombineAsync(jobs, (page, scanned) -> page.text(latestJobs.get(), contentType), threads);
+                .query(EngineCounts::of)
+                .thenCombineAsync(shortages(), (state, full) -> prometheus().update(state, full), executor)
+                .thenCombineAsync(jobs, (page, scanned) -> page.text(jobMetrics.get(), contentType), executor);
     }
 
     /** Returns the metrics of this node alone. Needs no leader. */
@@ -484,22 +487,22 @@ public final class Console {
     }
 
     /** Returns why this node is not ready; empty if it is. Needs no leader. */
-    public Optional<String> nodeUnready() {
-        return server.cluster().unready();
+    public Optional<String> nodeNotReadyReason() {
+        return server.cluster().notReadyReason();
     }
 
     /** Returns whether the disk of this node is full. Needs no leader. */
     public boolean isNodeDiskFull() {
-        return server.cluster().ownFigures().map(node -> node.diskFull()).orElseGet(server.diskFull()::getAsBoolean);
+        return server.cluster().localStats().map(node -> node.diskFull()).orElseGet(server.diskFull()::getAsBoolean);
     }
 
-    private synchronized PrometheusPage prometheus() {
-        PrometheusPage known = metrics;
-        if (known == null) {
-            known = new PrometheusPage(server);
-            metrics = known;
+    private synchronized PrometheusExporter prometheus() {
+        PrometheusExporter exporter = metrics;
+        if (exporter == null) {
+            exporter = new PrometheusExporter(server);
+            metrics = exporter;
         }
-        return known;
+        return exporter;
     }
 
     /** Returns the resources that are full. Writes nothing, so it completes while the disk is full or slow. */
@@ -512,9 +515,9 @@ public final class Console {
         return gate.confirmChange();
     }
 
-    private void require(Caller caller, Need need, String name) {
-        if (!need.isMet(caller, name)) {
-            throw new DeniedException(gate.notAllowed(caller, need, name));
+    private void require(Caller caller, Need operation, String name) {
+        if (!operation.isMet(caller, name)) {
+            throw new RequestDeniedException(gate.notAllowed(caller, operation, name));
         }
     }
 
@@ -526,14 +529,14 @@ public final class Console {
 
     private Stream<Views.Lock> view(LockMachine machine, LockSummary lock, int maxHolders, int maxWaiters) {
         return machine.lock(lock.name(), maxHolders, maxWaiters).stream()
-                .map(view -> Views.Lock.of(labels, view, lock.waitedSeconds()));
+                .map(view -> Views.Lock.of(labelFormat, view, lock.waitedSeconds()));
     }
 
-    private static <T> Predicate<T> matches(String text, Function<T, String> facts) {
-        String wanted = text.toLowerCase(Locale.ROOT);
-        return wanted.isEmpty()
+    private static <T> Predicate<T> matches(String text, Function<T, String> searchedText) {
+        String requested = text.toLowerCase(Locale.ROOT);
+        return requested.isEmpty()
                 ? all -> true
-                : each -> facts.apply(each).toLowerCase(Locale.ROOT).contains(wanted);
+                : each -> searchedText.apply(each).toLowerCase(Locale.ROOT).contains(requested);
     }
 
     /** Returns the first elements in an order. Sorts only these, because there may be very many. */
@@ -553,8 +556,8 @@ public final class Console {
     }
 
     private static <T> List<T> page(List<T> sorted, int page) {
-        int from = Math.min(sorted.size(), (page - 1) * PAGE);
+        int from = Math.min(sorted.size(), (page - 1) * PAGE_SIZE);
         // A copy, because a view would keep all earlier pages.
-        return List.copyOf(sorted.subList(from, Math.min(sorted.size(), from + PAGE)));
+        return List.copyOf(sorted.subList(from, Math.min(sorted.size(), from + PAGE_SIZE)));
     }
 }

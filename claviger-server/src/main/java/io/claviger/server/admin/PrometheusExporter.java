@@ -27,22 +27,22 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The metrics of a server as text for Prometheus. It names the periodic jobs that {@link JobGaugeSelector} selects and no other
- * locks, so its length is limited. Thread-safe.
+ * Exports the metrics of a server as text for Prometheus. It names the periodic jobs that {@link JobGaugeSelector}
+ * selects and no other locks, so its length is limited. Thread-safe.
  */
-public final class PrometheusPage {
+public final class PrometheusExporter {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final ClusterControl cluster;
     private final MultiGauge differing;
-    private volatile State state = new State(0, 0, 0, 0, 0);
+    private volatile EngineCounts state = new EngineCounts(0, 0, 0, 0, 0);
     private volatile List<Shortage> full = List.of();
-    private volatile Optional<LatestJobs.Figures> jobs = Optional.empty();
+    private volatile Optional<JobMetricsCache.JobStats> jobs = Optional.empty();
 
     /** The gauges of the engine at one moment. */
-    public record State(int locks, int holders, int waiters, int sessions, int records) {
+    public record EngineCounts(int locks, int holders, int waiters, int sessions, int records) {
         /** Reads the state of an engine. */
-        public static State of(LockMachine machine) {
-            return new State(
+        public static EngineCounts of(LockMachine machine) {
+            return new EngineCounts(
                     machine.lockCount(),
                     machine.claimCount() - machine.waiterCount(),
                     machine.waiterCount(),
@@ -51,16 +51,16 @@ public final class PrometheusPage {
         }
     }
 
-    /** Creates the page of a server. Loads the libraries for it, which takes some time. */
-    public PrometheusPage(ServerStatus server) {
+    /** Creates the exporter of a server. Loads the libraries for it, which takes some time. */
+    public PrometheusExporter(ServerStatus server) {
         LockMeters.register(server.history().metrics(), registry);
-        gauge("claviger.locks", "Locks in use", State::locks);
-        gauge("claviger.lock.holders", "Grants that are held", State::holders);
-        gauge("claviger.lock.waiters", "Requests that wait for a lock", State::waiters);
-        gauge("claviger.sessions", "Sessions of clients", State::sessions);
-        gauge("claviger.records", "Records of the key-value store", State::records);
+        gauge("claviger.locks", "Locks in use", EngineCounts::locks);
+        gauge("claviger.lock.holders", "Grants that are held", EngineCounts::holders);
+        gauge("claviger.lock.waiters", "Requests that wait for a lock", EngineCounts::waiters);
+        gauge("claviger.sessions", "Sessions of clients", EngineCounts::sessions);
+        gauge("claviger.records", "Records of the key-value store", EngineCounts::records);
         for (Shortage resource : Shortage.values()) {
-            Gauge.builder("claviger.full", this, page -> page.full.contains(resource) ? 1 : 0)
+            Gauge.builder("claviger.full", this, exporter -> exporter.full.contains(resource) ? 1 : 0)
                     .description("1 while new requests are refused because the resource is full")
                     .tag("resource", resource.word())
                     .register(registry);
@@ -90,7 +90,7 @@ public final class PrometheusPage {
                         .count())
                 .description("Nodes that do not confirm changes, or do not serve clients")
                 .register(registry);
-        Gauge.builder("claviger.cluster.nodes.spare", cluster, ClusterControl::spare)
+        Gauge.builder("claviger.cluster.nodes.spare", cluster, ClusterControl::spareNodes)
                 .description("Healthy nodes that may stop; negative if they are no majority")
                 .register(registry);
         for (Front front : server.fronts()) {
@@ -105,7 +105,7 @@ public final class PrometheusPage {
                 .tag("durability", server.durability())
                 .register(registry);
         new JvmMemoryMetrics().bindTo(registry);
-        // It observes the collector for as long as the server runs.
+        // It observes the garbage collector for as long as the server runs.
         @SuppressWarnings("resource")
         JvmGcMetrics collector = new JvmGcMetrics();
         collector.bindTo(registry);
@@ -115,14 +115,14 @@ public final class PrometheusPage {
         new UptimeMetrics().bindTo(registry);
     }
 
-    PrometheusPage update(State now, List<Shortage> fullNow) {
+    PrometheusExporter update(EngineCounts now, List<Shortage> fullNow) {
         full = fullNow;
         state = now;
         return this;
     }
 
     /** Returns the page in the format with this content type. The jobs are empty if their state is unknown. */
-    synchronized String text(Optional<LatestJobs.Figures> jobsNow, String contentType) {
+    synchronized String text(Optional<JobMetricsCache.JobStats> jobsNow, String contentType) {
         jobs = jobsNow;
         listNodes();
         return registry.scrape(contentType);
@@ -143,31 +143,31 @@ public final class PrometheusPage {
     /** Gives each member a series. Without a cluster, there is one series with an empty name. */
     private void listNodes() {
         List<String> names = cluster.nodes().stream()
-                .map(ClusterControl.Node::name)
+                .map(ClusterControl.NodeStatus::name)
                 .distinct()
                 .toList();
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
         for (String name : names.isEmpty() ? List.of("") : names) {
             rows.add(MultiGauge.Row.of(
-                    Tags.of("node", name), cluster, nodes -> nodes.differing().contains(name) ? 1 : 0));
+                    Tags.of("node", name), cluster, nodes -> nodes.differingNodes().contains(name) ? 1 : 0));
         }
         differing.register(rows);
     }
 
-    private static long count(ClusterControl cluster, boolean answering) {
+    private static long count(ClusterControl cluster, boolean responsive) {
         return cluster.nodes().stream()
-                .filter(node -> node.answers() == answering)
+                .filter(node -> node.responsive() == responsive)
                 .count();
     }
 
-    private void scanned(String name, String description, ToDoubleFunction<LatestJobs.Figures> value) {
-        Gauge.builder(name, this, page -> page.jobs.map(value::applyAsDouble).orElse(Double.NaN))
+    private void scanned(String name, String description, ToDoubleFunction<JobMetricsCache.JobStats> value) {
+        Gauge.builder(name, this, exporter -> exporter.jobs.map(value::applyAsDouble).orElse(Double.NaN))
                 .description(description)
                 .register(registry);
     }
 
-    private void gauge(String name, String description, ToDoubleFunction<State> value) {
-        Gauge.builder(name, this, page -> value.applyAsDouble(page.state))
+    private void gauge(String name, String description, ToDoubleFunction<EngineCounts> value) {
+        Gauge.builder(name, this, exporter -> value.applyAsDouble(exporter.state))
                 .description(description)
                 .register(registry);
     }

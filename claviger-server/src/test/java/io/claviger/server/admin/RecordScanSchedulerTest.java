@@ -26,9 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how scans share their work and their memory. There are two places. */
-class SharedScansTest {
+class RecordScanSchedulerTest {
     private final LockMachine machine = new LockMachine(1, 1);
-    private final SharedScans scans = new SharedScans(this::query, 2L * SharedScans.PASS_BYTES);
+    private final RecordScanScheduler scans = new RecordScanScheduler(this::query, 2L * RecordScanScheduler.PASS_BYTES);
     private final List<String> readers = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Void> lastRecord = new CompletableFuture<>();
     private ReloadingAccessFile access;
@@ -54,9 +54,9 @@ class SharedScansTest {
     }
 
     /** Goes on until the future completes. Its pages are their numbers. */
-    private record Until(CompletableFuture<?> end, List<String> readers, String name) implements SharedScans.Scan {
+    private record Until(CompletableFuture<?> end, List<String> readers, String name) implements RecordScanScheduler.Scan {
         @Override
-        public IntFunction<Object> run(RecordScan records) {
+        public IntFunction<Object> run(RecordScanner records) {
             readers.add(records.caller().name() + name);
             while (!end.isDone()) {
                 records.engine().query(LockMachine::recordCount);
@@ -65,20 +65,20 @@ class SharedScansTest {
         }
     }
 
-    private SharedScans.Scan slow(String name) {
+    private RecordScanScheduler.Scan slow(String name) {
         return new Until(lastRecord, readers, name);
     }
 
-    private SharedScans.Scan quick(String name) {
+    private RecordScanScheduler.Scan quick(String name) {
         return new Until(CompletableFuture.completedFuture(null), readers, name);
     }
 
     @Test
     void O27_requestsForAnyPageShareAPass_ifTheirCallersSeeTheSame() {
         List<CompletableFuture<Object>> pages = IntStream.rangeClosed(1, 16)
-                .mapToObj(page -> scans.ask(page % 2 == 0 ? caller("monitor") : Caller.UNRESTRICTED, slow("/"), page))
+                .mapToObj(page -> scans.submit(page % 2 == 0 ? caller("monitor") : Caller.UNRESTRICTED, slow("/"), page))
                 .toList();
-        CompletableFuture<Object> ofTeam = scans.ask(caller("alpha"), slow("/"), 1);
+        CompletableFuture<Object> ofTeam = scans.submit(caller("alpha"), slow("/"), 1);
         lastRecord.complete(null);
         assertThat(pages)
                 .map(CompletableFuture::join)
@@ -89,18 +89,18 @@ class SharedScansTest {
 
     @Test
     void O27_aLaterRequestGetsANewPass() {
-        SharedScans.Scan scan = quick("/");
-        scans.ask(Caller.UNRESTRICTED, scan, 1).join();
-        scans.ask(Caller.UNRESTRICTED, scan, 1).join();
+        RecordScanScheduler.Scan scan = quick("/");
+        scans.submit(Caller.UNRESTRICTED, scan, 1).join();
+        scans.submit(Caller.UNRESTRICTED, scan, 1).join();
         assertThat(readers).hasSize(2);
     }
 
     @Test
     void O27_aPassEndsWhenNobodyWaits_andOneThatNobodyAwaitsNeverBegins() {
-        CompletableFuture<Object> first = scans.ask(caller("alpha"), slow(" first"), 1);
-        CompletableFuture<Object> second = scans.ask(caller("alpha"), slow(" second"), 1);
+        CompletableFuture<Object> first = scans.submit(caller("alpha"), slow(" first"), 1);
+        CompletableFuture<Object> second = scans.submit(caller("alpha"), slow(" second"), 1);
         second.completeExceptionally(new TimeoutException());
-        CompletableFuture<Object> third = scans.ask(caller("alpha"), quick(" third"), 3);
+        CompletableFuture<Object> third = scans.submit(caller("alpha"), quick(" third"), 3);
         assertThat(third).isNotDone();
         first.completeExceptionally(new TimeoutException());
         assertThat(third.join()).isEqualTo(3);
@@ -109,13 +109,13 @@ class SharedScansTest {
 
     @Test
     void O27_anIdentityWithManySearchesLeavesRoomForOthers_andForTheMetrics() {
-        for (int search = 0; search < SharedScans.MAX_WAITING; search++) {
-            assertThat(scans.ask(caller("alpha"), slow(" " + search), 1)).isNotDone();
+        for (int search = 0; search < RecordScanScheduler.MAX_WAITING; search++) {
+            assertThat(scans.submit(caller("alpha"), slow(" " + search), 1)).isNotDone();
         }
-        assertThatThrownBy(scans.ask(caller("alpha"), quick(""), 1)::join)
+        assertThatThrownBy(scans.submit(caller("alpha"), quick(""), 1)::join)
                 .hasCauseInstanceOf(RejectedExecutionException.class);
-        assertThat(scans.ask(caller("beta"), quick(""), 2).join()).isEqualTo(2);
-        assertThat(scans.runBeside(RecordScan::count, Duration.ofHours(1)).join())
+        assertThat(scans.submit(caller("beta"), quick(""), 2).join()).isEqualTo(2);
+        assertThat(scans.runWithoutSlot(RecordScanner::count, Duration.ofHours(1)).join())
                 .isZero();
         assertThat(readers).containsOnlyOnce("beta").isSubsetOf("alpha 0", "beta");
     }
@@ -123,15 +123,15 @@ class SharedScansTest {
     @Test
     void O27_aFailedScanFailsItsRequests_andFreesItsPlace() {
         for (int i = 0; i < 3; i++) {
-            CompletableFuture<Object> answer = scans.ask(
+            CompletableFuture<Object> response = scans.submit(
                     Caller.UNRESTRICTED,
                     records -> {
                         throw new IllegalStateException("broken");
                     },
                     1);
-            assertThatThrownBy(answer::join).hasMessageContaining("broken");
+            assertThatThrownBy(response::join).hasMessageContaining("broken");
         }
-        assertThatThrownBy(scans.runBeside(RecordScan::count, Duration.ZERO)::join)
+        assertThatThrownBy(scans.runWithoutSlot(RecordScanner::count, Duration.ZERO)::join)
                 .hasCauseInstanceOf(CancellationException.class);
     }
 }

@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * One search for a page of run-once jobs, each with its last runs. It keeps no more than the page, and reads little more.
  *
- * <p>The keys of the records are nearly in the order of the jobs' names. The exception is a name that begins another one: the runs of
- * {@code a} follow those of {@code a-1}, and lie among those of {@code a/b}.
+ * <p>The keys of the records are nearly in the order of the jobs' names. The exception is a name that is a prefix of
+ * another one: the runs of {@code a} follow those of {@code a-1}, and lie among those of {@code a/b}.
  */
-final class JobSearch {
+final class JobPageSearch {
     /** How many runs of each job are shown. */
-    static final int RUNS = 5;
+    static final int RUNS_PER_JOB = 5;
 
     /** A search ends after this many visible records, so that a job with very many keys cannot make it slow. */
     static final int MAX_RECORDS = 100_000;
 
-    private static final Comparator<Found> NEWEST_FIRST = Comparator.<Found>comparingLong(
+    private static final Comparator<FoundRun> NEWEST_FIRST = Comparator.<FoundRun>comparingLong(
                     found -> found.run().startedMillis())
             .thenComparing(found -> found.run().key())
             .reversed();
@@ -66,13 +66,13 @@ final class JobSearch {
         }
     }
 
-    /** A run, with what it takes to tell whether it is abandoned. */
-    private record Found(Run run, boolean running, long token, long version) {}
+    /** A run, with the data that shows whether it is abandoned. */
+    private record FoundRun(Run run, boolean running, long token, long version) {}
 
-    private final RecordScan records;
+    private final RecordScanner records;
     private final String prefix;
     private final String afterName;
-    private final NavigableMap<String, List<Found>> jobs = new TreeMap<>();
+    private final NavigableMap<String, List<FoundRun>> jobs = new TreeMap<>();
     private int read;
     private String lastKey = "";
 
@@ -82,15 +82,15 @@ final class JobSearch {
      * @param prefix the start of the jobs' names
      * @param afterName the last name of the previous page; empty for the first page
      */
-    record Scan(String prefix, String afterName) implements SharedScans.Scan {
+    record Scan(String prefix, String afterName) implements RecordScanScheduler.Scan {
         @Override
-        public IntFunction<Object> run(RecordScan records) {
-            Jobs found = new JobSearch(records, prefix, afterName).run();
+        public IntFunction<Object> run(RecordScanner records) {
+            Jobs found = new JobPageSearch(records, prefix, afterName).run();
             return page -> found;
         }
     }
 
-    private JobSearch(RecordScan records, String prefix, String afterName) {
+    private JobPageSearch(RecordScanner records, String prefix, String afterName) {
         this.records = records;
         this.prefix = prefix;
         this.afterName = afterName;
@@ -100,10 +100,10 @@ final class JobSearch {
         String start = JobAndPoolNames.ONCE_PREFIX + inBothOrders(afterName);
         boolean isAtEnd = records.visit(JobAndPoolNames.ONCE_PREFIX + prefix, start, record -> {
             lastKey = record.key();
-            return visit(record) && !isBehindPage();
+            return visit(record) && !isPastPage();
         });
         if (!isAtEnd && read <= MAX_RECORDS) {
-            visitJobsThatBegin(jobs.lastKey());
+            visitJobsThatArePrefixOf(jobs.lastKey());
         }
         return records.engine().query(machine -> page(machine, read <= MAX_RECORDS));
     }
@@ -114,9 +114,12 @@ final class JobSearch {
                 name.chars().takeWhile(c -> c < Character.MIN_SURROGATE).count());
     }
 
-    /** Returns whether the further records can belong to the page only if the name of their job begins the last one. */
-    private boolean isBehindPage() {
-        if (jobs.size() <= Console.PAGE) {
+    /**
+     * Returns whether the further records can belong to the page only if the name of their job is a prefix of the last
+     * name.
+     */
+    private boolean isPastPage() {
+        if (jobs.size() <= AdminConsoleService.PAGE_SIZE) {
             return false;
         }
         String last = inBothOrders(jobs.lastKey());
@@ -124,7 +127,7 @@ final class JobSearch {
         return lastKey.compareTo(bound) > 0 && (last.equals(jobs.lastKey()) || !lastKey.startsWith(bound));
     }
 
-    private void visitJobsThatBegin(String longer) {
+    private void visitJobsThatArePrefixOf(String longer) {
         for (int end = Math.max(1, prefix.length()); end < longer.length(); end++) {
             String name = longer.substring(0, end);
             if (longer.charAt(end) <= '/' && name.compareTo(afterName) > 0) {
@@ -145,17 +148,17 @@ final class JobSearch {
     }
 
     private void add(RecordView record) {
-        Entry entry = RecordScan.entry(record);
+        Entry entry = RecordScanner.entry(record);
         JobRun.of(entry)
                 .filter(run -> run.name().startsWith(prefix) && run.name().compareTo(afterName) > 0)
                 .ifPresent(run -> {
-                    List<Found> runs = jobs.computeIfAbsent(run.name(), name -> new ArrayList<>());
-                    runs.add(new Found(Run.of(run), run.state() == JobRun.State.RUNNING, run.token(), entry.version()));
+                    List<FoundRun> runs = jobs.computeIfAbsent(run.name(), name -> new ArrayList<>());
+                    runs.add(new FoundRun(Run.of(run), run.state() == JobRun.State.RUNNING, run.token(), entry.version()));
                     runs.sort(NEWEST_FIRST);
-                    if (runs.size() > RUNS) {
-                        runs.remove(RUNS);
+                    if (runs.size() > RUNS_PER_JOB) {
+                        runs.remove(RUNS_PER_JOB);
                     }
-                    if (jobs.size() > Console.PAGE + 1) {
+                    if (jobs.size() > AdminConsoleService.PAGE_SIZE + 1) {
                         jobs.pollLastEntry();
                     }
                 });
@@ -163,7 +166,7 @@ final class JobSearch {
 
     private Jobs page(LockMachine machine, boolean complete) {
         List<Job> shown = jobs.entrySet().stream()
-                .limit(Console.PAGE)
+                .limit(AdminConsoleService.PAGE_SIZE)
                 .map(job -> new Job(
                         job.getKey(),
                         job.getValue().stream()
@@ -172,15 +175,15 @@ final class JobSearch {
                                         : found.run())
                                 .toList()))
                 .toList();
-        return new Jobs(System.currentTimeMillis(), shown, jobs.size() > Console.PAGE, complete);
+        return new Jobs(System.currentTimeMillis(), shown, jobs.size() > AdminConsoleService.PAGE_SIZE, complete);
     }
 
     /** The attempt may have reported its end and released the lock since its record was read. */
-    private static boolean isAbandoned(LockMachine machine, String name, Found found) {
+    private static boolean isAbandoned(LockMachine machine, String name, FoundRun found) {
         return found.running()
-                && !JobScan.holds(machine, name, found.token())
+                && !JobStatusScanner.holds(machine, name, found.token())
                 && machine
-                        .records(JobAndPoolNames.onceRecord(name, found.run().key()), "", 1, RecordScan.STEP_BYTES)
+                        .records(JobAndPoolNames.onceRecord(name, found.run().key()), "", 1, RecordScanner.STEP_BYTES)
                         .stream()
                         .anyMatch(record -> record.version() == found.version());
     }

@@ -16,8 +16,10 @@ import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
 /** One search for the last 30 runs of a job, including those that were due and have no record. */
-final class RecentRuns {
-    /** Schedules whose gaps are equal. Of any other, the server knows only the first missed time after a run. */
+final class RecentJobRuns {
+    /**
+     * Schedules with equal intervals. For any other schedule, the server knows only the first missed time after a run.
+     */
     private static final Pattern REGULAR =
             Pattern.compile("hour|day|week|(\\*(/\\d+)?|\\d+)( \\*){4}|\\d+ \\d+ \\* \\* [*\\d]");
 
@@ -26,14 +28,14 @@ final class RecentRuns {
     private final NavigableSet<JobRunRecord> last = new TreeSet<>(JobRunRecord.order(now));
     private int visited;
 
-    RecentRuns(String name) {
+    RecentJobRuns(String name) {
         this.name = name;
     }
 
-    /** Takes a record. Those that are no runs of the job are ignored. */
+    /** Adds a record. Records that are not runs of the job are ignored. */
     void add(RecordView record) {
-        if (++visited <= JobSearch.MAX_RECORDS) {
-            JobRunRecord.of(RecordScan.entry(record))
+        if (++visited <= JobPageSearch.MAX_RECORDS) {
+            JobRunRecord.of(RecordScanner.entry(record))
                     .filter(read -> read.run().name().equals(name))
                     .ifPresent(last::add);
         }
@@ -43,11 +45,11 @@ final class RecentRuns {
     }
 
     /** Returns the runs, the newest first. Blocks. */
-    List<JobSearch.Run> of(JobStatus job, RecordScan.Engine engine) {
+    List<JobPageSearch.Run> of(JobStatus job, RecordScanner.BlockingEngine engine) {
         if (last.isEmpty() && job.hasRun()) {
             last.add(new JobRunRecord(job.lastRun(), job.occurrence(), 0, Optional.empty(), true));
         }
-        List<JobSearch.Run> runs = new ArrayList<>();
+        List<JobPageSearch.Run> runs = new ArrayList<>();
         job.occurrence()
                 .filter(own -> job.state() == JobStatus.State.OVERDUE && !now.isBefore(own.due()))
                 .ifPresent(own -> runs.addAll(missed(own, Duration.between(own.due(), now))));
@@ -58,23 +60,23 @@ final class RecentRuns {
                 runs.addAll(missedBetween(own.get(), later.get()));
             }
             JobRun run = record.run();
-            runs.add(JobSearch.Run.of(isAbandoned(run, job, engine) ? run.abandoned() : run));
+            runs.add(JobPageSearch.Run.of(isAbandoned(run, job, engine) ? run.abandoned() : run));
             later = own.isPresent() ? own : later;
         }
         return runs.stream().limit(Occurrence.KEPT_RUNS).toList();
     }
 
-    private static boolean isAbandoned(JobRun run, JobStatus job, RecordScan.Engine engine) {
+    private static boolean isAbandoned(JobRun run, JobStatus job, RecordScanner.BlockingEngine engine) {
         return run.state() == JobRun.State.RUNNING
                 && !run.equals(job.lastRun())
-                && !engine.query(machine -> JobScan.holds(machine, run.name(), run.token()));
+                && !engine.query(machine -> JobStatusScanner.holds(machine, run.name(), run.token()));
     }
 
-    private List<JobSearch.Run> missedBetween(Occurrence earlier, Occurrence later) {
+    private List<JobPageSearch.Run> missedBetween(Occurrence earlier, Occurrence later) {
         if (!earlier.schedule().equals(later.schedule()) || later.start().isBefore(earlier.due())) {
             return List.of();
         }
-        // Half a gap keeps daylight saving from adding a run.
+        // Subtracting half an interval keeps daylight saving time from adding a run.
         return missed(
                 earlier,
                 Duration.between(earlier.next(), later.start())
@@ -82,7 +84,7 @@ final class RecentRuns {
     }
 
     /** Returns the time that follows an occurrence, and the further ones within a span after it, the newest first. */
-    private List<JobSearch.Run> missed(Occurrence after, Duration span) {
+    private List<JobPageSearch.Run> missed(Occurrence after, Duration span) {
         Duration gap = gap(after);
         boolean isRegular = gap.toSeconds() > 0
                 && REGULAR.matcher(after.schedule()).matches()
@@ -92,7 +94,7 @@ final class RecentRuns {
         return LongStream.iterate(isRegular ? Math.max(0, span.dividedBy(gap)) : 0, gaps -> gaps >= 0, gaps -> gaps - 1)
                 .limit(Occurrence.KEPT_RUNS)
                 .mapToObj(gaps -> after.next().plus(gap.multipliedBy(gaps)))
-                .map(time -> new JobSearch.Run("", "missed", "", 0, time.toEpochMilli(), null, null))
+                .map(time -> new JobPageSearch.Run("", "missed", "", 0, time.toEpochMilli(), null, null))
                 .toList();
     }
 

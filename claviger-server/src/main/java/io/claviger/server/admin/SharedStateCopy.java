@@ -14,15 +14,15 @@ import java.util.function.Supplier;
  * that arrive while a copy is in use wait, and share the next one. So each search sees a copy that was made after its
  * arrival. Thread-safe; never blocks.
  */
-final class SharedCopy<T> {
+final class SharedStateCopy<T> {
     /** How many searches may wait for the next copy. */
     static final int MAX_WAITING = 256;
 
     private final Supplier<CompletionStage<T>> copier;
-    private List<Search<T, ?>> waiting = new ArrayList<>();
+    private List<PendingSearch<T, ?>> waiting = new ArrayList<>();
     private boolean inUse;
 
-    private record Search<T, R>(Function<T, R> function, Executor threads, CompletableFuture<R> result) {
+    private record PendingSearch<T, R>(Function<T, R> function, Executor executor, CompletableFuture<R> result) {
         void run(T copy) {
             try {
                 result.complete(function.apply(copy));
@@ -32,7 +32,7 @@ final class SharedCopy<T> {
         }
     }
 
-    SharedCopy(Supplier<CompletionStage<T>> copier) {
+    SharedStateCopy(Supplier<CompletionStage<T>> copier) {
         this.copier = copier;
     }
 
@@ -40,11 +40,11 @@ final class SharedCopy<T> {
      * Searches the next copy.
      *
      * @param function its result must not refer to the whole copy
-     * @param threads may run this and other searches
+     * @param executor may run this and other searches
      * @return fails with a {@link RejectedExecutionException} if too many searches are waiting
      */
-    <R> CompletionStage<R> search(Function<T, R> function, Executor threads) {
-        Search<T, R> search = new Search<>(function, threads, new CompletableFuture<>());
+    <R> CompletionStage<R> search(Function<T, R> function, Executor executor) {
+        PendingSearch<T, R> search = new PendingSearch<>(function, executor, new CompletableFuture<>());
         synchronized (this) {
             if (waiting.size() >= MAX_WAITING) {
                 return CompletableFuture.failedFuture(new RejectedExecutionException("too many searches are waiting"));
@@ -60,7 +60,7 @@ final class SharedCopy<T> {
     }
 
     private void copyForWaiting() {
-        List<Search<T, ?>> searches;
+        List<PendingSearch<T, ?>> searches;
         synchronized (this) {
             searches = waiting;
             inUse = !searches.isEmpty();
@@ -72,7 +72,7 @@ final class SharedCopy<T> {
         copier.get()
                 .thenAcceptAsync(
                         copy -> searches.forEach(search -> search.run(copy)),
-                        searches.get(0).threads())
+                        searches.get(0).executor())
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
                         searches.forEach(search -> search.result().completeExceptionally(failure));

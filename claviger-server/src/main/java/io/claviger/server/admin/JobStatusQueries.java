@@ -14,14 +14,14 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jobs that a caller may see, each with its state and its last runs, for the console (SPEC O15). A caller that stops
- * waiting completes its future, so that the scan can end.
+ * Lists the jobs that a caller may see, each with its state and its last runs, for the console (SPEC O15). A caller
+ * that stops waiting completes its future, so that the scan can end.
  */
-public final class JobStates {
+public final class JobStatusQueries {
     /** On a page, the keys and hosts of one job's runs have at most this many characters. Older runs are left out. */
     static final int MAX_RUNS_LENGTH = Occurrence.KEPT_RUNS * 128;
 
-    private final SharedScans scans;
+    private final RecordScanScheduler scans;
     private final Caller caller;
 
     /** A muted job counts only as muted. */
@@ -48,9 +48,9 @@ public final class JobStates {
             @Nullable Double toleranceSeconds,
             @Nullable String failure,
             @Nullable IdleStarts idleStarts,
-            JobSearch.Run lastRun,
-            List<JobSearch.Run> runs) {
-        static Job of(JobStatus job, List<JobSearch.Run> runs) {
+            JobPageSearch.Run lastRun,
+            List<JobPageSearch.Run> runs) {
+        static Job of(JobStatus job, List<JobPageSearch.Run> runs) {
             return new Job(
                     job.name(),
                     job.state().word(),
@@ -70,7 +70,7 @@ public final class JobStates {
                             .map(idle -> new IdleStarts(
                                     idle.count(), idle.host(), idle.last().toEpochMilli()))
                             .orElse(null),
-                    JobSearch.Run.of(job.lastRun()),
+                    JobPageSearch.Run.of(job.lastRun()),
                     runs);
         }
 
@@ -81,54 +81,54 @@ public final class JobStates {
 
     record IdleStarts(int count, String host, long lastMillis) {}
 
-    JobStates(SharedScans scans, Caller caller) {
+    JobStatusQueries(RecordScanScheduler scans, Caller caller) {
         this.scans = scans;
         this.caller = caller;
     }
 
     /** Returns a page, from 1, of the jobs whose names begin with a prefix. */
     public CompletableFuture<Object> page(String prefix, int page) {
-        return scans.ask(caller, new Pages(prefix), page);
+        return scans.submit(caller, new AllJobsScan(prefix), page);
     }
 
     /** Returns a list with one job, or an empty one. */
     public CompletableFuture<Object> one(String name) {
-        return scans.ask(caller, new One(name), 1);
+        return scans.submit(caller, new SingleJobScan(name), 1);
     }
 
     /** Returns the first jobs for which {@code once check} fails, without their runs. */
     public CompletableFuture<Object> troubled() {
-        return scans.ask(caller, new Troubled(), 1);
+        return scans.submit(caller, new TroubledJobsScan(), 1);
     }
 
-    private record Pages(String prefix) implements SharedScans.Scan {
+    private record AllJobsScan(String prefix) implements RecordScanScheduler.Scan {
         @Override
-        public IntFunction<Object> run(RecordScan records) {
-            JobWindow window = JobWindow.first(records, prefix, JobScan.Scope.ALL);
+        public IntFunction<Object> run(RecordScanner records) {
+            JobListingWindow window = JobListingWindow.first(records, prefix, JobStatusScanner.Scope.ALL);
             return page -> {
-                Details details = new Details(records);
-                window.names((page - 1) * Console.PAGE, Console.PAGE)
+                JobDetailsReader details = new JobDetailsReader(records);
+                window.names((page - 1) * AdminConsoleService.PAGE_SIZE, AdminConsoleService.PAGE_SIZE)
                         .forEach(name -> details.addWithRuns(name, MAX_RUNS_LENGTH));
                 return details.listing(window);
             };
         }
     }
 
-    private record Troubled() implements SharedScans.Scan {
+    private record TroubledJobsScan() implements RecordScanScheduler.Scan {
         @Override
-        public IntFunction<Object> run(RecordScan records) {
-            JobWindow window = JobWindow.first(records, "", JobScan.Scope.WATCHED);
+        public IntFunction<Object> run(RecordScanner records) {
+            JobListingWindow window = JobListingWindow.first(records, "", JobStatusScanner.Scope.WATCHED);
             int troubled = window.count(JobStatus.State.OVERDUE) + window.count(JobStatus.State.FAILED);
-            Details details = new Details(records);
-            window.names(0, Math.min(troubled, Console.PAGE)).forEach(details::addIfTroubled);
+            JobDetailsReader details = new JobDetailsReader(records);
+            window.names(0, Math.min(troubled, AdminConsoleService.PAGE_SIZE)).forEach(details::addIfTroubled);
             return page -> details.listing(window);
         }
     }
 
-    private record One(String name) implements SharedScans.Scan {
+    private record SingleJobScan(String name) implements RecordScanScheduler.Scan {
         @Override
-        public IntFunction<Object> run(RecordScan records) {
-            Details details = new Details(records);
+        public IntFunction<Object> run(RecordScanner records) {
+            JobDetailsReader details = new JobDetailsReader(records);
             Optional<JobStatus> job = details.addWithRuns(name, Integer.MAX_VALUE);
             Optional<JobStatus.State> state =
                     job.filter(found -> found.mutedUntil().isEmpty()).map(JobStatus::state);
@@ -149,32 +149,32 @@ public final class JobStates {
         }
     }
 
-    /** Reads the jobs of one answer again, since a window has only their names. */
-    private static final class Details {
-        private final RecordScan records;
+    /** Reads the jobs of one response again, since a window has only their names. */
+    private static final class JobDetailsReader {
+        private final RecordScanner records;
         final List<Job> jobs = new ArrayList<>();
         boolean complete = true;
 
-        Details(RecordScan records) {
+        JobDetailsReader(RecordScanner records) {
             this.records = records;
         }
 
         void addIfTroubled(String name) {
-            status(name, JobScan.Scope.WATCHED, record -> {})
+            status(name, JobStatusScanner.Scope.WATCHED, record -> {})
                     .filter(JobStatus::needsAttention)
                     .ifPresent(job -> jobs.add(Job.of(job, List.of())));
         }
 
         Optional<JobStatus> addWithRuns(String name, int maxLength) {
-            RecentRuns runs = new RecentRuns(name);
-            Optional<JobStatus> status = status(name, JobScan.Scope.ALL, runs::add);
+            RecentJobRuns runs = new RecentJobRuns(name);
+            Optional<JobStatus> status = status(name, JobStatusScanner.Scope.ALL, runs::add);
             status.ifPresent(job -> jobs.add(Job.of(job, fitting(runs.of(job, records.engine()), maxLength))));
             return status;
         }
 
-        private Optional<JobStatus> status(String name, JobScan.Scope scope, Consumer<RecordView> runs) {
+        private Optional<JobStatus> status(String name, JobStatusScanner.Scope scope, Consumer<RecordView> runs) {
             List<JobStatus> found = new ArrayList<>();
-            JobScan scan = new JobScan(records, scope, found::add);
+            JobStatusScanner scan = new JobStatusScanner(records, scope, found::add);
             records.visitJob(name, record -> {
                 scan.add(record);
                 runs.accept(record);
@@ -183,7 +183,7 @@ public final class JobStates {
             return found.stream().filter(job -> job.name().equals(name)).findFirst();
         }
 
-        private List<JobSearch.Run> fitting(List<JobSearch.Run> runs, int maxLength) {
+        private List<JobPageSearch.Run> fitting(List<JobPageSearch.Run> runs, int maxLength) {
             int length = 0;
             for (int i = 0; i < runs.size(); i++) {
                 length += runs.get(i).key().length() + runs.get(i).host().length();
@@ -195,7 +195,7 @@ public final class JobStates {
             return runs;
         }
 
-        Listing listing(JobWindow window) {
+        Listing listing(JobListingWindow window) {
             return new Listing(
                     System.currentTimeMillis(),
                     window.total(),

@@ -17,18 +17,18 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * Reads the records that a caller may see, in a thread of {@link SharedScans}. The engine's thread only lists the records
+ * Reads the records that a caller may see, in a thread of {@link RecordScanScheduler}. The engine's thread only lists the records
  * in the caller's ranges, in short steps. All methods block.
  *
  * @param maxBytes the memory that the scan may keep
  */
-record RecordScan(Engine engine, Caller caller, long maxBytes) {
+record RecordScanner(BlockingEngine engine, Caller caller, long maxBytes) {
     static final int STEP_BYTES = 256 << 10;
     static final int STEP_RECORDS = 1_000;
 
-    /** Lets the engine's thread answer a question, and waits for it. Throws if the scan must end. */
-    interface Engine {
-        <T> T query(Function<LockMachine, T> question);
+    /** Runs a query on the engine's thread, and waits for its result. Throws if the scan must end. */
+    interface BlockingEngine {
+        <T> T query(Function<LockMachine, T> query);
     }
 
     /**
@@ -43,7 +43,7 @@ record RecordScan(Engine engine, Caller caller, long maxBytes) {
     }
 
     /**
-     * Visits the records of one job, and those under the names that are derived from its name. It leaps over the records
+     * Visits the records of one job, and those under the names that are derived from its name. It skips the records
      * of other jobs whose names continue this one after a slash.
      */
     void visitJob(String name, Consumer<RecordView> visitor) {
@@ -62,11 +62,14 @@ record RecordScan(Engine engine, Caller caller, long maxBytes) {
                 prefix,
                 after,
                 record -> !isOwn.test(record.key()) || visitor.test(record),
-                last -> isOwn.test(last) ? last : behindBranch(last, prefix.length()));
+                last -> isOwn.test(last) ? last : afterBranch(last, prefix.length()));
     }
 
-    /** Returns a key behind nearly all that agree with a key up to its next slash from a position, and never an earlier key. */
-    private static String behindBranch(String key, int from) {
+    /**
+     * Returns a key after nearly all keys that share this key's prefix up to the next slash from a position. It is
+     * never before this key.
+     */
+    private static String afterBranch(String key, int from) {
         int end = key.indexOf('/', from) + 1;
         return end == key.length() || key.charAt(end) < Character.MIN_SURROGATE
                 ? key.substring(0, end) + Character.MAX_VALUE

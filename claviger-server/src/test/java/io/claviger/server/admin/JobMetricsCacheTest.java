@@ -10,18 +10,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
-class LatestJobsTest {
-    private final LatestJobs jobs = new LatestJobs(Duration.ofMillis(1));
+class JobMetricsCacheTest {
+    private final JobMetricsCache jobs = new JobMetricsCache(Duration.ofMillis(1));
 
-    private Optional<LatestJobs.Figures> scrape(CompletableFuture<LatestJobs.Figures> scan) {
+    private Optional<JobMetricsCache.JobStats> scrape(CompletableFuture<JobMetricsCache.JobStats> scan) {
         jobs.refresh(() -> scan).join();
         return jobs.get();
     }
 
     @Test
     void O14_aScrapeOutlastsASlowOrFailedScan_andStartsNoSecondOne() {
-        LatestJobs.Figures found = new LatestJobs.Figures(JobGaugeSelector.of(List.of()), 0);
-        CompletableFuture<LatestJobs.Figures> slow = new CompletableFuture<>();
+        JobMetricsCache.JobStats found = new JobMetricsCache.JobStats(JobGaugeSelector.of(List.of()), 0);
+        CompletableFuture<JobMetricsCache.JobStats> slow = new CompletableFuture<>();
         assertThat(scrape(slow)).isEmpty();
         assertThat(scrape(CompletableFuture.completedFuture(found))).isEmpty();
         slow.complete(found);

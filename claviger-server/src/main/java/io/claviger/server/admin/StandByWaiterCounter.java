@@ -12,17 +12,17 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Counts the waiters that are not blocked, because they only wait to take over (SPEC O26). Requests do not say that, so
- * the server tells it from the records of jobs and from the actors of elections.
+ * Counts the waiters that are not blocked, because they only wait to take over (SPEC O26). Requests do not indicate
+ * that, so the server derives it from the records of jobs and from the actors of elections.
  */
-final class StandBys {
+final class StandByWaiterCounter {
     /** The engine's thread reads about this many waiters in one step, and no more of one lock. */
     private static final int STEP = 2_000;
 
-    private StandBys() {}
+    private StandByWaiterCounter() {}
 
     /**
-     * Returns the stand-bys of a job whose newest run holds its lock. No check notices if a job hangs that is not periodic,
+     * Returns the stand-bys of a job whose newest run holds its lock. No check notices when a non-periodic job hangs,
      * so its waiters count as blocked.
      */
     static int ofJob(JobStatus job, LockView lock) {
@@ -31,7 +31,7 @@ final class StandBys {
     }
 
     /** Returns the number of candidates that wait behind a leader. Blocks. */
-    static int ofLeaders(RecordScan.Engine engine) {
+    static int ofLeaders(RecordScanner.BlockingEngine engine) {
         IncrementalLockCopy contended = engine.query(machine -> machine.startCopy(true));
         boolean isComplete = false;
         while (!isComplete) {
@@ -52,14 +52,14 @@ final class StandBys {
     }
 
     private static int candidates(LockMachine machine, LockSummary lock) {
-        return (int) machine.lock(lock.name(), 1, Math.min(lock.waiting(), STEP)).filter(StandBys::hasLeader).stream()
+        return (int) machine.lock(lock.name(), 1, Math.min(lock.waiting(), STEP)).filter(StandByWaiterCounter::hasLeader).stream()
                 .flatMap(view -> view.waiters().stream())
-                .filter(StandBys::isCandidate)
+                .filter(StandByWaiterCounter::isCandidate)
                 .count();
     }
 
     private static boolean hasLeader(LockView lock) {
-        return lock.holders().stream().anyMatch(StandBys::isCandidate);
+        return lock.holders().stream().anyMatch(StandByWaiterCounter::isCandidate);
     }
 
     private static boolean isCandidate(LockView.ClaimView claim) {

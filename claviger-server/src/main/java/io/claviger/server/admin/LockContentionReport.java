@@ -2,7 +2,7 @@ package io.claviger.server.admin;
 
 import io.claviger.engine.LockView;
 import io.claviger.engine.LockView.ClaimView;
-import io.claviger.server.admin.PrometheusPage.State;
+import io.claviger.server.admin.PrometheusExporter.EngineCounts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,13 +12,13 @@ import java.util.Map;
  * The locks with waiters, as the engine's thread copies them.
  *
  * @param locks how many there are
- * @param most those with the most waiting time
+ * @param top those with the most waiting time
  */
-record Contention(State state, int locks, List<Blocked> most) {
+record LockContentionReport(EngineCounts state, int locks, List<ContendedLock> top) {
     /** How many waiters of a lock are shown in any case. */
     static final int FIRST_WAITERS = 5;
 
-    /** Busy programs often wait for each other for a moment. That is no reason to look at them. */
+    /** Busy programs often wait for each other for a moment. Such short waits need no attention. */
     static final int LONG_SECONDS = 5;
 
     /**
@@ -26,14 +26,14 @@ record Contention(State state, int locks, List<Blocked> most) {
      *
      * @param waitedSeconds the sum of the times for which they have waited
      */
-    record Blocked(LockView lock, long waitedSeconds) {}
+    record ContendedLock(LockView lock, long waitedSeconds) {}
 
     /** Describes the locks with the first waiters of each, and with all waiters that block others in turn. */
-    List<Views.Lock> describe(Labels labels) {
+    List<Views.Lock> describe(SessionLabelFormat labelFormat) {
         Map<Long, List<String>> held = heldByWaiters();
-        return most.stream()
+        return top.stream()
                 .map(blocked -> Views.Lock.of(
-                        labels, blocked.lock(), blocked.waitedSeconds(), waiters(labels, blocked.lock(), held)))
+                        labelFormat, blocked.lock(), blocked.waitedSeconds(), waiters(labelFormat, blocked.lock(), held)))
                 .toList();
     }
 
@@ -43,11 +43,11 @@ record Contention(State state, int locks, List<Blocked> most) {
      */
     private Map<Long, List<String>> heldByWaiters() {
         Map<Long, Integer> waits = new HashMap<>();
-        for (Blocked blocked : most) {
+        for (ContendedLock blocked : top) {
             blocked.lock().waiters().forEach(waiter -> waits.merge(waiter.session(), 1, Integer::sum));
         }
         Map<Long, List<String>> held = new HashMap<>();
-        for (Blocked blocked : most) {
+        for (ContendedLock blocked : top) {
             for (ClaimView holder : blocked.lock().holders()) {
                 if (waits.getOrDefault(holder.session(), 0) == 1) {
                     held.computeIfAbsent(holder.session(), session -> new ArrayList<>())
@@ -58,7 +58,7 @@ record Contention(State state, int locks, List<Blocked> most) {
         return held;
     }
 
-    private static List<Views.Claim> waiters(Labels labels, LockView lock, Map<Long, List<String>> held) {
+    private static List<Views.Claim> waiters(SessionLabelFormat labelFormat, LockView lock, Map<Long, List<String>> held) {
         List<Views.Claim> waiters = new ArrayList<>();
         for (int i = 0; i < lock.waiters().size(); i++) {
             ClaimView waiter = lock.waiters().get(i);
@@ -68,7 +68,7 @@ record Contention(State state, int locks, List<Blocked> most) {
                             .filter(name -> !name.equals(lock.name()))
                             .toList();
             if (i < FIRST_WAITERS || !others.isEmpty()) {
-                waiters.add(Views.Claim.of(labels, waiter, others));
+                waiters.add(Views.Claim.of(labelFormat, waiter, others));
             }
         }
         return waiters;

@@ -14,12 +14,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Turns a listing of records into the states of their jobs. Its memory does not depend on their number. Blocks. */
-final class JobScan {
+/** Derives the states of jobs from a listing of their records. Its memory does not depend on their number. Blocks. */
+final class JobStatusScanner {
     /** A job is left out if its name continues the names of this many other jobs, each after a slash. */
     static final int MAX_NESTED_JOBS = 16;
 
-    /** The approximate memory of a {@link JobStatusEvaluator} without its texts, and the most that these take. */
+    /**
+     * The approximate memory of a {@link JobStatusEvaluator} without its texts, and the maximum memory of these texts.
+     */
     private static final int JOB_BYTES = 1 << 10;
 
     private static final int MAX_TEXT_BYTES = 48 << 10;
@@ -36,23 +38,23 @@ final class JobScan {
     /** The lock of a job if its newest run holds it, and otherwise the current record of that run. */
     private record Lookup(Optional<LockView> lock, Optional<RecordView> record) {}
 
-    private final RecordScan records;
+    private final RecordScanner records;
     private final Scope scope;
     private final Consumer<JobStatus> found;
     private final JobRecordGrouper survey;
-    private final List<JobStatusEvaluator> unsettled = new ArrayList<>();
-    private long unsettledBytes;
+    private final List<JobStatusEvaluator> unresolved = new ArrayList<>();
+    private long unresolvedBytes;
     private long textBytes;
-    private int lastingRuns;
+    private int permanentRuns;
     private int standBys;
-    private int leftOut;
-    private Optional<String> lastLeftOut = Optional.empty();
+    private int omitted;
+    private Optional<String> lastOmitted = Optional.empty();
 
-    JobScan(RecordScan records, Scope scope, Consumer<JobStatus> found) {
+    JobStatusScanner(RecordScanner records, Scope scope, Consumer<JobStatus> found) {
         this.records = records;
         this.scope = scope;
         this.found = found;
-        this.survey = JobRecordGrouper.ofAllJobs(Instant.now(), scope == Scope.ALL, MAX_NESTED_JOBS, this::closed);
+        this.survey = JobRecordGrouper.ofAllJobs(Instant.now(), scope == Scope.ALL, MAX_NESTED_JOBS, this::onJobRead);
     }
 
     static boolean holds(LockMachine machine, String name, long token) {
@@ -60,7 +62,7 @@ final class JobScan {
     }
 
     /** Reads the records whose keys begin as those of jobs with a prefix, and finishes. */
-    JobScan read(String prefix) {
+    JobStatusScanner read(String prefix) {
         records.visit(JobAndPoolNames.ONCE_PREFIX + prefix, "", record -> {
             add(record);
             return true;
@@ -68,38 +70,38 @@ final class JobScan {
         return finish();
     }
 
-    /** Takes the next record in the order of the keys. */
+    /** Adds the next record in the order of the keys. */
     void add(RecordView record) {
-        if (scope == Scope.ALL && record.leftNanos() == Long.MAX_VALUE && ++lastingRuns > JobSearch.MAX_RECORDS) {
+        if (scope == Scope.ALL && record.leftNanos() == Long.MAX_VALUE && ++permanentRuns > JobPageSearch.MAX_RECORDS) {
             return;
         }
-        if (!survey.add(RecordScan.entry(record))) {
+        if (!survey.add(RecordScanner.entry(record))) {
             Optional<String> job = JobAndPoolNames.ownerOfRecord(record.key());
-            leftOut += job.equals(lastLeftOut) ? 0 : 1;
-            lastLeftOut = job;
+            omitted += job.equals(lastOmitted) ? 0 : 1;
+            lastOmitted = job;
         }
         textBytes +=
                 (long) Character.BYTES * (record.key().length() + record.value().length());
-        if (unsettledBytes > RecordScan.STEP_BYTES) {
-            settle();
+        if (unresolvedBytes > RecordScanner.STEP_BYTES) {
+            resolveLocks();
         }
     }
 
     /** Reports the last jobs. */
-    JobScan finish() {
+    JobStatusScanner finish() {
         survey.finish();
-        settle();
+        resolveLocks();
         return this;
     }
 
     /** Returns whether no job was left out, and no run of a job that is not periodic. */
     boolean isComplete() {
-        return leftOut == 0 && lastingRuns <= JobSearch.MAX_RECORDS;
+        return omitted == 0 && permanentRuns <= JobPageSearch.MAX_RECORDS;
     }
 
     /** Returns the number of jobs that are nested too deeply. */
-    int leftOut() {
-        return leftOut;
+    int omitted() {
+        return omitted;
     }
 
     /** Returns the number of requests that wait behind the run of a periodic job. */
@@ -107,11 +109,11 @@ final class JobScan {
         return standBys;
     }
 
-    private void closed(JobStatusEvaluator job) {
+    private void onJobRead(JobStatusEvaluator job) {
         if (scope == Scope.WATCHED_WITH_STAND_BYS
                 || (isReported(job) && job.unfinished().isPresent())) {
-            unsettled.add(job);
-            unsettledBytes += JOB_BYTES + Math.min(textBytes, MAX_TEXT_BYTES);
+            unresolved.add(job);
+            unresolvedBytes += JOB_BYTES + Math.min(textBytes, MAX_TEXT_BYTES);
         } else {
             report(job);
         }
@@ -128,29 +130,29 @@ final class JobScan {
         }
     }
 
-    /** Looks up the locks, to tell running attempts from abandoned ones, and to count the stand-bys. */
-    private void settle() {
-        if (unsettled.isEmpty()) {
+    /** Looks up the locks, to distinguish running attempts from abandoned ones, and to count the stand-bys. */
+    private void resolveLocks() {
+        if (unresolved.isEmpty()) {
             return;
         }
         List<JobRun> runs =
-                unsettled.stream().map(job -> job.status().lastRun()).toList();
+                unresolved.stream().map(job -> job.status().lastRun()).toList();
         List<Lookup> lookups = records.engine()
                 .query(machine -> runs.stream().map(run -> lookUp(machine, run)).toList());
         for (int i = 0; i < runs.size(); i++) {
-            JobStatusEvaluator job = unsettled.get(i);
+            JobStatusEvaluator job = unresolved.get(i);
             Lookup lookup = lookups.get(i);
             if (lookup.lock().isPresent()) {
-                standBys += StandBys.ofJob(job.status(), lookup.lock().orElseThrow());
+                standBys += StandByWaiterCounter.ofJob(job.status(), lookup.lock().orElseThrow());
             } else if (job.unfinished().isPresent()) {
                 job.lostItsLock(lookup.record()
                         .filter(record -> records.caller().maySeeRecord(record.key()))
-                        .map(RecordScan::entry));
+                        .map(RecordScanner::entry));
             }
             report(job);
         }
-        unsettled.clear();
-        unsettledBytes = 0;
+        unresolved.clear();
+        unresolvedBytes = 0;
     }
 
     private static Lookup lookUp(LockMachine machine, JobRun run) {

@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
  * @param user the user who runs the program; null if unknown
  * @param pid the process id; null if unknown
  */
-record Client(
+record ParsedClientLabel(
         String label,
         @Nullable String identity,
         String program,
         @Nullable String host,
         @Nullable String user,
         @Nullable Long pid) {
-    static Client of(String label) {
+    static ParsedClientLabel of(String label) {
         ProcessLabel process = ProcessLabel.parse(label).orElse(null);
         if (process != null) {
-            return new Client(
+            return new ParsedClientLabel(
                     label,
                     null,
                     process.program(),
@@ -35,8 +35,8 @@ record Client(
         AddressLabel unnamed = AddressLabel.parse(label).orElse(null);
         if (unnamed != null) {
             String program = unnamed.kind().isEmpty() ? "text client" : unnamed.kind();
-            return new Client(label, null, program, unnamed.address(), null, null);
+            return new ParsedClientLabel(label, null, program, unnamed.address(), null, null);
         }
-        return new Client(label, null, label.isEmpty() ? "unnamed client" : label, null, null, null);
+        return new ParsedClientLabel(label, null, label.isEmpty() ? "unnamed client" : label, null, null, null);
     }
 }

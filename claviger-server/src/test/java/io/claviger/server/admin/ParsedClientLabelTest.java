@@ -6,7 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that labels become programs and hosts. */
-class ClientTest {
+class ParsedClientLabelTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -22,8 +22,8 @@ class ClientTest {
                 "cafe                                    | cafe             | -             | -",
             })
     void aLabelDescribesAClient(String label, String program, String host, String user) {
-        assertThat(Client.of(label))
-                .extracting(Client::program, Client::host, Client::user)
+        assertThat(ParsedClientLabel.of(label))
+                .extracting(ParsedClientLabel::program, ParsedClientLabel::host, ParsedClientLabel::user)
                 .containsExactly(program, host, user);
     }
 
@@ -40,9 +40,9 @@ class ClientTest {
             })
     void onlyAServerWithAnAccessFileReadsAnIdentityFromALabel(
             String label, String identity, String program, String host) {
-        assertThat(Labels.WITH_IDENTITY.client(label))
-                .extracting(Client::label, Client::identity, Client::program, Client::host)
+        assertThat(SessionLabelFormat.WITH_IDENTITY.client(label))
+                .extracting(ParsedClientLabel::label, ParsedClientLabel::identity, ParsedClientLabel::program, ParsedClientLabel::host)
                 .containsExactly(label, identity, program, host);
-        assertThat(Labels.PLAIN.client(label)).isEqualTo(Client.of(label));
+        assertThat(SessionLabelFormat.PLAIN.client(label)).isEqualTo(ParsedClientLabel.of(label));
     }
 }

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-class SharedCopyTest {
+class SharedStateCopyTest {
     private final List<CompletableFuture<String>> copies = new ArrayList<>();
-    private final SharedCopy<String> shared = new SharedCopy<>(() -> {
+    private final SharedStateCopy<String> shared = new SharedStateCopy<>(() -> {
         copies.add(new CompletableFuture<>());
         return copies.get(copies.size() - 1);
     });
@@ -22,7 +22,7 @@ class SharedCopyTest {
     void simultaneousSearchesShareACopyThatIsMadeAfterTheirArrival() {
         CompletableFuture<String> first = search();
         List<CompletableFuture<String>> later = new ArrayList<>();
-        for (int i = 0; i < SharedCopy.MAX_WAITING; i++) {
+        for (int i = 0; i < SharedStateCopy.MAX_WAITING; i++) {
             later.add(search());
         }
         assertThat(search()).isCompletedExceptionally();

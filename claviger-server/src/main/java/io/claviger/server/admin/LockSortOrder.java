@@ -3,8 +3,8 @@ package io.claviger.server.admin;
 import io.claviger.engine.LockSummary;
 import java.util.Comparator;
 
-/** Sorts locks. The admin API uses the names of the constants in lower case. */
-public enum LockSort {
+/** The order of a listing of locks. The admin API uses the names of the constants in lower case. */
+public enum LockSortOrder {
     /** By name. */
     NAME,
     /** The lock that is held for the longest time comes first. */
