@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * the {@link Role} behind it changes. The fronts with the engine exist while this node leads. The standby fronts have
  * no engine, and always exist.
  */
-final class ClusterNodeService implements ClientFacingService, ClusterNode.Roles {
+final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleListener {
     private static final long STEP_MILLIS = 500;
 
     private final ServerConfig config;

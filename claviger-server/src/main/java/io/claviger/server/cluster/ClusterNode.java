@@ -42,32 +42,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This server as a node of a cluster. It keeps the log of the cluster, and tells the server whether it leads.
+ * Runs this server as a node of a cluster. It keeps the Raft log, and notifies the server when it becomes the leader or
+ * a follower.
  *
- * <p>{@link Membership} decides to which cluster it belongs. Everything that follows from an election runs on one
+ * <p>{@link ClusterBootstrapper} decides to which cluster it belongs. The results of elections are handled on one
  * thread, in the order of the elections.
  */
 public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private static final long RETRY_MILLIS = 300;
-    private static final long WATCH_MILLIS = 500;
+    private static final long MONITOR_INTERVAL_MILLIS = 500;
 
     private static final NodeQuery<String, String> EVENTS = new NodeQuery<>("events ", 5, Codec.TEXT, Codec.TEXT);
     private static final long CLOSE_SECONDS = 5;
     private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
 
-    private final Roles roles;
+    private final RoleListener roleListener;
     private final Duration keptLease;
     private final EventExecutor machineLoop;
     private final History history;
     private final ClusterDirectory directory;
     private final LoggedState state;
-    private final Membership membership;
-    private final RaftLog entries;
-    private final StateChecks checks;
-    private final NodeSurvey survey;
+    private final ClusterBootstrapper bootstrapper;
+    private final RaftLog raftLog;
+    private final StateChecks consistencyChecks;
+    private final NodeSurvey healthMonitor;
     private final Tunnels tunnels;
     private final ClusterControl control;
-    private final ScheduledExecutorService turns =
+    private final ScheduledExecutorService electionThread =
             Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "claviger-cluster"));
 
     private final Consumer<Throwable> halt;
@@ -76,12 +77,12 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     /** Null unless this node leads, and is ready for clients. */
     private volatile @Nullable Sequencer sequencer;
 
-    /** The leader to which this node passes its clients on; null if there is none. */
+    /** The leader to which this node relays its clients; null if there is none. */
     private volatile RaftLog.@Nullable Tenure followed;
 
-    /** Tells a server that it leads or follows. One thread calls the methods. */
-    public interface Roles {
-        /** This server leads. The sequencer answers its clients until {@link #follow}. */
+    /** Is notified when this server becomes the leader or a follower. One thread calls the methods. */
+    public interface RoleListener {
+        /** This server leads. The sequencer serves its clients until {@link #follow}. */
         void lead(Sequencer sequencer, ClusterControl control) throws IOException;
 
         /**
@@ -94,7 +95,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         /** Returns the address of a port for clients. Any thread may call this, and it must not block. */
         Optional<InetSocketAddress> front(String name);
 
-        /** Returns why this follower cannot pass its clients on, as words that follow its name. Must not block. */
+        /** Returns why this follower cannot relay its clients, as a phrase to put after its name. Must not block. */
         default Optional<String> problem() {
             return Optional.empty();
         }
@@ -104,7 +105,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
      * Starts a node. <b>Blocks</b> until its data is read, but not until the cluster has a leader.
      *
      * @param path the data directory
-     * @param portOfPeer creates the port for other nodes from this node's id
+     * @param transportFactory creates the port for other nodes from this node's id
      * @param ports returns this server's addresses for clients, such as {@code text=10.0.0.1:7654}
      * @param keptLease the lease that some grants get after a change of the leader, see
      *     {@link Recovery#lead}
@@ -116,31 +117,31 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     public ClusterNode(
             ClusterConfig config,
             Path path,
-            Function<String, NodePort> portOfPeer,
+            Function<String, NodePort> transportFactory,
             Supplier<String> ports,
             Duration keptLease,
             EventExecutor machineLoop,
             History history,
-            Roles roles,
+            RoleListener roleListener,
             Consumer<Throwable> halt)
             throws IOException {
-        this(config, path, CallerLog::open, portOfPeer, ports, keptLease, machineLoop, history, roles, halt);
+        this(config, path, CallerLog::open, transportFactory, ports, keptLease, machineLoop, history, roleListener, halt);
     }
 
     /** Starts a node whose journal is on a disk of the caller's choice. */
     ClusterNode(
             ClusterConfig config,
             Path path,
-            RaftLog.Journals journals,
-            Function<String, NodePort> portOfPeer,
+            RaftLog.Journals journalFactory,
+            Function<String, NodePort> transportFactory,
             Supplier<String> ports,
             Duration keptLease,
             EventExecutor machineLoop,
             History history,
-            Roles roles,
+            RoleListener roleListener,
             Consumer<Throwable> halt)
             throws IOException {
-        this.roles = roles;
+        this.roleListener = roleListener;
 
         this.halt = halt;
         this.keptLease = keptLease;
@@ -150,73 +151,73 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         this.state = new LoggedState(halt);
         // The log reports elections as soon as it is open, but the start can still fail then.
         CompletableFuture<Void> complete = new CompletableFuture<>();
-        turns.execute(complete::join);
+        electionThread.execute(complete::join);
         Runnable undo = () -> {};
         try {
-            NodePort port = portOfPeer.apply(directory.peer());
+            NodePort port = transportFactory.apply(directory.peer());
             undo = port::close;
-            this.entries =
-                    new RaftLog(directory.log(), journals, SnapshotStep.Listener.NONE, port, state, new Changes());
-            undo = entries::close;
-            this.membership = new Membership(config, directory, entries, ports, state);
-            this.checks = new StateChecks(directory.peer(), entries);
-            this.survey = new NodeSurvey(
+            this.raftLog =
+                    new RaftLog(directory.log(), journalFactory, SnapshotStep.Listener.NONE, port, state, new ElectionHandler());
+            undo = raftLog::close;
+            this.bootstrapper = new ClusterBootstrapper(config, directory, raftLog, ports, state);
+            this.consistencyChecks = new StateChecks(directory.peer(), raftLog);
+            this.healthMonitor = new NodeSurvey(
                     config,
-                    entries,
-                    new NodeSurvey.Local(membership::card, this::obstacle, checks::differing, this::write));
-            this.control = new NodeControl(
-                    survey, new MemberChanges(config, membership, entries, survey, this::write), checks);
-            this.tunnels = new Tunnels(entries.port(), roles::front);
-            entries.queries().on(EVENTS, history::exchange);
-            membership.open();
-            survey.start();
-            checks.start();
-            turns.execute(this::createClusterIfDue);
-            turns.scheduleWithFixedDelay(guarded(this::watch), WATCH_MILLIS, WATCH_MILLIS, TimeUnit.MILLISECONDS);
+                    raftLog,
+                    new NodeSurvey.Local(bootstrapper::hello, this::notServingReason, consistencyChecks::differing, this::appendNoOp));
+            this.control = new ClusterAdminDispatcher(
+                    healthMonitor, new MemberAdminHandler(config, bootstrapper, raftLog, healthMonitor, this::appendNoOp), consistencyChecks);
+            this.tunnels = new Tunnels(raftLog.port(), roleListener::front);
+            raftLog.queries().on(EVENTS, history::exchange);
+            bootstrapper.open();
+            healthMonitor.start();
+            consistencyChecks.start();
+            electionThread.execute(this::createClusterIfDue);
+            electionThread.scheduleWithFixedDelay(guarded(this::monitorLeader), MONITOR_INTERVAL_MILLIS, MONITOR_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
             complete.complete(null);
         } catch (IOException | RuntimeException failed) {
             undo.run();
             directory.close();
-            turns.shutdownNow();
+            electionThread.shutdownNow();
             complete.complete(null);
             throw failed;
         }
     }
 
     private void createClusterIfDue() {
-        if (!closed && !membership.createClusterIfDue()) {
-            guarded(() -> membership.explainWaiting(survey::nextStep)).run();
-            turns.schedule(this::createClusterIfDue, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+        if (!closed && !bootstrapper.createClusterIfDue()) {
+            guarded(() -> bootstrapper.explainWaiting(healthMonitor::nextStep)).run();
+            electionThread.schedule(this::createClusterIfDue, RETRY_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
-    /** Queues what follows from the elections. */
-    private final class Changes implements RaftLog.Elections {
+    /** Queues the role changes that result from elections. */
+    private final class ElectionHandler implements RaftLog.Elections {
         @Override
         public void leading() {
-            turn(ClusterNode.this::lead);
+            enqueue(ClusterNode.this::lead);
         }
 
         @Override
         public void following() {
-            turn(() -> {
+            enqueue(() -> {
                 sequencer = null;
                 state.follow();
                 followed = null;
-                roles.follow("");
+                roleListener.follow("");
             });
         }
 
         @Override
         public void ledBy(String peer) {
             if (!peer.equals(directory.peer())) {
-                turn(() -> follow(peer));
+                enqueue(() -> follow(peer));
             }
         }
 
-        private void turn(Runnable action) {
+        private void enqueue(Runnable action) {
             try {
-                turns.execute(guarded(action));
+                electionThread.execute(guarded(action));
             } catch (RejectedExecutionException closing) {
                 log.debug("No more elections: this node is closing");
             }
@@ -235,21 +236,21 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
 
     private void lead() {
         try {
-            while (!closed && entries.leads() && !membership.completeCluster()) {
+            while (!closed && raftLog.leads() && !bootstrapper.completeCluster()) {
                 sleep(RETRY_MILLIS);
             }
-            if (closed || !entries.leads()) {
+            if (closed || !raftLog.leads()) {
                 return;
             }
-            entries.settle();
+            raftLog.settle();
             log.info("This node leads the cluster");
-            Sequencer leading = Recovery.lead(machineLoop, entries, state, keptLease, history);
+            Sequencer leading = Recovery.lead(machineLoop, raftLog, state, keptLease, history);
             sequencer = leading;
-            roles.lead(leading, control);
+            roleListener.lead(leading, control);
         } catch (IOException | RuntimeException failed) {
             log.error("This node cannot lead the cluster", failed);
-            entries.passLeadershipOn();
-            if (entries.leads()) {
+            raftLog.passLeadershipOn();
+            if (raftLog.leads()) {
                 // Without this process, the others elect another leader.
                 halt.accept(failed);
             }
@@ -265,42 +266,42 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     }
 
     /**
-     * Passes the clients on to a leader, unless it has changed again. In a new term, the same node may be another process,
+     * Relays the clients to a leader, unless it has changed again. In a new term, the same node may be another process,
      * with another key and other ports.
      */
     private void follow(String leader) {
-        RaftLog.Tenure tenure = entries.tenure();
-        if (closed || !leader.equals(tenure.leader()) || tenure.equals(followed)) {
+        RaftLog.Tenure leaderTerm = raftLog.tenure();
+        if (closed || !leader.equals(leaderTerm.leader()) || leaderTerm.equals(followed)) {
             return;
         }
         try {
             Member member = member(leader);
-            String addresses = membership.ask(member.address()).ports();
+            String addresses = bootstrapper.queryHello(member.address()).ports();
             log.info("Node {} leads the cluster", member.node());
-            roles.follow(addresses);
-            followed = tenure;
+            roleListener.follow(addresses);
+            followed = leaderTerm;
         } catch (IOException notYet) {
             log.debug("The leader does not answer yet; watch() tries again", notYet);
         }
     }
 
     private Member member(String peer) throws IOException {
-        return entries.members().stream()
+        return raftLog.members().stream()
                 .filter(each -> each.peer().equals(peer))
                 .findFirst()
                 .orElseThrow(() -> new IOException("the leader " + peer + " is not a member"));
     }
 
     /** Returns why this node serves no client although it has a leader. */
-    private Optional<String> obstacle() {
-        if (entries.leads()) {
+    private Optional<String> notServingReason() {
+        if (raftLog.leads()) {
             return sequencer == null ? Optional.of("does not serve yet") : Optional.empty();
         }
-        return entries.tenure().equals(followed) ? roles.problem() : Optional.of("is not connected to the leader");
+        return raftLog.tenure().equals(followed) ? roleListener.problem() : Optional.of("is not connected to the leader");
     }
 
-    /** Appends an entry that changes nothing. */
-    private CompletionStage<?> write() {
+    /** Appends a no-op entry. */
+    private CompletionStage<?> appendNoOp() {
         Sequencer leading = sequencer;
         return leading == null
                 ? CompletableFuture.failedFuture(new RejectedExecutionException("this node does not lead"))
@@ -308,17 +309,17 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     }
 
     RaftLog log() {
-        return entries;
+        return raftLog;
     }
 
-    NodeSurvey survey() {
-        return survey;
+    NodeSurvey healthMonitor() {
+        return healthMonitor;
     }
 
     /** Connects to a front of the leader through its port for nodes. */
     public CompletionStage<Channel> tunnel(String front) {
         try {
-            return tunnels.open(member(entries.leader()).address(), front);
+            return tunnels.open(member(raftLog.leader()).address(), front);
         } catch (IOException noLeader) {
             return CompletableFuture.failedFuture(noLeader);
         }
@@ -331,67 +332,67 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
 
     /** Returns why this node serves no client, as one line. Never blocks. */
     public String outage() {
-        return survey.latest().outage();
+        return healthMonitor.latest().outage();
     }
 
     @Override
     public List<ServerAddress> others() {
-        return survey.others();
+        return healthMonitor.others();
     }
 
     @Override
     public String leader() {
-        return entries.leader();
+        return raftLog.leader();
     }
 
     @Override
     public String send(ServerAddress node, String message) throws IOException {
-        return entries.queries().ask(node, EVENTS, message);
+        return raftLog.queries().ask(node, EVENTS, message);
     }
 
     /**
-     * Looks after the leader while another node leads. The clients of this node must not wait for a leader that it cannot
+     * Monitors the leader while another node leads. The clients of this node must not wait for a leader that it cannot
      * reach.
      */
-    private void watch() {
+    private void monitorLeader() {
         if (closed) {
             return;
         }
-        if (entries.hasFailed()) {
+        if (raftLog.hasFailed()) {
             halt.accept(new IOException("the log of the cluster has ended"));
             return;
         }
-        String leader = survey.leader();
+        String leader = healthMonitor.leader();
         if (leader.isEmpty()) {
             if (followed != null) {
-                // The election may be a planned one. If it fails, the survey warns.
-                if (entries.leader().isEmpty()) {
+                // The election may be a planned one. If it fails, the health monitor warns.
+                if (raftLog.leader().isEmpty()) {
                     log.info("This node waits for a new leader");
                 } else {
                     log.warn("This node does not hear from the leader");
                 }
                 followed = null;
-                roles.follow("");
+                roleListener.follow("");
             }
         } else if (!leader.equals(directory.peer())) {
             follow(leader);
         }
     }
 
-    /** Lets another node lead, and stops. <b>Blocks</b> for a few seconds at most. */
+    /** Transfers the leadership to another node, and stops. <b>Blocks</b> for a few seconds at most. */
     @Override
     public void close() {
         closed = true;
-        checks.close();
-        entries.passLeadershipOn();
-        turns.shutdownNow();
+        consistencyChecks.close();
+        raftLog.passLeadershipOn();
+        electionThread.shutdownNow();
         try {
-            turns.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
+            electionThread.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
         state.follow();
-        entries.close();
+        raftLog.close();
         try {
             directory.close();
         } catch (IOException failed) {

@@ -1,7 +1,7 @@
 /**
- * A server as a node of a cluster. Three to seven nodes keep the same log, and the leader answers all clients.
+ * A server as a node of a cluster. Three to seven nodes keep the same log, and the leader serves all clients.
  *
- * <p>Start reading at {@link io.claviger.server.cluster.ClusterNode}. This package founds a cluster and changes
+ * <p>Start reading at {@link io.claviger.server.cluster.ClusterNode}. This package bootstraps a cluster and changes
  * its members. It uses the packages below it, and none of them uses it.
  *
  * <p>Internal; may change in any release.

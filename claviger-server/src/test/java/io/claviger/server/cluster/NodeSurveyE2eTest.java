@@ -43,7 +43,7 @@ class NodeSurveyE2eTest {
     private final List<Node> nodes = new ArrayList<>();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
 
-    private final class Node implements ClusterNode.Roles {
+    private final class Node implements ClusterNode.RoleListener {
         final FaultyDisk disk = new FaultyDisk();
         final DefaultEventExecutor loop = new DefaultEventExecutor();
         final ClusterNode server;
@@ -115,8 +115,8 @@ class NodeSurveyE2eTest {
     }
 
     private static String awaitMessage(Node node, String part) throws InterruptedException {
-        String message = node.server.survey().nextStep();
-        for (; !message.contains(part); message = node.server.survey().nextStep()) {
+        String message = node.server.healthMonitor().nextStep();
+        for (; !message.contains(part); message = node.server.healthMonitor().nextStep()) {
             Thread.sleep(100);
         }
         return message;

@@ -29,55 +29,59 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides to which cluster this node belongs. {@link MemberChanges} adds and removes other nodes later.
+ * Bootstraps a new cluster, or lets this node join an existing one. {@link MemberAdminHandler} adds and removes other
+ * nodes later.
  *
- * <p>A cluster is founded once. This needs an answer from every member, and all must name the same members. The node that
- * has data founds the cluster; if none has, the first one by its name does. The founder writes the state into a log of
- * its own, and then adds the others. So there is no moment at which two nodes could both serve clients. A node belongs
- * to one cluster for ever.
+ * <p>A cluster is bootstrapped once. This needs a response from every member, and all must name the same members. The
+ * node that has data bootstraps the cluster; if none has, the first one by name does. That node writes the state into a
+ * log of its own, and then adds the others. So there is no moment at which two nodes could both serve clients. A node
+ * belongs to one cluster for ever.
  */
-final class Membership {
+final class ClusterBootstrapper {
     /** After this many attempts without an invitation, a new node logs that an administrator must add it. */
-    private static final int PATIENCE = 10;
+    private static final int ATTEMPTS_BEFORE_WARNING = 10;
 
-    /** A node prepares its files before it answers that it joins. */
+    /** A node prepares its files before it accepts an invitation. */
     private static final NodeQuery<UUID, String> JOIN =
             new NodeQuery<>("join ", 20, new Codec<>(UUID::toString, UUID::fromString), Codec.TEXT);
 
     private static final String OK = "ok";
-    private static final Logger log = LoggerFactory.getLogger(Membership.class);
+    private static final Logger log = LoggerFactory.getLogger(ClusterBootstrapper.class);
 
     private final ClusterConfig config;
     private final ClusterDirectory directory;
     private final Supplier<String> ports;
     private final LoggedState state;
-    private final RaftLog entries;
+    private final RaftLog raftLog;
 
     private final UUID newGroup = UUID.randomUUID();
-    private final RareMessage obstacle = new RareMessage();
-    private int waited;
+    private final RareMessage bootstrapWarning = new RareMessage();
+    private int uninvitedAttempts;
 
-    /** Runs {@link Moves#announce} until the log is closed. */
+    /** Runs {@link MovedMembers#announce} until the log is closed. */
     private final ScheduledExecutorService announcer =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-moves", true));
 
     /** Null until this node belongs to a cluster. */
-    private volatile @Nullable Moves moves;
+    private volatile @Nullable MovedMembers movedMembers;
 
-    /** Creates the membership, and answers its queries. {@code ports} returns this server's addresses for clients. */
-    Membership(
+    /**
+     * Creates the bootstrapper, and registers its query handlers. {@code ports} returns this server's addresses for
+     * clients.
+     */
+    ClusterBootstrapper(
             ClusterConfig config,
             ClusterDirectory directory,
-            RaftLog entries,
+            RaftLog raftLog,
             Supplier<String> ports,
             LoggedState state) {
         this.config = config;
         this.directory = directory;
-        this.entries = entries;
+        this.raftLog = raftLog;
         this.ports = ports;
         this.state = state;
-        entries.queries().on(Card.QUERY, none -> card());
-        entries.queries().on(JOIN, this::join);
+        raftLog.queries().on(Card.QUERY, none -> hello());
+        raftLog.queries().on(JOIN, this::join);
     }
 
     /**
@@ -88,36 +92,36 @@ final class Membership {
     void open() throws IOException {
         // Read first: once the port is open, an invitation can set the group.
         Optional<UUID> group = directory.group();
-        entries.listen();
+        raftLog.listen();
         if (group.isPresent()) {
-            entries.resume(group.get());
-            followMoves(group.get());
+            raftLog.resume(group.get());
+            trackMovedMembers(group.get());
         }
     }
 
-    private void followMoves(UUID group) throws IOException {
-        Moves search = new Moves(config, group, directory.peer(), entries, state.halt());
-        moves = search;
-        search.requireNoTwin();
+    private void trackMovedMembers(UUID group) throws IOException {
+        MovedMembers tracker = new MovedMembers(config, group, directory.peer(), raftLog, state.halt());
+        movedMembers = tracker;
+        tracker.requireNoDuplicate();
         var unused =
-                announcer.scheduleWithFixedDelay(() -> announce(search), 0, Moves.ROUND_MILLIS, TimeUnit.MILLISECONDS);
+                announcer.scheduleWithFixedDelay(() -> announce(tracker), 0, MovedMembers.ANNOUNCE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    private void announce(Moves search) {
-        if (entries.isClosed()) {
+    private void announce(MovedMembers tracker) {
+        if (raftLog.isClosed()) {
             announcer.shutdown();
             return;
         }
         try {
-            search.announce(!entries.leader().isEmpty());
+            tracker.announce(!raftLog.leader().isEmpty());
         } catch (RuntimeException failed) {
             log.debug("This node cannot announce its address now", failed);
         }
     }
 
-    // ------------------------------------------------------------------------------------------ questions
+    // ------------------------------------------------------------------------------------------ queries
 
-    Card card() {
+    Card hello() {
         try {
             String group = directory.group().map(UUID::toString).orElse("");
             boolean hasData = group.isEmpty() && directory.hasDataOfOneServer();
@@ -135,9 +139,9 @@ final class Membership {
                         .collect(Collectors.joining(","));
     }
 
-    /** Asks a node for its card. <b>Blocks</b> for seconds. */
-    Card ask(ServerAddress node) throws IOException {
-        return entries.queries().ask(node, Card.QUERY);
+    /** Queries a node for its hello. <b>Blocks</b> for seconds. */
+    Card queryHello(ServerAddress node) throws IOException {
+        return raftLog.queries().ask(node, Card.QUERY);
     }
 
     /** Lets a cluster add this node. Returns {@value #OK}, or the reason why not. */
@@ -152,9 +156,9 @@ final class Membership {
                 if (directory.hasDataOfOneServer()) {
                     return "node " + config.node() + " has data of its own";
                 }
-                entries.join(group);
+                raftLog.join(group);
                 directory.agree(group);
-                followMoves(group);
+                trackMovedMembers(group);
                 log.info("This node belongs to a cluster now");
             }
             return OK;
@@ -163,110 +167,113 @@ final class Membership {
         }
     }
 
-    // ------------------------------------------------------------------------------------------ founding
+    // ------------------------------------------------------------------------------------------ bootstrapping
 
-    /** Founds a cluster if it is this node's turn. Returns whether this node belongs to a cluster now. <b>Blocks.</b> */
+    /**
+     * Bootstraps a cluster if this node is the one chosen for that. Returns whether this node belongs to a cluster now.
+     * <b>Blocks.</b>
+     */
     boolean createClusterIfDue() {
         if (directory.group().isPresent()) {
-            deleteFormerData();
+            deleteSingleServerData();
             return true;
         }
         try {
-            if (!entries.members().isEmpty()) {
-                // An earlier attempt has founded it.
+            if (!raftLog.members().isEmpty()) {
+                // An earlier attempt has bootstrapped it.
                 return createCluster();
             }
-            List<Card> cards = new ArrayList<>();
-            IOException silent = null;
+            List<Card> hellos = new ArrayList<>();
+            IOException firstFailure = null;
             for (ServerAddress address : config.members().values()) {
                 try {
                     if (!address.equals(config.address())) {
-                        cards.add(ask(address));
+                        hellos.add(queryHello(address));
                     }
                 } catch (IOException failed) {
-                    silent = silent == null ? failed : silent;
+                    firstFailure = firstFailure == null ? failed : firstFailure;
                 }
             }
-            cards.add(0, card());
-            if (cards.stream().anyMatch(Card::isInGroup)) {
-                waited++;
-            } else if (silent != null) {
-                throw silent;
-            } else if (creator(cards).equals(config.node())) {
+            hellos.add(0, hello());
+            if (hellos.stream().anyMatch(Card::isInGroup)) {
+                uninvitedAttempts++;
+            } else if (firstFailure != null) {
+                throw firstFailure;
+            } else if (chooseBootstrapNode(hellos).equals(config.node())) {
                 return createCluster();
             }
         } catch (IOException | RuntimeException notYet) {
-            tell("The cluster cannot be bootstrapped yet: " + notYet.getMessage());
+            warn("The cluster cannot be bootstrapped yet: " + notYet.getMessage());
         }
         return false;
     }
 
     private boolean createCluster() throws IOException {
-        entries.found(newGroup);
+        raftLog.found(newGroup);
         directory.agree(newGroup);
-        followMoves(newGroup);
+        trackMovedMembers(newGroup);
         log.info("This node has bootstrapped the cluster");
         return true;
     }
 
     /** Logs what this node waits for, if a cluster has existed without it for a while. <b>Blocks.</b> */
-    void explainWaiting(Supplier<String> nextStep) {
-        if (waited > PATIENCE && directory.group().isEmpty() && obstacle.isDue()) {
-            String step = nextStep.get();
+    void explainWaiting(Supplier<String> adviceSource) {
+        if (uninvitedAttempts > ATTEMPTS_BEFORE_WARNING && directory.group().isEmpty() && bootstrapWarning.isDue()) {
+            String advice = adviceSource.get();
             if (directory.group().isEmpty()) {
-                log.warn(step);
+                log.warn(advice);
             }
         }
     }
 
     /**
-     * Returns the node that founds the cluster.
+     * Returns the node that bootstraps the cluster.
      *
      * @throws IOException if the nodes do not agree
      */
-    private String creator(List<Card> cards) throws IOException {
-        for (Card card : cards) {
-            if (!card.members().equals(configuredMembers())) {
-                throw new IOException("node " + card.node() + " was started with --cluster " + card.members()
+    private String chooseBootstrapNode(List<Card> hellos) throws IOException {
+        for (Card hello : hellos) {
+            if (!hello.members().equals(configuredMembers())) {
+                throw new IOException("node " + hello.node() + " was started with --cluster " + hello.members()
                         + ", but this one with " + configuredMembers() + ". Start all nodes with the same members");
             }
         }
         List<String> withData =
-                cards.stream().filter(Card::hasData).map(Card::node).toList();
+                hellos.stream().filter(Card::hasData).map(Card::node).toList();
         if (withData.size() > 1) {
             throw new IOException("the nodes " + String.join(" and ", withData)
                     + " have data of their own. Move the data directories of all but one away");
         }
-        return Stream.concat(withData.stream(), cards.stream().map(Card::node).sorted())
+        return Stream.concat(withData.stream(), hellos.stream().map(Card::node).sorted())
                 .findFirst()
                 .orElseThrow();
     }
 
     /**
-     * Continues the founding of a cluster of which this node is the only member: writes the first state, and adds the
+     * Continues the bootstrap of a cluster of which this node is the only member: writes the first state, and adds the
      * other members. Returns whether that is done. <b>Blocks.</b>
      */
     boolean completeCluster() throws IOException {
         if (!createClusterIfDue()) {
             return false;
         }
-        if (entries.members().size() == 1) {
+        if (raftLog.members().size() == 1) {
             if (state.isEmpty()) {
-                Recovery.begin(entries, directory);
+                Recovery.begin(raftLog, directory);
             }
             try {
-                entries.setMembers(entries.members(), joined());
+                raftLog.setMembers(raftLog.members(), inviteConfiguredMembers());
             } catch (IOException notYet) {
-                tell("The other nodes cannot be added yet: " + notYet.getMessage());
+                warn("The other nodes cannot be added yet: " + notYet.getMessage());
                 return false;
             }
         }
-        deleteFormerData();
+        deleteSingleServerData();
         return true;
     }
 
     /** Deletes the data of the single server that this node was, because the log of the cluster has it. */
-    private void deleteFormerData() {
+    private void deleteSingleServerData() {
         try {
             if (!state.isEmpty() && directory.hasDataOfOneServer()) {
                 directory.deleteDataOfOneServer();
@@ -276,10 +283,10 @@ final class Membership {
         }
     }
 
-    private List<Member> joined() throws IOException {
+    private List<Member> inviteConfiguredMembers() throws IOException {
         List<Member> members = new ArrayList<>();
         for (ServerAddress address : config.members().values()) {
-            members.add(new Member(ask(address).peer(), address));
+            members.add(new Member(queryHello(address).peer(), address));
             if (!address.equals(config.address())) {
                 invite(address);
             }
@@ -289,19 +296,19 @@ final class Membership {
 
     /** Makes a node wait for this cluster to add it. */
     void invite(ServerAddress node) throws IOException {
-        String answer = entries.queries().ask(node, JOIN, directory.group().orElseThrow());
-        if (!answer.equals(OK)) {
-            throw new IOException(answer);
+        String response = raftLog.queries().ask(node, JOIN, directory.group().orElseThrow());
+        if (!response.equals(OK)) {
+            throw new IOException(response);
         }
-        Moves search = moves;
-        if (search != null) {
+        MovedMembers tracker = movedMembers;
+        if (tracker != null) {
             // The node may have to fetch a snapshot from this one, before it knows any member.
-            search.announceTo(node);
+            tracker.announceTo(node);
         }
     }
 
-    private void tell(String message) {
-        if (obstacle.isDue()) {
+    private void warn(String message) {
+        if (bootstrapWarning.isDue()) {
             log.warn(message);
         }
     }

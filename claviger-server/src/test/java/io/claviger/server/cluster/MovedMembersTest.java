@@ -19,7 +19,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** Tests how nodes find each other, on a network of direct calls. They have joined at the hosts a1, b1 and c1. */
-class MovesTest {
+class MovedMembersTest {
     private static final String JOINED = "a=a1,b=b1,c=c1";
     private static final UUID GROUP = new UUID(1, 1);
 
@@ -30,12 +30,12 @@ class MovesTest {
         final Map<String, Member> moved = new HashMap<>();
         final List<Throwable> halts = new ArrayList<>();
         final ClusterConfig config;
-        final Moves moves;
+        final MovedMembers moves;
         final NodeQueries queries = new NodeQueries(this::ask, Duration.ZERO);
 
         Node(String name, String members, UUID group, String disk) {
             config = new ClusterConfig(name, ClusterConfig.parseMembers(members), Optional.empty());
-            moves = new Moves(config, group, name + "-" + disk, this, halts::add);
+            moves = new MovedMembers(config, group, name + "-" + disk, this, halts::add);
             running.put(config.address(), this);
         }
 
@@ -165,7 +165,7 @@ class MovesTest {
         Node a = start("a", JOINED);
         Node b = start("b", "a=a1,b=alias,c=c1");
         running.put(new ServerAddress("b1", ClusterConfig.DEFAULT_PORT), b);
-        b.moves.requireNoTwin();
+        b.moves.requireNoDuplicate();
         assertThat(b.announce(1).halts).isEmpty();
         assertThat(a.hosts()).containsExactly("a1", "b1", "c1");
     }
@@ -174,7 +174,7 @@ class MovesTest {
     void S12_aCopyDoesNotStartWhileTheOriginalRuns() {
         Node original = start("b", JOINED);
         Node copy = start("b", "a=a2,b=b2,c=c2");
-        assertThatIOException().isThrownBy(copy.moves::requireNoTwin).withMessageContaining("also runs at b1:7660");
+        assertThatIOException().isThrownBy(copy.moves::requireNoDuplicate).withMessageContaining("also runs at b1:7660");
         assertThat(original.halts).isEmpty();
     }
 

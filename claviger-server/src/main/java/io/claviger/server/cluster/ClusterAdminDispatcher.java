@@ -15,69 +15,69 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 
-/** Passes the requests of administrators to the parts of a node. Thread-safe; never blocks. */
-final class NodeControl implements ClusterControl {
+/** Dispatches the requests of administrators to the components of a node. Thread-safe; never blocks. */
+final class ClusterAdminDispatcher implements ClusterControl {
     private static final Executor THREADS =
             Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-members", true));
 
-    private final NodeSurvey survey;
-    private final MemberChanges changes;
-    private final StateChecks checks;
+    private final NodeSurvey healthMonitor;
+    private final MemberAdminHandler memberAdmin;
+    private final StateChecks consistencyChecks;
 
-    NodeControl(NodeSurvey survey, MemberChanges changes, StateChecks checks) {
-        this.survey = survey;
-        this.changes = changes;
-        this.checks = checks;
+    ClusterAdminDispatcher(NodeSurvey healthMonitor, MemberAdminHandler memberAdmin, StateChecks consistencyChecks) {
+        this.healthMonitor = healthMonitor;
+        this.memberAdmin = memberAdmin;
+        this.consistencyChecks = consistencyChecks;
     }
 
     @Override
     public CompletionStage<Response.Nodes> manageNodes(Request.ManageNodes request) {
         return CompletableFuture.supplyAsync(
                 () -> {
-                    String problem = changes.manage(request);
-                    Census census = problem.isEmpty() ? survey.fresh() : survey.latest();
-                    return new Response.Nodes(request.sequence(), changes.withProgress(census.rows()), problem);
+                    String problem = memberAdmin.manage(request);
+                    Census health = problem.isEmpty() ? healthMonitor.fresh() : healthMonitor.latest();
+                    return new Response.Nodes(request.sequence(), memberAdmin.withProgress(health.rows()), problem);
                 },
                 THREADS);
     }
 
     @Override
     public CompletionStage<Response.Comparison> compare(Request.CompareStates request) {
-        return checks.check(request.sequence());
+        return consistencyChecks.check(request.sequence());
     }
 
     @Override
     public Set<String> differingNodes() {
-        return checks.differing();
+        return consistencyChecks.differing();
     }
 
     @Override
     public List<NodeStatus> nodes() {
-        return survey.latest().figures();
+        return healthMonitor.latest().figures();
     }
 
     @Override
     public int spareNodes() {
-        return survey.latest().spare();
+        return healthMonitor.latest().spare();
     }
 
     @Override
     public CompletionStage<Void> refresh() {
-        return survey.refresh();
+        return healthMonitor.refresh();
     }
 
     @Override
     public List<Response.Node> states() {
-        return changes.withProgress(survey.latest().rows());
+        return memberAdmin.withProgress(healthMonitor.latest().rows());
     }
 
     @Override
     public Optional<String> notReadyReason() {
-        return survey.latest().unready();
+        return healthMonitor.latest().unready();
     }
 
     @Override
     public Optional<LocalNodeStats> localStats() {
-        return Optional.of(survey.figures());
+        return Optional.of(healthMonitor.figures());
     }
 }

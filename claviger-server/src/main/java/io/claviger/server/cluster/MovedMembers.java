@@ -24,53 +24,58 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds the members that have moved to other addresses.
  *
- * <p>A member is a data directory, wherever it is. The log keeps the address with which it joined, and a move changes only
- * where its messages are sent. So the members and their majorities stay the same, and a move needs no leader.
+ * <p>A member is identified by its data directory, not by its address. The log keeps the address with which it joined,
+ * and a move changes only where its messages are sent. So the members and their quorums stay the same, and a move needs
+ * no leader.
  *
  * <p>Each node announces its address to the others when it starts. A node that has moved repeats this, because the others
- * forget it at a restart. Two processes with copies of one directory would vote twice, so one ends when they meet.
+ * forget it at a restart. Two processes with copies of one directory would vote twice, so one halts when they detect
+ * each other.
  */
-final class Moves {
-    /** The pause between two calls of {@link #announce}. */
-    static final long ROUND_MILLIS = 1_000;
+final class MovedMembers {
+    /** The interval between two calls of {@link #announce}. */
+    static final long ANNOUNCE_INTERVAL_MILLIS = 1_000;
 
     /** While there is a leader, a node that has moved repeats its address after this many rounds. */
     private static final int ROUNDS_PER_REPEAT = 5;
 
-    private static final NodeQuery<NodeQuery.None, Identity> WHO =
-            NodeQuery.of("who", new Codec<>(Identity::encode, Identity::decode));
+    private static final NodeQuery<NodeQuery.None, ProcessIdentity> IDENTITY_QUERY =
+            NodeQuery.of("who", new Codec<>(ProcessIdentity::encode, ProcessIdentity::decode));
 
-    /** A node asks two addresses before it answers an announcement. */
-    private static final NodeQuery<Announcement, String> AT = new NodeQuery<>(
-            "at ", 3 * NodeQuery.ANSWER_SECONDS, new Codec<>(Announcement::encode, Announcement::decode), Codec.TEXT);
+    /** A node queries two addresses before it responds to an announcement. */
+    private static final NodeQuery<AddressAnnouncement, String> ANNOUNCE_QUERY = new NodeQuery<>(
+            "at ", 3 * NodeQuery.ANSWER_SECONDS, new Codec<>(AddressAnnouncement::encode, AddressAnnouncement::decode), Codec.TEXT);
 
     private static final String OK = "ok";
-    private static final String TWIN = "twin ";
-    private static final Logger log = LoggerFactory.getLogger(Moves.class);
+    private static final String DUPLICATE = "twin ";
+    private static final Logger log = LoggerFactory.getLogger(MovedMembers.class);
 
-    /** A running node. The process tells two copies of a directory from two names of one address. */
-    private record Identity(String group, String peer, String process) {
-        static Identity decode(String text) {
+    /**
+     * The identity of a running node. The process id distinguishes two copies of a directory from two names of one
+     * address.
+     */
+    private record ProcessIdentity(String group, String peer, String process) {
+        static ProcessIdentity decode(String text) {
             String[] parts = text.split("\n", -1);
             if (parts.length != 3) {
                 throw new IllegalArgumentException("not the identity of a node");
             }
-            return new Identity(parts[0], parts[1], parts[2]);
+            return new ProcessIdentity(parts[0], parts[1], parts[2]);
         }
 
         String encode() {
             return group + "\n" + peer + "\n" + process;
         }
 
-        boolean isSameMember(Identity other) {
+        boolean isSameMember(ProcessIdentity other) {
             return group.equals(other.group) && peer.equals(other.peer);
         }
     }
 
-    private record Announcement(ServerAddress address, Identity node) {
-        static Announcement decode(String text) {
+    private record AddressAnnouncement(ServerAddress address, ProcessIdentity node) {
+        static AddressAnnouncement decode(String text) {
             String[] parts = text.split(" ", 2);
-            return new Announcement(ServerAddress.parse(parts[0]), Identity.decode(parts[1]));
+            return new AddressAnnouncement(ServerAddress.parse(parts[0]), ProcessIdentity.decode(parts[1]));
         }
 
         String encode() {
@@ -79,27 +84,27 @@ final class Moves {
     }
 
     private final ClusterConfig config;
-    private final Identity self;
+    private final ProcessIdentity self;
     private final MemberNetwork network;
     private final Consumer<Throwable> halt;
-    private final RareMessage obstacle = new RareMessage();
+    private final RareMessage announceWarning = new RareMessage();
 
     // Confined to the thread that announces.
     private final Set<String> informed = new HashSet<>();
     private int rounds;
 
     /**
-     * Creates the search for a member of a group.
+     * Creates the tracker for a member of a group.
      *
      * @param halt ends the process. Called when another process runs with a copy of this node's directory
      */
-    Moves(ClusterConfig config, UUID group, String peer, MemberNetwork network, Consumer<Throwable> halt) {
+    MovedMembers(ClusterConfig config, UUID group, String peer, MemberNetwork network, Consumer<Throwable> halt) {
         this.config = config;
-        this.self = new Identity(group.toString(), peer, UUID.randomUUID().toString());
+        this.self = new ProcessIdentity(group.toString(), peer, UUID.randomUUID().toString());
         this.network = network;
         this.halt = halt;
-        network.queries().on(WHO, none -> self);
-        network.queries().on(AT, told -> announced(told.node, told.address));
+        network.queries().on(IDENTITY_QUERY, none -> self);
+        network.queries().on(ANNOUNCE_QUERY, announcement -> handleAnnouncement(announcement.node, announcement.address));
     }
 
     /** Returns the address with which this node joined, if it has another one now. */
@@ -114,15 +119,15 @@ final class Moves {
                 .findFirst();
     }
 
-    private Optional<Identity> identityAt(ServerAddress address) {
+    private Optional<ProcessIdentity> identityAt(ServerAddress address) {
         try {
-            return Optional.of(network.queries().ask(address, WHO));
+            return Optional.of(network.queries().ask(address, IDENTITY_QUERY));
         } catch (IOException silent) {
             return Optional.empty();
         }
     }
 
-    private boolean hasTwinAt(ServerAddress address) {
+    private boolean hasDuplicateAt(ServerAddress address) {
         return identityAt(address)
                 .filter(other -> other.isSameMember(self) && !other.equals(self))
                 .isPresent();
@@ -133,10 +138,10 @@ final class Moves {
      *
      * @throws IOException if it does
      */
-    void requireNoTwin() throws IOException {
-        Optional<ServerAddress> twin = formerAddress().filter(this::hasTwinAt);
-        if (twin.isPresent()) {
-            throw twinAt(twin.get().toString());
+    void requireNoDuplicate() throws IOException {
+        Optional<ServerAddress> duplicate = formerAddress().filter(this::hasDuplicateAt);
+        if (duplicate.isPresent()) {
+            throw duplicateAt(duplicate.get().toString());
         }
         formerAddress()
                 .ifPresent(former -> log.warn(
@@ -145,7 +150,7 @@ final class Moves {
                         config.address()));
     }
 
-    private ExplainedException twinAt(String address) {
+    private ExplainedException duplicateAt(String address) {
         return new ExplainedException("node " + config.node() + " also runs at " + address
                 + ", with a copy of this data directory. Keep the directory that was used last, and delete the other");
     }
@@ -166,11 +171,11 @@ final class Moves {
                 informed.add(node);
             }
         }
-        // A copy that was left behind ends when it hears this.
-        former.filter(this::hasTwinAt).ifPresent(this::announceTo);
+        // A copy that still runs at the former address halts when it receives this.
+        former.filter(this::hasDuplicateAt).ifPresent(this::announceTo);
     }
 
-    /** Returns the address at which a node of this group answers, and sends its messages there. */
+    /** Returns the address at which a node of this group responds, and sends its messages there. */
     private Optional<ServerAddress> find(String node) {
         List<ServerAddress> candidates = Stream.of(
                         addressesOf(node, network.members()),
@@ -209,29 +214,29 @@ final class Moves {
 
     /** Returns whether the node at an address reaches this one now. <b>Blocks.</b> */
     boolean announceTo(ServerAddress node) {
-        String answer;
+        String response;
         try {
-            answer = network.queries().ask(node, AT, new Announcement(config.address(), self));
+            response = network.queries().ask(node, ANNOUNCE_QUERY, new AddressAnnouncement(config.address(), self));
         } catch (IOException silent) {
             return false;
         }
-        if (answer.startsWith(TWIN)) {
-            halt.accept(twinAt(answer.substring(TWIN.length())));
-        } else if (!answer.equals(OK) && obstacle.isDue()) {
-            log.warn("The node at {} {}", node, answer);
+        if (response.startsWith(DUPLICATE)) {
+            halt.accept(duplicateAt(response.substring(DUPLICATE.length())));
+        } else if (!response.equals(OK) && announceWarning.isDue()) {
+            log.warn("The node at {} {}", node, response);
         }
-        return answer.equals(OK);
+        return response.equals(OK);
     }
 
-    // ------------------------------------------------------------------------------------------ answering
+    // ------------------------------------------------------------------------------------------ handling queries
 
-    private String announced(Identity other, ServerAddress address) {
+    private String handleAnnouncement(ProcessIdentity other, ServerAddress address) {
         if (!other.group.equals(self.group)) {
             return NodeQueries.UNKNOWN;
         }
         if (other.isSameMember(self)) {
             if (!other.equals(self)) {
-                halt.accept(twinAt(address.toString()));
+                halt.accept(duplicateAt(address.toString()));
             }
             return OK;
         }
@@ -239,9 +244,9 @@ final class Moves {
         if (known.equals(Optional.of(address))) {
             return OK;
         }
-        Optional<Identity> running = known.flatMap(this::identityAt).filter(other::isSameMember);
+        Optional<ProcessIdentity> running = known.flatMap(this::identityAt).filter(other::isSameMember);
         if (running.isPresent()) {
-            return running.get().equals(other) ? OK : TWIN + known.orElseThrow();
+            return running.get().equals(other) ? OK : DUPLICATE + known.orElseThrow();
         }
         if (!identityAt(address).equals(Optional.of(other))) {
             return "cannot reach this node at " + address + ". Check --cluster, the firewall, and the certificate";

@@ -28,24 +28,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the members or the leader for an administrator, one change at a time. A change continues if its client goes
- * away, and the same request then waits for it. Thread-safe.
+ * Handles an administrator's requests to add or remove a member or to transfer the leadership, one at a time. A change
+ * continues if its client disconnects, and a retry of the request then waits for it. Thread-safe.
  */
-final class MemberChanges {
+final class MemberAdminHandler {
     /** A stopped change ends within two election timeouts, unless the new node is still being invited. */
     private static final long CANCEL_SECONDS = 30;
 
-    private static final Logger log = LoggerFactory.getLogger(MemberChanges.class);
+    private static final Logger log = LoggerFactory.getLogger(MemberAdminHandler.class);
 
     private final ClusterConfig config;
-    private final Membership membership;
-    private final RaftLog entries;
-    private final AtomicReference<@Nullable Running> running = new AtomicReference<>();
-    private final NodeSurvey survey;
-    private final Supplier<CompletionStage<?>> write;
+    private final ClusterBootstrapper bootstrapper;
+    private final RaftLog raftLog;
+    private final AtomicReference<@Nullable RunningChange> running = new AtomicReference<>();
+    private final NodeSurvey healthMonitor;
+    private final Supplier<CompletionStage<?>> appendNoOp;
 
-    /** What has become of a change. */
-    private enum Effect {
+    /** The effect that a change has had. */
+    private enum ChangeEffect {
         /** The change is made, or cannot be undone any more. */
         IRREVERSIBLE,
         /** The leader has changed, so the change may or may not have been made. */
@@ -54,13 +54,13 @@ final class MemberChanges {
         NONE
     }
 
-    /** The end of a request. The problem is empty after a success. */
-    private record Result(Effect effect, String problem) {
-        static final Result DONE = new Result(Effect.IRREVERSIBLE, "");
+    /** The result of a request. The problem is empty after a success. */
+    private record ChangeResult(ChangeEffect effect, String problem) {
+        static final ChangeResult DONE = new ChangeResult(ChangeEffect.IRREVERSIBLE, "");
     }
 
-    /** A request that is being carried out. */
-    private record Running(ManageNodes request, MemberChange change, CompletableFuture<Result> result) {
+    /** A request that is being executed. */
+    private record RunningChange(ManageNodes request, MemberChange change, CompletableFuture<ChangeResult> result) {
         boolean isFor(ManageNodes other) {
             return request.node().equals(other.node()) && request.address().equals(other.address());
         }
@@ -73,21 +73,21 @@ final class MemberChanges {
         }
     }
 
-    /** {@code write} appends an entry that changes nothing. */
-    MemberChanges(
+    /** {@code appendNoOp} appends a no-op entry. */
+    MemberAdminHandler(
             ClusterConfig config,
-            Membership membership,
-            RaftLog entries,
-            NodeSurvey survey,
-            Supplier<CompletionStage<?>> write) {
+            ClusterBootstrapper bootstrapper,
+            RaftLog raftLog,
+            NodeSurvey healthMonitor,
+            Supplier<CompletionStage<?>> appendNoOp) {
         this.config = config;
-        this.membership = membership;
-        this.entries = entries;
-        this.survey = survey;
-        this.write = write;
+        this.bootstrapper = bootstrapper;
+        this.raftLog = raftLog;
+        this.healthMonitor = healthMonitor;
+        this.appendNoOp = appendNoOp;
     }
 
-    /** Changes the members as an administrator wants. Returns the problem, or an empty text. <b>Blocks.</b> */
+    /** Changes the members as an administrator requests. Returns the problem, or an empty text. <b>Blocks.</b> */
     String manage(ManageNodes request) {
         if (request.node().isEmpty()) {
             return "";
@@ -95,16 +95,16 @@ final class MemberChanges {
         if (request.isCancel()) {
             return cancel();
         }
-        Running own = new Running(request, new MemberChange(System::nanoTime, write), new CompletableFuture<>());
-        Running other = running.compareAndExchange(null, own);
+        RunningChange own = new RunningChange(request, new MemberChange(System::nanoTime, appendNoOp), new CompletableFuture<>());
+        RunningChange other = running.compareAndExchange(null, own);
         if (other != null) {
             return other.isFor(request)
                     ? other.result.join().problem()
                     : "another change is under way: " + other.text() + ". Wait for it, or run: claviger cluster cancel";
         }
-        Result result = new Result(Effect.NONE, "the change has failed. Read the log of the leader");
+        ChangeResult result = new ChangeResult(ChangeEffect.NONE, "the change has failed. Read the log of the leader");
         try {
-            result = carryOut(request, own.change);
+            result = execute(request, own.change);
         } catch (RuntimeException broken) {
             log.error("The members cannot be changed", broken);
         } finally {
@@ -115,14 +115,14 @@ final class MemberChanges {
     }
 
     private String cancel() {
-        Running current = running.get();
+        RunningChange current = running.get();
         if (current == null) {
             return "no change of members is under way";
         }
         current.change.stop("an administrator has cancelled the change");
-        Result result = current.result
+        ChangeResult result = current.result
                 .copy()
-                .completeOnTimeout(Result.DONE, CANCEL_SECONDS, TimeUnit.SECONDS)
+                .completeOnTimeout(ChangeResult.DONE, CANCEL_SECONDS, TimeUnit.SECONDS)
                 .join();
         return switch (result.effect()) {
             case IRREVERSIBLE -> "it is too late to cancel: " + current.text() + ". See claviger cluster status";
@@ -133,11 +133,11 @@ final class MemberChanges {
 
     /** Returns the rows of {@code claviger cluster status}, with the progress of a node that is being added. */
     List<Response.Node> withProgress(List<Response.Node> members) {
-        Running current = running.get();
+        RunningChange current = running.get();
         List<Response.Node> rows = new ArrayList<>(members);
         for (MemberChange.Joining each : current == null ? List.<MemberChange.Joining>of() : current.change.joining()) {
             Member node = each.node();
-            if (entries.members().stream().noneMatch(member -> member.peer().equals(node.peer()))) {
+            if (raftLog.members().stream().noneMatch(member -> member.peer().equals(node.peer()))) {
                 Response.Node row = new Response.Node(
                         node.node(), node.address().toString(), ProtocolTexts.joiningState(each.progress()));
                 rows.removeIf(former -> former.name().equals(row.name()));
@@ -148,61 +148,61 @@ final class MemberChanges {
         return rows;
     }
 
-    private Result carryOut(ManageNodes request, MemberChange change) {
+    private ChangeResult execute(ManageNodes request, MemberChange change) {
         try {
             if (request.nextLeader().isPresent()) {
-                lead(request.nextLeader().get());
+                transferLeadership(request.nextLeader().get());
             } else if (request.isRemoval()) {
                 remove(request.node(), change);
             } else {
                 letIn(request.node(), request.address(), change);
             }
-            return Result.DONE;
+            return ChangeResult.DONE;
         } catch (IOException | IllegalArgumentException failed) {
             if (!change.joining().isEmpty()) {
-                // The client may be gone by now.
+                // The client may have disconnected by now.
                 log.warn("Adding node {} has ended: {}", request.node(), failed.getMessage());
             }
-            return new Result(effectOf(failed), String.valueOf(failed.getMessage()));
+            return new ChangeResult(effectOf(failed), String.valueOf(failed.getMessage()));
         }
     }
 
-    private static Effect effectOf(Exception failed) {
+    private static ChangeEffect effectOf(Exception failed) {
         if (failed instanceof UnfinishedChangeException unfinished) {
-            return unfinished.isInLog() ? Effect.IRREVERSIBLE : Effect.UNKNOWN;
+            return unfinished.isInLog() ? ChangeEffect.IRREVERSIBLE : ChangeEffect.UNKNOWN;
         }
-        return Effect.NONE;
+        return ChangeEffect.NONE;
     }
 
-    /** A transfer interrupts the service even if it fails, so only a healthy node is tried. */
-    private void lead(String node) throws IOException {
-        List<Member> members = entries.members();
+    /** A leadership transfer interrupts the service even if it fails, so only a healthy node is tried. */
+    private void transferLeadership(String node) throws IOException {
+        List<Member> members = raftLog.members();
         Member next = members.stream()
                 .filter(member -> member.node().equals(node))
                 .findFirst()
                 .orElseThrow(() -> new IOException(ProtocolTexts.unknownNode(node) + ". The nodes are "
                         + members.stream().map(Member::node).collect(Collectors.joining(", "))));
-        if (next.peer().equals(entries.leader())) {
+        if (next.peer().equals(raftLog.leader())) {
             return;
         }
-        Census census = survey.fresh();
-        for (Response.Node row : census.rows()) {
+        Census health = healthMonitor.fresh();
+        for (Response.Node row : health.rows()) {
             if (row.name().equals(node) && !row.healthy()) {
                 throw new IOException("node '" + node + "' cannot lead, because it is not healthy: " + row.state());
             }
         }
-        if (census.spare() < 0) {
+        if (health.spare() < 0) {
             throw new IOException(
                     "the healthy nodes are no majority, so an election could fail. See claviger cluster status");
         }
         log.info("An administrator moves the leadership to node {}", node);
-        if (!entries.passLeadershipTo(next)) {
+        if (!raftLog.passLeadershipTo(next)) {
             throw new IOException("node '" + node + "' has not taken the lead. Read its log, and try again");
         }
     }
 
     private void remove(String node, MemberChange change) throws IOException {
-        List<Member> known = entries.members();
+        List<Member> known = raftLog.members();
         List<Member> others = without(node, known);
         if (others.size() == known.size()) {
             throw new IOException(ProtocolTexts.unknownNode(node));
@@ -211,7 +211,7 @@ final class MemberChanges {
             throw new IOException("a cluster needs " + ClusterConfig.LEAST_NODES + " nodes. Add another one first");
         }
         requireFollower(node);
-        entries.changer().replace(known, others, change);
+        raftLog.changer().replace(known, others, change);
         log.info("Node {} no longer belongs to the cluster", node);
     }
 
@@ -223,7 +223,7 @@ final class MemberChanges {
         if (node.equals(config.node())) {
             throw new IOException(
                     "node '" + node + "' leads the cluster"
-                            + survey.fresh()
+                            + healthMonitor.fresh()
                                     .successor()
                                     .map(ProtocolTexts::leadFirst)
                                     .orElse(
@@ -233,7 +233,7 @@ final class MemberChanges {
 
     /** Adds a node, or replaces the member with its name. */
     private void letIn(String node, String address, MemberChange change) throws IOException {
-        List<Member> known = entries.members();
+        List<Member> known = raftLog.members();
         List<Member> members = new ArrayList<>(without(node, known));
         if (members.size() == known.size() && address.isEmpty()) {
             throw new IOException(ProtocolTexts.unknownNode(node) + "; to add a new one, run: claviger cluster add "
@@ -243,32 +243,32 @@ final class MemberChanges {
             throw new IOException("a cluster has " + ClusterConfig.MOST_NODES + " nodes at most. Remove one first");
         }
         Member next = address.isEmpty()
-                ? findAgain(node, known)
+                ? findByName(node, known)
                 : nodeAt(node, ServerAddress.parse(address, ClusterConfig.DEFAULT_PORT));
         if (known.stream().anyMatch(member -> member.peer().equals(next.peer()))) {
             // A node that has moved announces its address by itself.
-            if (address.isEmpty() || entries.joinedMembers().contains(next)) {
+            if (address.isEmpty() || raftLog.joinedMembers().contains(next)) {
                 throw new IOException("node '" + node + "' is a member already");
             }
             return;
         }
         requireFollower(node);
-        membership.invite(next.address());
+        bootstrapper.invite(next.address());
         members.add(next);
-        entries.changer().replace(known, members, change);
+        raftLog.changer().replace(known, members, change);
         log.info("Node {} at {} belongs to the cluster now", node, next.address());
     }
 
     private Member nodeAt(String node, ServerAddress address) throws IOException {
-        Card card = membership.ask(address);
-        if (!card.node().equals(node)) {
-            throw new IOException("the node at " + address + " is '" + card.node() + "'");
+        Card hello = bootstrapper.queryHello(address);
+        if (!hello.node().equals(node)) {
+            throw new IOException("the node at " + address + " is '" + hello.node() + "'");
         }
-        return new Member(card.peer(), address);
+        return new Member(hello.peer(), address);
     }
 
     /** Finds the node with a member's name. A node without data announces no move, so this one may know an old address. */
-    private Member findAgain(String node, List<Member> known) throws IOException {
+    private Member findByName(String node, List<Member> known) throws IOException {
         List<ServerAddress> addresses = Stream.concat(
                         known.stream()
                                 .filter(member -> member.node().equals(node))
