@@ -5,7 +5,7 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.ClusterNode;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.NodeAddress;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.cluster.relay.ClientPort;
 import io.claviger.server.cluster.relay.LeaderRoute;
 import io.claviger.server.cluster.relay.PortList;
@@ -145,7 +145,7 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
             return new ClusterNode(
                     cluster,
                     config.dataDirectory().orElseThrow(),
-                    peer -> new NodePort(
+                    peer -> new PeerTransport(
                             new Member(peer, address.advertised()),
                             address.bound(),
                             nodeGuard.tls().orElse(null),

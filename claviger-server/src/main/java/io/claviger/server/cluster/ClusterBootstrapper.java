@@ -3,8 +3,8 @@ package io.claviger.server.cluster;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodeQuery;
-import io.claviger.server.cluster.port.NodeQuery.Codec;
+import io.claviger.server.cluster.port.PeerQuery;
+import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.survey.Card;
 import io.claviger.server.durable.LoggedState;
@@ -42,8 +42,8 @@ final class ClusterBootstrapper {
     private static final int ATTEMPTS_BEFORE_WARNING = 10;
 
     /** A node prepares its files before it accepts an invitation. */
-    private static final NodeQuery<UUID, String> JOIN =
-            new NodeQuery<>("join ", 20, new Codec<>(UUID::toString, UUID::fromString), Codec.TEXT);
+    private static final PeerQuery<UUID, String> JOIN =
+            new PeerQuery<>("join ", 20, new TextCodec<>(UUID::toString, UUID::fromString), TextCodec.TEXT);
 
     private static final String OK = "ok";
     private static final Logger log = LoggerFactory.getLogger(ClusterBootstrapper.class);
@@ -80,8 +80,8 @@ final class ClusterBootstrapper {
         this.raftLog = raftLog;
         this.ports = ports;
         this.state = state;
-        raftLog.queries().on(Card.QUERY, none -> hello());
-        raftLog.queries().on(JOIN, this::join);
+        raftLog.queries().register(Card.QUERY, none -> hello());
+        raftLog.queries().register(JOIN, this::join);
     }
 
     /**
@@ -141,7 +141,7 @@ final class ClusterBootstrapper {
 
     /** Queries a node for its hello. <b>Blocks</b> for seconds. */
     Card queryHello(ServerAddress node) throws IOException {
-        return raftLog.queries().ask(node, Card.QUERY);
+        return raftLog.queries().query(node, Card.QUERY);
     }
 
     /** Lets a cluster add this node. Returns {@value #OK}, or the reason why not. */
@@ -296,7 +296,7 @@ final class ClusterBootstrapper {
 
     /** Makes a node wait for this cluster to add it. */
     void invite(ServerAddress node) throws IOException {
-        String response = raftLog.queries().ask(node, JOIN, directory.group().orElseThrow());
+        String response = raftLog.queries().query(node, JOIN, directory.group().orElseThrow());
         if (!response.equals(OK)) {
             throw new IOException(response);
         }

@@ -4,9 +4,9 @@ import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodePort;
-import io.claviger.server.cluster.port.NodeQuery;
-import io.claviger.server.cluster.port.NodeQuery.Codec;
+import io.claviger.server.cluster.port.PeerTransport;
+import io.claviger.server.cluster.port.PeerQuery;
+import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.raft.SnapshotStep;
 import io.claviger.server.cluster.raft.StateChecks;
@@ -52,7 +52,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private static final long RETRY_MILLIS = 300;
     private static final long MONITOR_INTERVAL_MILLIS = 500;
 
-    private static final NodeQuery<String, String> EVENTS = new NodeQuery<>("events ", 5, Codec.TEXT, Codec.TEXT);
+    private static final PeerQuery<String, String> EVENTS = new PeerQuery<>("events ", 5, TextCodec.TEXT, TextCodec.TEXT);
     private static final long CLOSE_SECONDS = 5;
     private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
 
@@ -117,7 +117,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     public ClusterNode(
             ClusterConfig config,
             Path path,
-            Function<String, NodePort> transportFactory,
+            Function<String, PeerTransport> transportFactory,
             Supplier<String> ports,
             Duration keptLease,
             EventExecutor machineLoop,
@@ -133,7 +133,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             ClusterConfig config,
             Path path,
             RaftLog.Journals journalFactory,
-            Function<String, NodePort> transportFactory,
+            Function<String, PeerTransport> transportFactory,
             Supplier<String> ports,
             Duration keptLease,
             EventExecutor machineLoop,
@@ -154,7 +154,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         electionThread.execute(complete::join);
         Runnable undo = () -> {};
         try {
-            NodePort port = transportFactory.apply(directory.peer());
+            PeerTransport port = transportFactory.apply(directory.peer());
             undo = port::close;
             this.raftLog =
                     new RaftLog(directory.log(), journalFactory, SnapshotStep.Listener.NONE, port, state, new ElectionHandler());
@@ -168,7 +168,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             this.control = new ClusterAdminDispatcher(
                     healthMonitor, new MemberAdminHandler(config, bootstrapper, raftLog, healthMonitor, this::appendNoOp), consistencyChecks);
             this.tunnels = new Tunnels(raftLog.port(), roleListener::front);
-            raftLog.queries().on(EVENTS, history::exchange);
+            raftLog.queries().register(EVENTS, history::exchange);
             bootstrapper.open();
             healthMonitor.start();
             consistencyChecks.start();
@@ -347,7 +347,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
 
     @Override
     public String send(ServerAddress node, String message) throws IOException {
-        return raftLog.queries().ask(node, EVENTS, message);
+        return raftLog.queries().query(node, EVENTS, message);
     }
 
     /**

@@ -3,9 +3,9 @@ package io.claviger.server.cluster;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodeQueries;
-import io.claviger.server.cluster.port.NodeQuery;
-import io.claviger.server.cluster.port.NodeQuery.Codec;
+import io.claviger.server.cluster.port.PeerQueryDispatcher;
+import io.claviger.server.cluster.port.PeerQuery;
+import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.MemberNetwork;
 import io.claviger.server.limits.RareMessage;
 import io.claviger.server.log.ExplainedException;
@@ -39,12 +39,12 @@ final class MovedMembers {
     /** While there is a leader, a node that has moved repeats its address after this many rounds. */
     private static final int ROUNDS_PER_REPEAT = 5;
 
-    private static final NodeQuery<NodeQuery.None, ProcessIdentity> IDENTITY_QUERY =
-            NodeQuery.of("who", new Codec<>(ProcessIdentity::encode, ProcessIdentity::decode));
+    private static final PeerQuery<PeerQuery.NoArgument, ProcessIdentity> IDENTITY_QUERY =
+            PeerQuery.of("who", new TextCodec<>(ProcessIdentity::encode, ProcessIdentity::decode));
 
     /** A node queries two addresses before it responds to an announcement. */
-    private static final NodeQuery<AddressAnnouncement, String> ANNOUNCE_QUERY = new NodeQuery<>(
-            "at ", 3 * NodeQuery.ANSWER_SECONDS, new Codec<>(AddressAnnouncement::encode, AddressAnnouncement::decode), Codec.TEXT);
+    private static final PeerQuery<AddressAnnouncement, String> ANNOUNCE_QUERY = new PeerQuery<>(
+            "at ", 3 * PeerQuery.DEFAULT_TIMEOUT_SECONDS, new TextCodec<>(AddressAnnouncement::encode, AddressAnnouncement::decode), TextCodec.TEXT);
 
     private static final String OK = "ok";
     private static final String DUPLICATE = "twin ";
@@ -103,8 +103,8 @@ final class MovedMembers {
         this.self = new ProcessIdentity(group.toString(), peer, UUID.randomUUID().toString());
         this.network = network;
         this.halt = halt;
-        network.queries().on(IDENTITY_QUERY, none -> self);
-        network.queries().on(ANNOUNCE_QUERY, announcement -> handleAnnouncement(announcement.node, announcement.address));
+        network.queries().register(IDENTITY_QUERY, none -> self);
+        network.queries().register(ANNOUNCE_QUERY, announcement -> handleAnnouncement(announcement.node, announcement.address));
     }
 
     /** Returns the address with which this node joined, if it has another one now. */
@@ -121,7 +121,7 @@ final class MovedMembers {
 
     private Optional<ProcessIdentity> identityAt(ServerAddress address) {
         try {
-            return Optional.of(network.queries().ask(address, IDENTITY_QUERY));
+            return Optional.of(network.queries().query(address, IDENTITY_QUERY));
         } catch (IOException silent) {
             return Optional.empty();
         }
@@ -216,7 +216,7 @@ final class MovedMembers {
     boolean announceTo(ServerAddress node) {
         String response;
         try {
-            response = network.queries().ask(node, ANNOUNCE_QUERY, new AddressAnnouncement(config.address(), self));
+            response = network.queries().query(node, ANNOUNCE_QUERY, new AddressAnnouncement(config.address(), self));
         } catch (IOException silent) {
             return false;
         }
@@ -232,7 +232,7 @@ final class MovedMembers {
 
     private String handleAnnouncement(ProcessIdentity other, ServerAddress address) {
         if (!other.group.equals(self.group)) {
-            return NodeQueries.UNKNOWN;
+            return PeerQueryDispatcher.UNKNOWN;
         }
         if (other.isSameMember(self)) {
             if (!other.equals(self)) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodeQueries;
+import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import io.claviger.server.cluster.raft.MemberNetwork;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,7 +31,7 @@ class MovedMembersTest {
         final List<Throwable> halts = new ArrayList<>();
         final ClusterConfig config;
         final MovedMembers moves;
-        final NodeQueries queries = new NodeQueries(this::ask, Duration.ZERO);
+        final PeerQueryDispatcher queries = new PeerQueryDispatcher(this::ask, Duration.ZERO);
 
         Node(String name, String members, UUID group, String disk) {
             config = new ClusterConfig(name, ClusterConfig.parseMembers(members), Optional.empty());
@@ -59,7 +59,7 @@ class MovedMembersTest {
         }
 
         @Override
-        public NodeQueries queries() {
+        public PeerQueryDispatcher queries() {
             return queries;
         }
 
@@ -69,7 +69,7 @@ class MovedMembersTest {
             if (other == null) {
                 throw new IOException(node + " does not answer");
             }
-            return other.queries.answer(question);
+            return other.queries.handle(question);
         }
 
         List<String> hosts() {

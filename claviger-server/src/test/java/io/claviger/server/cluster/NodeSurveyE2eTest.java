@@ -6,7 +6,7 @@ import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.history.History;
 import io.claviger.server.log.FaultyDisk;
 import io.claviger.server.sequencer.Sequencer;
@@ -58,7 +58,7 @@ class NodeSurveyE2eTest {
                     config,
                     folder.resolve(name),
                     disk::open,
-                    peer -> new NodePort(new Member(peer, config.address()), null, config.electionTimeout()),
+                    peer -> new PeerTransport(new Member(peer, config.address()), null, config.electionTimeout()),
                     () -> ports,
                     Duration.ofSeconds(5),
                     loop,

@@ -48,14 +48,14 @@ public record NodeAddress(
             throw new ExplainedException("node " + config.node() + " is at " + (isOneMachine ? listen : own).host()
                     + ", and nodes on several machines need certificates: --node-ca, --tls-cert and --tls-key");
         }
-        boolean isEverywhere = host.isAnyLocalAddress()
+        boolean listensOnAllInterfaces = host.isAnyLocalAddress()
                 || (isLoopbackOnlyHere && config.listen().isEmpty());
         boolean isTranslated = config.listen().isPresent()
                 && (listen.port() != own.port()
                         || ownHost.filter(NodeAddress::isOfThisMachine).isEmpty());
         return new NodeAddress(
                 own,
-                isEverywhere ? new InetSocketAddress(listen.port()) : new InetSocketAddress(host, listen.port()),
+                listensOnAllInterfaces ? new InetSocketAddress(listen.port()) : new InetSocketAddress(host, listen.port()),
                 isOneMachine,
                 isTranslated);
     }

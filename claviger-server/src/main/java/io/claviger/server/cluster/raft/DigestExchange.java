@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.alipay.sofa.jraft.entity.LogId;
 import io.claviger.internal.UrlEncodedFields;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodeQueries;
-import io.claviger.server.cluster.port.NodeQuery;
-import io.claviger.server.cluster.port.NodeQuery.Codec;
+import io.claviger.server.cluster.port.PeerQueryDispatcher;
+import io.claviger.server.cluster.port.PeerQuery;
+import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.DigestTally.Answer;
 import io.claviger.server.durable.StateCopy;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -33,10 +33,10 @@ final class DigestExchange {
     private static final int FORMAT = 1;
     private static final int PREPARE_SECONDS = 5;
     private static final int DIGEST_SECONDS = 120;
-    private static final Codec<UrlEncodedFields> FIELDS =
-            new Codec<>(UrlEncodedFields::encoded, text -> UrlEncodedFields.read(text.getBytes(UTF_8), FORMAT));
-    private static final NodeQuery<UrlEncodedFields, UrlEncodedFields> QUERY =
-            new NodeQuery<>("digest ", DIGEST_SECONDS, FIELDS, FIELDS);
+    private static final TextCodec<UrlEncodedFields> FIELDS =
+            new TextCodec<>(UrlEncodedFields::encoded, text -> UrlEncodedFields.read(text.getBytes(UTF_8), FORMAT));
+    private static final PeerQuery<UrlEncodedFields, UrlEncodedFields> QUERY =
+            new PeerQuery<>("digest ", DIGEST_SECONDS, FIELDS, FIELDS);
     private static final String OTHER_VERSION = "its version of Claviger cannot compute this digest";
     private static final String STEP = "step";
     private static final String PEER = "peer";
@@ -59,7 +59,7 @@ final class DigestExchange {
     DigestExchange(String self, RaftLog entries) {
         this.self = self;
         this.entries = entries;
-        entries.queries().on(QUERY, this::answerOrRefuse);
+        entries.queries().register(QUERY, this::answerOrRefuse);
     }
 
     /** Returns the digests of all members after a recent entry. <b>Blocks</b>, for about two minutes at most. */
@@ -107,8 +107,8 @@ final class DigestExchange {
     private UrlEncodedFields ask(Member member, UrlEncodedFields question, int seconds) throws IOException {
         UrlEncodedFields answer;
         try {
-            answer = entries.queries().ask(member.address(), QUERY.within(seconds), question.add(PEER, member.peer()));
-        } catch (NodeQueries.OtherVersionException unknown) {
+            answer = entries.queries().query(member.address(), QUERY.withTimeout(seconds), question.add(PEER, member.peer()));
+        } catch (PeerQueryDispatcher.VersionMismatchException unknown) {
             throw new IOException(OTHER_VERSION, unknown);
         } catch (IOException silent) {
             throw new IOException("it does not answer", silent);

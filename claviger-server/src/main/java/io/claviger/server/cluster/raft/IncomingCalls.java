@@ -15,7 +15,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.alipay.sofa.jraft.storage.FileService;
 import com.google.protobuf.Message;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /** Passes the calls of members to JRaft, and limits those that wait for the disk. Called on the event loop,
  * which never calls JRaft: its lock is held while a vote is written. */
-final class IncomingCalls implements NodePort.Receiver {
+final class IncomingCalls implements PeerTransport.RpcReceiver {
     /** With this many bytes of entries that wait for the disk, further entries are refused: 8 MiB. */
     static final long MAX_WAITING_BYTES = 8 << 20;
 

@@ -3,7 +3,7 @@ package io.claviger.server.cluster.raft;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.Configuration;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemberList {
     private final RaftNode node;
-    private final NodePort port;
+    private final PeerTransport port;
     private volatile List<Member> joined = List.of();
     private volatile @Nullable Change change;
 
@@ -28,7 +28,7 @@ final class MemberList {
         }
     }
 
-    MemberList(RaftNode node, NodePort port) {
+    MemberList(RaftNode node, PeerTransport port) {
         this.node = node;
         this.port = port;
     }

@@ -1,7 +1,7 @@
 package io.claviger.server.cluster.raft;
 
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodeQueries;
+import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import java.util.List;
 
 /** The members, and the connections to them. */
@@ -16,5 +16,5 @@ public interface MemberNetwork {
     void redirect(Member moved);
 
     /** Returns the queries between this node and the others. */
-    NodeQueries queries();
+    PeerQueryDispatcher queries();
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OpenSnapshot extends SnapshotReader {
     /**
-     * The part of a file that one call copies: 512 KiB. It must arrive before {@link MemberLink} gives the connection up, and
+     * The part of a file that one call copies: 512 KiB. It must arrive before {@link PeerRpcConnection} gives the connection up, and
      * a leader of version 0.1.0 needs time in proportion to its square.
      */
     static final int PART_BYTES = 512 << 10;

@@ -8,7 +8,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.google.protobuf.Message;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,7 +27,7 @@ final class OutgoingCalls {
 
     private final Map<String, Executor> ordered = new ConcurrentHashMap<>();
     private final Map<String, ReplicationWatch> watches = new ConcurrentHashMap<>();
-    private final NodePort port;
+    private final PeerTransport port;
     private final Contacts contacts;
     private final Supplier<DiskState> disk;
     private final BiPredicate<Member, Message> isAllowed;
@@ -39,7 +39,7 @@ final class OutgoingCalls {
      * @param disk returns the state of this node's disk
      * @param isAllowed decides whether a request is sent. To JRaft, one that is not sent looks like a lost one
      */
-    OutgoingCalls(NodePort port, Contacts contacts, Supplier<DiskState> disk, BiPredicate<Member, Message> isAllowed) {
+    OutgoingCalls(PeerTransport port, Contacts contacts, Supplier<DiskState> disk, BiPredicate<Member, Message> isAllowed) {
         this.port = port;
         this.contacts = contacts;
         this.disk = disk;

@@ -18,7 +18,7 @@ import io.claviger.server.cluster.port.Member;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Makes JRaft send its calls over the {@link NodePort}. JRaft finds this class as a service. */
+/** Makes JRaft send its calls over the {@link PeerTransport}. JRaft finds this class as a service. */
 @SPI(priority = 1)
 public final class PortRpc implements RaftRpcFactory {
     /** JRaft has one factory for all nodes of a process. So each node passes its calls on in its options. */

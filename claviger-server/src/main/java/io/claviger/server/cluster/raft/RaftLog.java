@@ -11,8 +11,8 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.google.protobuf.Message;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodePort;
-import io.claviger.server.cluster.port.NodeQueries;
+import io.claviger.server.cluster.port.PeerTransport;
+import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.log.CallerLog;
 import io.claviger.server.log.DamagedLogException;
@@ -74,8 +74,8 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
     private final NodeMachine machine;
     private final NodeDigests digests;
     private final Succession succession;
-    private final NodePort port;
-    private final NodeQueries queries;
+    private final PeerTransport port;
+    private final PeerQueryDispatcher queries;
     private final LogGauges gauges;
     private final IncomingCalls incoming;
     private final RaftNode node;
@@ -122,7 +122,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
             Path directory,
             Journals journals,
             SnapshotStep.Listener steps,
-            NodePort port,
+            PeerTransport port,
             LoggedState replica,
             Elections elections)
             throws IOException {
@@ -130,7 +130,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         this.directory = directory;
         this.self = port.self();
         this.port = port;
-        this.queries = new NodeQueries(port::ask, port.electionTimeout());
+        this.queries = new PeerQueryDispatcher(port::query, port.electionTimeout());
         this.timeout = new ElectionTimeout(port.electionTimeout(), System::nanoTime);
         this.replica = replica;
         this.leadership = new Leadership(self.peer(), elections);
@@ -169,7 +169,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
 
     /** Opens the port, once the {@link #queries} have their handlers. <b>Blocks</b> until it is bound. */
     public void listen() throws IOException {
-        port.listen(queries::answer, incoming);
+        port.listen(queries::handle, incoming);
     }
 
     private NodeImpl raft() {
@@ -213,12 +213,12 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
     }
 
     /** Returns the port for other nodes. */
-    public NodePort port() {
+    public PeerTransport port() {
         return port;
     }
 
     @Override
-    public NodeQueries queries() {
+    public PeerQueryDispatcher queries() {
         return queries;
     }
 

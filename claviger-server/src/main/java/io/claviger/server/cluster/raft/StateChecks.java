@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.claviger.internal.UrlEncodedFields;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodeQuery;
-import io.claviger.server.cluster.port.NodeQuery.Codec;
+import io.claviger.server.cluster.port.PeerQuery;
+import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.wire.Response;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
  * leader makes one comparison at a time. It tells all nodes about the alarms, so that the next leader has them.
  */
 public final class StateChecks {
-    private static final NodeQuery<NodeQuery.None, String> REQUEST = NodeQuery.of("compare soon", Codec.TEXT);
-    private static final NodeQuery<Alarms, String> ALARMS = new NodeQuery<>(
-            "alarms ", NodeQuery.ANSWER_SECONDS, new Codec<>(Alarms::encode, Alarms::decode), Codec.TEXT);
+    private static final PeerQuery<PeerQuery.NoArgument, String> REQUEST = PeerQuery.of("compare soon", TextCodec.TEXT);
+    private static final PeerQuery<Alarms, String> ALARMS = new PeerQuery<>(
+            "alarms ", PeerQuery.DEFAULT_TIMEOUT_SECONDS, new TextCodec<>(Alarms::encode, Alarms::decode), TextCodec.TEXT);
     private static final String OK = "ok";
     private static final int FORMAT = 1;
     private static final String TO = "to";
@@ -95,11 +95,11 @@ public final class StateChecks {
         this.self = self;
         this.entries = entries;
         this.exchange = new DigestExchange(self, entries);
-        entries.queries().on(REQUEST, none -> {
+        entries.queries().register(REQUEST, none -> {
             isRequested.set(true);
             return OK;
         });
-        entries.queries().on(ALARMS, told -> {
+        entries.queries().register(ALARMS, told -> {
             if (told.to.equals(self)) {
                 setAlarms(told.peers, told.index);
             }
@@ -136,7 +136,7 @@ public final class StateChecks {
         if (!cause.equals(lastCause)) {
             for (Member member : entries.members()) {
                 if (member.peer().equals(leader)) {
-                    entries.queries().ask(member.address(), REQUEST);
+                    entries.queries().query(member.address(), REQUEST);
                 }
             }
             lastCause = cause;
@@ -200,7 +200,7 @@ public final class StateChecks {
 
     private void tell(Member member, Set<String> found, long index) {
         try {
-            entries.queries().ask(member.address(), ALARMS, new Alarms(member.peer(), index, found));
+            entries.queries().query(member.address(), ALARMS, new Alarms(member.peer(), index, found));
         } catch (IOException silent) {
             log.debug("Node {} gets the alarms after the next comparison", member.node(), silent);
         }

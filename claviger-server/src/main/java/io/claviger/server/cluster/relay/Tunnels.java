@@ -1,7 +1,7 @@
 package io.claviger.server.cluster.relay;
 
 import io.claviger.ServerAddress;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import io.netty.channel.Channel;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -16,11 +16,11 @@ import java.util.function.Function;
 // Netty's futures need no check: a failed operation closes the channel.
 @SuppressWarnings("FutureReturnValueIgnored")
 public final class Tunnels {
-    private final NodePort port;
+    private final PeerTransport port;
     private final Function<String, Optional<InetSocketAddress>> fronts;
 
     /** Accepts tunnels from now on. {@code fronts} returns the address of a port for clients by its name. */
-    public Tunnels(NodePort port, Function<String, Optional<InetSocketAddress>> fronts) {
+    public Tunnels(PeerTransport port, Function<String, Optional<InetSocketAddress>> fronts) {
         this.port = port;
         this.fronts = fronts;
         port.acceptStreams(this::accepted);

@@ -1,7 +1,7 @@
 package io.claviger.server.cluster.survey;
 
-import io.claviger.server.cluster.port.NodeQuery;
-import io.claviger.server.cluster.port.NodeQuery.Codec;
+import io.claviger.server.cluster.port.PeerQuery;
+import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import java.util.List;
 
 /**
@@ -15,8 +15,8 @@ import java.util.List;
  * @param ports the addresses for clients, by the front, such as {@code text=10.0.0.1:7654}
  */
 public record Card(String node, String peer, String members, String group, boolean hasData, String ports) {
-    public static final NodeQuery<NodeQuery.None, Card> QUERY =
-            NodeQuery.of("card", new Codec<>(Card::encode, Card::decode));
+    public static final PeerQuery<PeerQuery.NoArgument, Card> QUERY =
+            PeerQuery.of("card", new TextCodec<>(Card::encode, Card::decode));
 
     private static final int LINES = 6;
 

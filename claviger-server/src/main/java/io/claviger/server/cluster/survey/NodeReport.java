@@ -2,8 +2,8 @@ package io.claviger.server.cluster.survey;
 
 import io.claviger.internal.UrlEncodedFields;
 import io.claviger.server.admin.ClusterControl.NodeVitals;
-import io.claviger.server.cluster.port.NodeQuery;
-import io.claviger.server.cluster.port.NodeQuery.Codec;
+import io.claviger.server.cluster.port.PeerQuery;
+import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -15,12 +15,12 @@ import java.util.Optional;
  * @param details empty for a node of 0.1.0
  */
 record NodeReport(Card card, String leader, NodeVitals vitals, Optional<Details> details) {
-    static final NodeQuery<NodeQuery.None, NodeReport> QUERY =
-            NodeQuery.of("report with fields", new Codec<>(NodeReport::encode, NodeReport::decode));
+    static final PeerQuery<PeerQuery.NoArgument, NodeReport> QUERY =
+            PeerQuery.of("report with fields", new TextCodec<>(NodeReport::encode, NodeReport::decode));
 
     /** Nodes of 0.1.0 know only this query, and accept no further field. */
-    static final NodeQuery<NodeQuery.None, NodeReport> FIRST_QUERY =
-            NodeQuery.of("report", new Codec<>(NodeReport::encodeFirstForm, NodeReport::decodeFirstForm));
+    static final PeerQuery<PeerQuery.NoArgument, NodeReport> FIRST_QUERY =
+            PeerQuery.of("report", new TextCodec<>(NodeReport::encodeFirstForm, NodeReport::decodeFirstForm));
 
     private static final String FIRST_VERSION = "0.1.0";
     private static final int FORMAT = 1;

@@ -1,7 +1,7 @@
 package io.claviger.server.cluster.survey;
 
-import io.claviger.server.cluster.port.NodeQuery;
-import io.claviger.server.cluster.port.NodeQuery.Codec;
+import io.claviger.server.cluster.port.PeerQuery;
+import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import java.util.Optional;
 
 /** The state of a node, as another one finds it. Nodes send each other the names of the constants. */
@@ -15,8 +15,8 @@ enum NodeState {
     WITHOUT_THIS_NODE("has a leader, and does not list this node");
 
     /** Asks a node whether it has a leader, and lists the member with an id. Only nodes of 0.1.0 need this query. */
-    static final NodeQuery<String, NodeState> QUERY = new NodeQuery<>(
-            "standing ", NodeQuery.ANSWER_SECONDS, Codec.TEXT, new Codec<>(NodeState::name, NodeState::valueOf));
+    static final PeerQuery<String, NodeState> QUERY = new PeerQuery<>(
+            "standing ", PeerQuery.DEFAULT_TIMEOUT_SECONDS, TextCodec.TEXT, new TextCodec<>(NodeState::name, NodeState::valueOf));
 
     private final String text;
 

@@ -5,7 +5,7 @@ import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ClusterControl.NodeVitals;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodeQueries;
+import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import io.claviger.server.cluster.raft.LogGauges;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.wire.Version;
@@ -101,9 +101,9 @@ public final class NodeSurvey {
         this.card = local.card.get();
         this.silenceMillis = config.electionTimeout().toMillis() + WATCH_MILLIS;
         this.pace = new Pace(config.electionTimeout().plus(DISK_TIME), System::nanoTime);
-        entries.queries().on(NodeReport.QUERY, none -> report(readCard()));
-        entries.queries().on(NodeReport.FIRST_QUERY, none -> report(readCard()));
-        entries.queries().on(NodeState.QUERY, peer -> report(card).standing(peer));
+        entries.queries().register(NodeReport.QUERY, none -> report(readCard()));
+        entries.queries().register(NodeReport.FIRST_QUERY, none -> report(readCard()));
+        entries.queries().register(NodeState.QUERY, peer -> report(card).standing(peer));
     }
 
     /** Keeps the answers up to date, and logs faults, until the log is closed. */
@@ -334,17 +334,17 @@ public final class NodeSurvey {
     }
 
     private Seen.Reply replyOf(ServerAddress node) {
-        NodeQueries queries = entries.queries();
+        PeerQueryDispatcher queries = entries.queries();
         String peer = readCard().peer();
         try {
             try {
-                NodeReport report = queries.ask(node, NodeReport.QUERY);
+                NodeReport report = queries.query(node, NodeReport.QUERY);
                 return Seen.Reply.of(report, report.standing(peer));
-            } catch (NodeQueries.OtherVersionException released) {
-                NodeReport report = queries.ask(node, NodeReport.FIRST_QUERY);
+            } catch (PeerQueryDispatcher.VersionMismatchException released) {
+                NodeReport report = queries.query(node, NodeReport.FIRST_QUERY);
                 boolean mayOmitThisNode = leader().isEmpty() && !report.leader().isEmpty();
                 return Seen.Reply.of(
-                        report, mayOmitThisNode ? queries.ask(node, NodeState.QUERY, peer) : report.standing(peer));
+                        report, mayOmitThisNode ? queries.query(node, NodeState.QUERY, peer) : report.standing(peer));
             }
         } catch (IOException silent) {
             return Seen.Reply.none(String.valueOf(silent.getMessage()), isStillLinked(node));

@@ -4,7 +4,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.google.protobuf.Message;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * Answers like a follower that was paused while the leader shortened its log. It refuses a heartbeat, and then, once a snapshot
  * has been offered, an earlier question for its last entry.
  */
-final class LateFollower implements NodePort.Receiver {
+final class LateFollower implements PeerTransport.RpcReceiver {
     /** Whether the leader has read both refusals. */
     volatile boolean isDone;
 

@@ -8,7 +8,7 @@ import com.google.protobuf.Message;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.testkit.internal.FreePorts;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +16,7 @@ class OutgoingCallsTest {
     @Test
     void aReadIsNotPassedOnToAnotherLeader() {
         Member self = new Member("a-1", new ServerAddress("127.0.0.1", FreePorts.next()));
-        NodePort port = new NodePort(self, null, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+        PeerTransport port = new PeerTransport(self, null, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
         OutgoingCalls calls = new OutgoingCalls(port, new Contacts(() -> 0), () -> DiskState.READY, (to, call) -> true);
         RaftProcess.prepare();
         // Loading the journal silences the warnings of protobuf.

@@ -19,7 +19,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.log.CallerLog;
 import io.claviger.testkit.internal.FreePorts;
 import java.io.IOException;
@@ -131,7 +131,7 @@ class RaftLogE2eTest {
         add(b, c);
         c.stop();
         LateFollower late = new LateFollower();
-        NodePort port = new NodePort(c.member, null, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+        PeerTransport port = new PeerTransport(c.member, null, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
         try {
             port.join(TestNode.GROUP.toString());
             port.listen(question -> "", late);

@@ -15,7 +15,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.claviger.ServerAddress;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.testkit.internal.FreePorts;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,17 +24,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Plays a candidate or a leader towards one real node. So the test decides the order of all messages. */
-final class ScriptedPeer implements NodePort.Receiver, AutoCloseable {
+final class ScriptedPeer implements PeerTransport.RpcReceiver, AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private final Member self;
     private final Member node;
-    private final NodePort port;
+    private final PeerTransport port;
 
     ScriptedPeer(String name, Member node) throws IOException {
         this.self = new Member(name + "-1", new ServerAddress("127.0.0.1", FreePorts.next()));
         this.node = node;
-        port = new NodePort(self, null, PATIENCE);
+        port = new PeerTransport(self, null, PATIENCE);
         port.join(TestNode.GROUP.toString());
         port.listen(question -> "", this);
     }

@@ -6,7 +6,7 @@ import io.claviger.engine.EngineObserver;
 import io.claviger.engine.Event;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.log.FaultyDisk;
@@ -58,7 +58,7 @@ final class TestNode implements RaftLog.Elections {
 
     RaftLog open(Duration electionTimeout) throws IOException {
         state = new LoggedState(failures::add);
-        NodePort port = new NodePort(member, null, electionTimeout);
+        PeerTransport port = new PeerTransport(member, null, electionTimeout);
         RaftLog opened = new RaftLog(directory, disk::open, step -> steps.before(step), port, state, this);
         log = opened;
         opened.listen();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.limits.RelayedClients;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TunnelsTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
-    private static final class NoCalls implements NodePort.Receiver {
+    private static final class NoCalls implements PeerTransport.RpcReceiver {
         @Override
         public void receive(String peer, byte[] request, Consumer<byte[]> answer) {}
 
@@ -76,10 +76,10 @@ class TunnelsTest {
         EventLoopGroup clientLoop = Transport.newLoops(1, "clients");
         NodeTls tls = tls(folder);
         ServerAddress leader = freeAddress();
-        NodePort ofLeader = new NodePort(new Member("a-1", leader), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+        PeerTransport ofLeader = new PeerTransport(new Member("a-1", leader), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
         ofLeader.listen(question -> "", new NoCalls());
-        NodePort ofFollower =
-                new NodePort(new Member("b-1", freeAddress()), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+        PeerTransport ofFollower =
+                new PeerTransport(new Member("b-1", freeAddress()), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
         ofFollower.listen(question -> "", new NoCalls());
         ClientPort relay = new ClientPort(
                 "text",

@@ -37,34 +37,34 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Connects two nodes, and refuses programs that do not belong to their cluster. */
 @Timeout(60)
-class NodePortTest {
+class PeerTransportTest {
     @TempDir
     Path folder;
 
-    private final List<NodePort> ports = new ArrayList<>();
+    private final List<PeerTransport> ports = new ArrayList<>();
     private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
     private final ServerAddress address = freeAddress();
 
-    NodePortTest() throws IOException {}
+    PeerTransportTest() throws IOException {}
 
     private static ServerAddress freeAddress() throws IOException {
         return new ServerAddress("localhost", FreePorts.next());
     }
 
-    private NodePort open(String peer, ServerAddress at, @Nullable NodeTls tls) throws IOException {
-        NodePort port = new NodePort(new Member(peer, at), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+    private PeerTransport open(String peer, ServerAddress at, @Nullable NodeTls tls) throws IOException {
+        PeerTransport port = new PeerTransport(new Member(peer, at), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
         port.listen(question -> "answer to " + question, new Echo());
         ports.add(port);
         return port;
     }
 
     /** Answers each call with its request, except an empty one. */
-    private final class Echo implements NodePort.Receiver {
+    private final class Echo implements PeerTransport.RpcReceiver {
         @Override
-        public void receive(String peer, byte[] request, Consumer<byte[]> answer) {
+        public void receive(String peer, byte[] request, Consumer<byte[]> response) {
             events.add(peer + " " + Arrays.toString(request));
             if (request.length > 0) {
-                answer.accept(request);
+                response.accept(request);
             }
         }
 
@@ -76,40 +76,40 @@ class NodePortTest {
 
     @AfterEach
     void end() {
-        ports.forEach(NodePort::close);
+        ports.forEach(PeerTransport::close);
     }
 
-    private NodePort member(String peer, ServerAddress at) throws IOException {
-        NodePort port = open(peer, at, null);
+    private PeerTransport member(String peer, ServerAddress at) throws IOException {
+        PeerTransport port = open(peer, at, null);
         port.join("group");
         return port;
     }
 
-    private CompletableFuture<byte[]> call(NodePort from, long millis, byte... request) {
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        from.call(new Member("a-1", address), request, millis, answer);
-        return answer;
+    private CompletableFuture<byte[]> call(PeerTransport from, long millis, byte... request) {
+        CompletableFuture<byte[]> response = new CompletableFuture<>();
+        from.call(new Member("a-1", address), request, millis, response);
+        return response;
     }
 
     @Test
     void callsArriveInTheirOrder_andEachGetsItsOwnAnswer() throws Exception {
         member("a-1", address);
-        NodePort other = member("b-1", freeAddress());
-        List<CompletableFuture<byte[]>> answers = new ArrayList<>();
+        PeerTransport other = member("b-1", freeAddress());
+        List<CompletableFuture<byte[]>> responses = new ArrayList<>();
         for (byte i = 0; i < 100; i++) {
             call(other, 30_000);
-            answers.add(call(other, 30_000, i));
+            responses.add(call(other, 30_000, i));
         }
         for (byte i = 0; i < 100; i++) {
-            assertThat(answers.get(i).get()).containsExactly(i);
+            assertThat(responses.get(i).get()).containsExactly(i);
             assertThat(List.of(events.take(), events.take())).containsExactly("b-1 []", "b-1 [" + i + "]");
         }
     }
 
     @Test
     void aLostConnectionFailsItsCalls_andTheNextCallConnectsAgain() throws Exception {
-        NodePort node = member("a-1", address);
-        NodePort other = member("b-1", freeAddress());
+        PeerTransport node = member("a-1", address);
+        PeerTransport other = member("b-1", freeAddress());
         CompletableFuture<byte[]> unanswered = call(other, 600_000);
         assertThat(events.take()).isEqualTo("b-1 []");
         node.close();
@@ -123,7 +123,7 @@ class NodePortTest {
     @Test
     void aNodeHearsThatItsCallerIsGone() throws Exception {
         member("a-1", address);
-        NodePort other = member("b-1", freeAddress());
+        PeerTransport other = member("b-1", freeAddress());
         assertThat(arrives(other, "a-1")).isTrue();
         other.close();
         ports.remove(other);
@@ -140,7 +140,7 @@ class NodePortTest {
     void callsFollowAMemberToAnotherAddress() throws Exception {
         Member moved = new Member("a-1", freeAddress());
         member("a-1", moved.address());
-        NodePort other = member("b-1", freeAddress());
+        PeerTransport other = member("b-1", freeAddress());
         assertThat(arrives(other, "a-1")).isFalse();
         other.redirect(moved);
         assertThat(arrives(other, "a-1")).isTrue();
@@ -161,16 +161,16 @@ class NodePortTest {
         assertThat(events).isEmpty();
     }
 
-    private boolean arrives(NodePort from, String to) {
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        from.call(new Member(to, address), new byte[] {1}, 30_000, answer);
-        return answer.handle((echo, failure) -> failure == null).join();
+    private boolean arrives(PeerTransport from, String to) {
+        CompletableFuture<byte[]> response = new CompletableFuture<>();
+        from.call(new Member(to, address), new byte[] {1}, 30_000, response);
+        return response.handle((echo, failure) -> failure == null).join();
     }
 
     @Test
     void S12_aNodeTakesNoMessagesForTheFormerNodeAtItsAddress() throws Exception {
-        NodePort node = open("a-1", address, null);
-        NodePort other = open("b-1", freeAddress(), null);
+        PeerTransport node = open("a-1", address, null);
+        PeerTransport other = open("b-1", freeAddress(), null);
         node.join("group");
         other.join("group");
         assertThat(arrives(other, "a-0")).isFalse();
@@ -179,8 +179,8 @@ class NodePortTest {
 
     @Test
     void aNodeTakesNoMessagesOfAnotherCluster() throws Exception {
-        NodePort node = open("a-1", address, null);
-        NodePort other = open("b-1", freeAddress(), null);
+        PeerTransport node = open("a-1", address, null);
+        PeerTransport other = open("b-1", freeAddress(), null);
         other.join("other group");
         assertThat(arrives(other, "a-1")).isFalse();
         node.join("group");
@@ -190,31 +190,31 @@ class NodePortTest {
     @Test
     void aNodeAnswersOnlyCertificatesOfItsAuthority() throws Exception {
         NodeTls ours = identity("ours");
-        NodePort node = open("a-1", address, ours);
-        assertThat(node.ask(address, "card", 2)).isEqualTo("answer to card");
-        NodePort foreign = open("b-1", freeAddress(), identity("theirs"));
-        assertThatThrownBy(() -> foreign.ask(address, "card", 2))
+        PeerTransport node = open("a-1", address, ours);
+        assertThat(node.query(address, "card", 2)).isEqualTo("answer to card");
+        PeerTransport foreign = open("b-1", freeAddress(), identity("theirs"));
+        assertThatThrownBy(() -> foreign.query(address, "card", 2))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("does not answer");
-        NodePort plain = open("c-1", freeAddress(), null);
-        assertThatThrownBy(() -> plain.ask(address, "card", 2)).isInstanceOf(IOException.class);
+        PeerTransport plain = open("c-1", freeAddress(), null);
+        assertThatThrownBy(() -> plain.query(address, "card", 2)).isInstanceOf(IOException.class);
     }
 
     @Test
     void L15_bothSidesOfAPortFollowANewCertificateAndCa() throws Exception {
         NodeTls followed = identity("ours");
-        NodePort node = open("a-1", address, followed);
+        PeerTransport node = open("a-1", address, followed);
         ServerAddress other = freeAddress();
-        NodePort renewed = open("b-1", other, identity("ours"));
-        assertThatThrownBy(() -> node.ask(other, "card", 30))
+        PeerTransport renewed = open("b-1", other, identity("ours"));
+        assertThatThrownBy(() -> node.query(other, "card", 30))
                 .hasMessageContaining("not signed by a CA in this node's --node-ca");
         followed.look();
         followed.look();
-        assertThat(node.ask(other, "card", 30)).isEqualTo("answer to card");
+        assertThat(node.query(other, "card", 30)).isEqualTo("answer to card");
         file("ours.ca", "half a file");
         followed.look();
         followed.look();
-        assertThat(renewed.ask(address, "card", 30)).isEqualTo("answer to card");
+        assertThat(renewed.query(address, "card", 30)).isEqualTo("answer to card");
     }
 
     @Test
@@ -256,20 +256,20 @@ class NodePortTest {
     void aSlowHandshakeIsNotBegunAnew_andServesFurtherQuestions() throws Exception {
         NodeTls tls = identity("ours");
         open("a-1", address, tls).join("group");
-        NodePort other = open("b-1", freeAddress(), tls);
+        PeerTransport other = open("b-1", freeAddress(), tls);
         other.join("group");
-        assertThat(other.ask(address, "card", 30)).isEqualTo("answer to card");
+        assertThat(other.query(address, "card", 30)).isEqualTo("answer to card");
         try (FaultProxy proxy = FaultProxy.to(new InetSocketAddress(address.host(), address.port()))) {
             ServerAddress slow = new ServerAddress("localhost", proxy.address().getPort());
             other.redirect(new Member("a-1", slow));
             proxy.hold(FaultProxy.Direction.TO_CLIENT);
             CompletableFuture<byte[]> echo = call(other, 30_000, (byte) 1);
             // Longer than a member's connection may be silent.
-            assertThatThrownBy(() -> other.ask(slow, "first", 4)).hasMessageContaining("within 4 s");
+            assertThatThrownBy(() -> other.query(slow, "first", 4)).hasMessageContaining("within 4 s");
             proxy.heal();
             proxy.refuse();
-            assertThat(other.ask(slow, "second", 30)).isEqualTo("answer to second");
-            assertThat(other.ask(slow, "third", 30)).isEqualTo("answer to third");
+            assertThat(other.query(slow, "second", 30)).isEqualTo("answer to second");
+            assertThat(other.query(slow, "third", 30)).isEqualTo("answer to third");
             assertThat(echo.get()).containsExactly(1);
         }
     }
@@ -277,22 +277,22 @@ class NodePortTest {
     @Test
     @Tag("full")
     void aLateAnswerIsNotTakenForTheNextOne() throws Exception {
-        NodePort node = open("a-1", address, identity("ours"));
+        PeerTransport node = open("a-1", address, identity("ours"));
         try (FaultProxy proxy = FaultProxy.to(new InetSocketAddress(address.host(), address.port()))) {
             ServerAddress slow = new ServerAddress("localhost", proxy.address().getPort());
-            assertThat(node.ask(slow, "first", 30)).isEqualTo("answer to first");
+            assertThat(node.query(slow, "first", 30)).isEqualTo("answer to first");
             proxy.hold(FaultProxy.Direction.TO_CLIENT);
-            assertThatThrownBy(() -> node.ask(slow, "second", 1)).hasMessageContaining("within 1 s");
+            assertThatThrownBy(() -> node.query(slow, "second", 1)).hasMessageContaining("within 1 s");
             CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(proxy::heal);
-            assertThat(node.ask(slow, "third", 30)).isEqualTo("answer to third");
+            assertThat(node.query(slow, "third", 30)).isEqualTo("answer to third");
         }
     }
 
     @Test
     void aCertificateWithoutTheHostIsExplained() throws Exception {
         ServerAddress unnamed = new ServerAddress("127.0.0.1", address.port());
-        NodePort node = open("a-1", unnamed, identity("ours"));
-        assertThatThrownBy(() -> node.ask(unnamed, "card", 30))
+        PeerTransport node = open("a-1", unnamed, identity("ours"));
+        assertThatThrownBy(() -> node.query(unnamed, "card", 30))
                 .hasMessageContainingAll("does not name its host", "certs renew");
     }
 

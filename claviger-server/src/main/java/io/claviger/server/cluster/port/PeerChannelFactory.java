@@ -44,19 +44,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections between this node and others, on one event loop. A frame consists of its length in 4 bytes, a letter for
- * its kind, and its content.
+ * Opens and accepts the Netty channels between this node and others, with TLS and framing, on one event loop. A frame
+ * consists of its length in 4 bytes, a letter for its kind, and its content.
  */
 // Netty's futures need no check: a failed write closes the channel, and messages may get lost.
 @SuppressWarnings("FutureReturnValueIgnored")
-final class NodeChannels {
-    static final char QUESTION = 'q';
-    static final char ANSWER = 'a';
+final class PeerChannelFactory {
+    static final char QUERY = 'q';
+    static final char RESPONSE = 'a';
 
     /** The first frame of a member. Nodes of format 1 greet with 'h', so the two never exchange messages. */
     static final char HELLO = 'H';
 
-    /** A call of a member, or its answer. The content begins with the number of the call in 8 bytes. */
+    /** A call of a member, or its response. The content begins with the number of the call in 8 bytes. */
     static final char MESSAGE = 'm';
 
     /** After this frame, a connection carries plain bytes. */
@@ -70,17 +70,17 @@ final class NodeChannels {
     private static final int CLOSE_MILLIS = 1_000;
 
     /** With more unsent bytes, calls fail. Netty's default is less than the longest entry. */
-    private static final WriteBufferWaterMark BUFFERED = new WriteBufferWaterMark(MAX_BYTES / 2, MAX_BYTES);
+    private static final WriteBufferWaterMark WRITE_WATER_MARK = new WriteBufferWaterMark(MAX_BYTES / 2, MAX_BYTES);
 
-    private static final Logger log = LoggerFactory.getLogger(NodeChannels.class);
+    private static final Logger log = LoggerFactory.getLogger(PeerChannelFactory.class);
 
     final EventLoopGroup loop = Transport.newLoops(1, "claviger-raft");
 
     /** Runs the tasks that may block. */
-    final ExecutorService helpers = Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-node", true));
+    final ExecutorService blockingExecutor = Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-node", true));
 
-    /** Does the calculations of TLS, so that they do not delay messages. */
-    private final ExecutorService handshakes =
+    /** Runs the computations of TLS handshakes, so that they do not delay messages. */
+    private final ExecutorService handshakeExecutor =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("claviger-node-tls", true));
 
     private final ServerAddress advertised;
@@ -88,7 +88,7 @@ final class NodeChannels {
     private final InetSocketAddress address;
     private final @Nullable NodeTls tls;
     private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-    private final RareMessage refusal = new RareMessage();
+    private final RareMessage tlsWarning = new RareMessage();
 
     /**
      * Starts the event loop.
@@ -97,7 +97,7 @@ final class NodeChannels {
      * @param address the address to listen on
      * @param tls the certificates; null = without TLS
      */
-    NodeChannels(ServerAddress advertised, InetSocketAddress address, @Nullable NodeTls tls, Duration electionTimeout) {
+    PeerChannelFactory(ServerAddress advertised, InetSocketAddress address, @Nullable NodeTls tls, Duration electionTimeout) {
         this.connectMillis = (int) electionTimeout.toMillis();
         this.advertised = advertised;
         this.address = address;
@@ -116,8 +116,8 @@ final class NodeChannels {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        SslHandler security = tls == null ? null : tls.accept().newHandler(channel.alloc(), handshakes);
-                        prepare(channel, security, handlers.apply(channel));
+                        SslHandler sslHandler = tls == null ? null : tls.accept().newHandler(channel.alloc(), handshakeExecutor);
+                        prepare(channel, sslHandler, handlers.apply(channel));
                     }
                 })
                 .bind(address)
@@ -139,7 +139,7 @@ final class NodeChannels {
 
     private InetSocketAddress resolve(ServerAddress node) throws UnknownHostException {
         if (node.equals(advertised)) {
-            // Many kinds of NAT do not lead back to the sender.
+            // Many kinds of NAT do not route a connection back to its sender.
             return address.getAddress().isAnyLocalAddress()
                     ? new InetSocketAddress(InetAddress.getLoopbackAddress(), address.getPort())
                     : address;
@@ -151,10 +151,10 @@ final class NodeChannels {
         }
     }
 
-    private void prepare(Channel channel, @Nullable SslHandler security, ChannelHandler handler) {
+    private void prepare(Channel channel, @Nullable SslHandler sslHandler, ChannelHandler handler) {
         channels.add(channel);
-        if (security != null) {
-            channel.pipeline().addLast(security);
+        if (sslHandler != null) {
+            channel.pipeline().addLast(sslHandler);
         }
         channel.pipeline()
                 .addLast(new LengthFieldBasedFrameDecoder(MAX_BYTES, 0, LENGTH_BYTES, 0, LENGTH_BYTES))
@@ -162,22 +162,22 @@ final class NodeChannels {
                 .addLast(handler);
     }
 
-    /** Connects to a node. Looks its name up on a thread of its own, because that can take seconds. */
+    /** Connects to a node. Looks up its name on a thread of its own, because that can take seconds. */
     CompletableFuture<Channel> connect(ServerAddress node, ChannelHandler handler) {
         CompletableFuture<Channel> connected = new CompletableFuture<>();
         Bootstrap bootstrap = Transport.connector(loop)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMillis)
-                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, BUFFERED)
+                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_WATER_MARK)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        SslHandler security = tls == null
+                        SslHandler sslHandler = tls == null
                                 ? null
-                                : tls.connect().newHandler(channel.alloc(), node.host(), node.port(), handshakes);
-                        prepare(channel, security, handler);
+                                : tls.connect().newHandler(channel.alloc(), node.host(), node.port(), handshakeExecutor);
+                        prepare(channel, sslHandler, handler);
                     }
                 });
-        helpers.execute(() -> {
+        blockingExecutor.execute(() -> {
             try {
                 bootstrap.connect(resolve(node)).addListener((ChannelFutureListener) opened -> {
                     if (opened.isSuccess()) {
@@ -195,9 +195,9 @@ final class NodeChannels {
 
     /** Completes when the TLS handshake of a connection has succeeded, if it has one. */
     static CompletableFuture<Channel> secured(Channel channel) {
-        SslHandler security = channel.pipeline().get(SslHandler.class);
+        SslHandler sslHandler = channel.pipeline().get(SslHandler.class);
         CompletableFuture<Channel> result = new CompletableFuture<>();
-        Future<?> handshake = security == null ? channel.newSucceededFuture() : security.handshakeFuture();
+        Future<?> handshake = sslHandler == null ? channel.newSucceededFuture() : sslHandler.handshakeFuture();
         handshake.addListener(ended -> {
             if (ended.isSuccess()) {
                 result.complete(channel);
@@ -212,7 +212,7 @@ final class NodeChannels {
     static void unframe(Channel channel, ChannelHandler former, ChannelHandler next) {
         channel.config().setAutoRead(false).setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         channel.pipeline().addLast(next).remove(former).remove(LengthFieldPrepender.class);
-        // Last, because it passes on the bytes that it has read ahead.
+        // Last, because it forwards the bytes that it has read ahead.
         channel.pipeline().remove(LengthFieldBasedFrameDecoder.class);
     }
 
@@ -225,7 +225,7 @@ final class NodeChannels {
         channel.writeAndFlush(frame.writeByte(MESSAGE).writeLong(number).writeBytes(content));
     }
 
-    /** Returns the first reason of a failure, without those that only pass it on. */
+    /** Returns the root cause of a failure, without the exceptions that only wrap it. */
     static String reason(Throwable failure) {
         if (failure instanceof SSLException refused) {
             return TlsFailures.explain(refused);
@@ -238,8 +238,8 @@ final class NodeChannels {
     }
 
     /** Closes a connection that has failed. */
-    void ended(Channel channel, Throwable lost) {
-        if (lost.getCause() instanceof SSLException && refusal.isDue()) {
+    void closeAfterFailure(Channel channel, Throwable lost) {
+        if (lost.getCause() instanceof SSLException && tlsWarning.isDue()) {
             log.warn("No connection with the node at {}: {}", channel.remoteAddress(), reason(lost));
         } else {
             log.debug("Lost the connection with {}", channel.remoteAddress(), lost);
@@ -250,8 +250,8 @@ final class NodeChannels {
     /** Closes the port and all connections. <b>Blocks</b> for a second at most. */
     void close() {
         channels.close().awaitUninterruptibly(CLOSE_MILLIS);
-        helpers.shutdown();
-        handshakes.shutdown();
+        blockingExecutor.shutdown();
+        handshakeExecutor.shutdown();
         loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
 }

@@ -31,54 +31,55 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The port of a node for the other nodes, and its connections to them. They carry questions, and the calls of members of
- * the same group. A member sends its calls on a connection of its own, and gets the answers there.
+ * The transport between the nodes of a cluster: this node's port for the others, and its connections to them. They
+ * carry queries, and the calls of members of the same group. A member sends its calls on a connection of its own, and
+ * receives the responses there.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // See NodeChannels.
-public final class NodePort {
+@SuppressWarnings("FutureReturnValueIgnored") // See PeerChannelFactory.
+public final class PeerTransport {
     private static final int HELLO_PARTS = 3;
 
     /** How many connections may be open that no member uses. The next one replaces the oldest. */
-    private static final int MAX_STRANGERS = 50;
+    private static final int MAX_UNIDENTIFIED = 50;
 
-    private static final long EXPIRE_MILLIS = 100;
+    private static final long EXPIRE_INTERVAL_MILLIS = 100;
 
-    /** A link without calls is closed after 10 minutes. Its member may have left, or have another address. */
-    private static final long UNUSED_NANOS = 600_000_000_000L;
+    /** A connection without calls is closed after 10 minutes. Its member may have left, or have another address. */
+    private static final long IDLE_TIMEOUT_NANOS = 600_000_000_000L;
 
-    private static final Logger log = LoggerFactory.getLogger(NodePort.class);
+    private static final Logger log = LoggerFactory.getLogger(PeerTransport.class);
 
     private final Member self;
     private final Duration electionTimeout;
-    private final NodeChannels channels;
-    private final OutgoingQuestions questions;
+    private final PeerChannelFactory channels;
+    private final PeerQueryClient queryClient;
     private final Map<String, Member> redirected = new ConcurrentHashMap<>();
     private volatile String group = "";
     private volatile @Nullable BiFunction<String, Channel, ChannelHandler> streams;
 
     // Confined to the event loop.
-    private final Queue<Channel> strangers = new ArrayDeque<>();
-    private final Map<Member, MemberLink> links = new HashMap<>();
+    private final Queue<Channel> unidentified = new ArrayDeque<>();
+    private final Map<Member, PeerRpcConnection> connections = new HashMap<>();
 
-    /** Gets the calls of members, on the event loop. */
-    public interface Receiver {
-        /** A member calls. Any thread may pass the answer on. */
-        void receive(String peer, byte[] request, Consumer<byte[]> answer);
+    /** Receives the calls of members, on the event loop. */
+    public interface RpcReceiver {
+        /** Handles a call from a member. Any thread may deliver the response. */
+        void receive(String peer, byte[] request, Consumer<byte[]> response);
 
         /** A connection on which a member has called is closed. */
         void disconnected(String peer);
     }
 
     /** Creates a port that does not listen yet. {@code tls} is null for a port without TLS. */
-    public NodePort(Member self, InetSocketAddress bound, @Nullable NodeTls tls, Duration electionTimeout) {
+    public PeerTransport(Member self, InetSocketAddress bound, @Nullable NodeTls tls, Duration electionTimeout) {
         this.self = self;
         this.electionTimeout = electionTimeout;
-        this.channels = new NodeChannels(self.address(), bound, tls, electionTimeout);
-        this.questions = new OutgoingQuestions(channels, tls != null);
+        this.channels = new PeerChannelFactory(self.address(), bound, tls, electionTimeout);
+        this.queryClient = new PeerQueryClient(channels, tls != null);
     }
 
     /** Creates a port that will listen on the address that other nodes use. */
-    public NodePort(Member self, @Nullable NodeTls tls, Duration electionTimeout) {
+    public PeerTransport(Member self, @Nullable NodeTls tls, Duration electionTimeout) {
         this(self, new InetSocketAddress(self.address().host(), self.address().port()), tls, electionTimeout);
     }
 
@@ -87,7 +88,7 @@ public final class NodePort {
         return self;
     }
 
-    /** Returns how long a leader may be silent. The other limits on silence between nodes follow from it. */
+    /** Returns how long a leader may be silent. The other timeouts between nodes are derived from it. */
     public Duration electionTimeout() {
         return electionTimeout;
     }
@@ -95,12 +96,12 @@ public final class NodePort {
     /**
      * Opens the port. <b>Blocks</b> until it is bound.
      *
-     * @param answers answers the questions of other nodes, on a thread of its own
+     * @param queryHandler handles the queries of other nodes, on a thread of its own
      * @throws IOException if the port is in use
      */
-    public void listen(UnaryOperator<String> answers, Receiver receiver) throws IOException {
-        channels.listen(channel -> accept(channel, new Accepted(answers, receiver)));
-        channels.loop.scheduleWithFixedDelay(this::expire, EXPIRE_MILLIS, EXPIRE_MILLIS, TimeUnit.MILLISECONDS);
+    public void listen(UnaryOperator<String> queryHandler, RpcReceiver receiver) throws IOException {
+        channels.listen(channel -> accept(channel, new InboundPeerHandler(queryHandler, receiver)));
+        channels.loop.scheduleWithFixedDelay(this::expire, EXPIRE_INTERVAL_MILLIS, EXPIRE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Accepts the calls of this group from now on. */
@@ -119,15 +120,15 @@ public final class NodePort {
         ChannelHandler none = new ChannelInboundHandlerAdapter() {
             @Override
             public void exceptionCaught(ChannelHandlerContext ctx, Throwable lost) {
-                channels.ended(ctx.channel(), lost);
+                channels.closeAfterFailure(ctx.channel(), lost);
             }
         };
         return channels.connect(node, none)
-                .thenCompose(NodeChannels::secured)
+                .thenCompose(PeerChannelFactory::secured)
                 .thenApplyAsync(
                         channel -> {
-                            NodeChannels.write(channel, NodeChannels.STREAM, name.getBytes(UTF_8));
-                            NodeChannels.unframe(channel, none, handlers.apply(channel));
+                            PeerChannelFactory.write(channel, PeerChannelFactory.STREAM, name.getBytes(UTF_8));
+                            PeerChannelFactory.unframe(channel, none, handlers.apply(channel));
                             return channel;
                         },
                         channels.loop);
@@ -135,52 +136,52 @@ public final class NodePort {
 
     // ------------------------------------------------------------------------------------------ accepted connections
 
-    private ChannelHandler accept(Channel channel, Accepted handler) {
-        strangers.add(channel);
-        if (strangers.size() > MAX_STRANGERS) {
-            strangers.remove().close();
+    private ChannelHandler accept(Channel channel, InboundPeerHandler handler) {
+        unidentified.add(channel);
+        if (unidentified.size() > MAX_UNIDENTIFIED) {
+            unidentified.remove().close();
         }
         return handler;
     }
 
     /** A connection that another node has opened. */
-    private final class Accepted extends SimpleChannelInboundHandler<ByteBuf> {
-        private final UnaryOperator<String> answers;
-        private final Receiver receiver;
+    private final class InboundPeerHandler extends SimpleChannelInboundHandler<ByteBuf> {
+        private final UnaryOperator<String> queryHandler;
+        private final RpcReceiver receiver;
         private String peer = "";
 
-        Accepted(UnaryOperator<String> answers, Receiver receiver) {
-            this.answers = answers;
+        InboundPeerHandler(UnaryOperator<String> queryHandler, RpcReceiver receiver) {
+            this.queryHandler = queryHandler;
             this.receiver = receiver;
         }
 
         @Override
         protected void channelRead0(ChannelHandlerContext ctx, ByteBuf frame) {
             char kind = (char) frame.readByte();
-            long number = kind == NodeChannels.MESSAGE ? frame.readLong() : 0;
+            long number = kind == PeerChannelFactory.MESSAGE ? frame.readLong() : 0;
             byte[] content = ByteBufUtil.getBytes(frame);
-            if (kind == NodeChannels.QUESTION) {
-                String question = new String(content, UTF_8);
-                channels.helpers.execute(() -> answer(ctx.channel(), question));
-            } else if (kind == NodeChannels.STREAM && streams != null) {
-                strangers.remove(ctx.channel());
-                NodeChannels.unframe(
+            if (kind == PeerChannelFactory.QUERY) {
+                String query = new String(content, UTF_8);
+                channels.blockingExecutor.execute(() -> handleQuery(ctx.channel(), query));
+            } else if (kind == PeerChannelFactory.STREAM && streams != null) {
+                unidentified.remove(ctx.channel());
+                PeerChannelFactory.unframe(
                         ctx.channel(),
                         this,
                         Objects.requireNonNull(streams).apply(new String(content, UTF_8), ctx.channel()));
-            } else if (kind == NodeChannels.HELLO && !group.isEmpty()) {
-                greet(ctx, new String(content, UTF_8).split("\n", -1));
-            } else if (kind == NodeChannels.MESSAGE && !peer.isEmpty()) {
-                receiver.receive(peer, content, answer -> NodeChannels.write(ctx.channel(), number, answer));
+            } else if (kind == PeerChannelFactory.HELLO && !group.isEmpty()) {
+                handleHello(ctx, new String(content, UTF_8).split("\n", -1));
+            } else if (kind == PeerChannelFactory.MESSAGE && !peer.isEmpty()) {
+                receiver.receive(peer, content, response -> PeerChannelFactory.write(ctx.channel(), number, response));
             } else {
                 ctx.close();
             }
         }
 
-        private void answer(Channel channel, String question) {
+        private void handleQuery(Channel channel, String query) {
             try {
-                NodeChannels.write(
-                        channel, NodeChannels.ANSWER, answers.apply(question).getBytes(UTF_8));
+                PeerChannelFactory.write(
+                        channel, PeerChannelFactory.RESPONSE, queryHandler.apply(query).getBytes(UTF_8));
             } catch (RuntimeException malformed) {
                 log.debug("A query of another node failed", malformed);
                 channel.close();
@@ -188,13 +189,14 @@ public final class NodePort {
         }
 
         /**
-         * Accepts a member that means this node. It may mean the former one at this address, which has lost its disk. If
-         * this node answered for it, entries that are gone would still count as stored (S12).
+         * Accepts a member only if its hello is addressed to this node. It may be meant for the former node at this
+         * address, which has lost its disk. If this node responded instead, lost entries would still count as stored
+         * (S12).
          */
-        private void greet(ChannelHandlerContext ctx, String[] hello) {
+        private void handleHello(ChannelHandlerContext ctx, String[] hello) {
             if (hello.length == HELLO_PARTS && hello[0].equals(group) && hello[2].equals(self.peer())) {
                 peer = hello[1];
-                strangers.remove(ctx.channel());
+                unidentified.remove(ctx.channel());
             } else {
                 log.debug("Refused a node of another cluster, or one that expects another node at this address");
                 ctx.close();
@@ -203,7 +205,7 @@ public final class NodePort {
 
         @Override
         public void channelInactive(ChannelHandlerContext ctx) {
-            strangers.remove(ctx.channel());
+            unidentified.remove(ctx.channel());
             if (!peer.isEmpty()) {
                 receiver.disconnected(peer);
             }
@@ -211,11 +213,11 @@ public final class NodePort {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable lost) {
-            channels.ended(ctx.channel(), lost);
+            channels.closeAfterFailure(ctx.channel(), lost);
         }
     }
 
-    // ------------------------------------------------------------------------------------------ links to members
+    // ------------------------------------------------------------------------------------------ connections to members
 
     /** Sends the calls for a member to this address from now on. */
     public void redirect(Member moved) {
@@ -229,34 +231,34 @@ public final class NodePort {
 
     /** Calls a member. Calls are sent in the order in which they are made. The result completes on the event loop. */
     public void call(Member to, byte[] request, long millis, CompletableFuture<byte[]> result) {
-        MemberLink.Call call =
-                new MemberLink.Call(request, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis), result);
+        PeerRpcConnection.PendingCall call =
+                new PeerRpcConnection.PendingCall(request, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis), result);
         // Also on the event loop itself: otherwise this call could overtake one of another thread.
         channels.loop.execute(
-                () -> links.computeIfAbsent(routed(to), this::link).send(call));
+                () -> connections.computeIfAbsent(routed(to), this::newConnection).send(call));
     }
 
-    private MemberLink link(Member to) {
-        return new MemberLink(channels, to.address(), group + "\n" + self.peer() + "\n" + to.peer(), electionTimeout);
+    private PeerRpcConnection newConnection(Member to) {
+        return new PeerRpcConnection(channels, to.address(), group + "\n" + self.peer() + "\n" + to.peer(), electionTimeout);
     }
 
     private void expire() {
         long now = System.nanoTime();
-        questions.expire(now);
-        links.values().forEach(link -> link.expire(now));
-        links.values().removeIf(link -> link.closeIfUnusedSince(now - UNUSED_NANOS));
+        queryClient.expire(now);
+        connections.values().forEach(connection -> connection.expire(now));
+        connections.values().removeIf(connection -> connection.closeIfUnusedSince(now - IDLE_TIMEOUT_NANOS));
     }
 
-    // ------------------------------------------------------------------------------------------ questions
+    // ------------------------------------------------------------------------------------------ queries
 
     /**
-     * Asks a node a question, whether it is a member or not. <b>Blocks</b> until it answers.
+     * Sends a query to a node, whether it is a member or not. <b>Blocks</b> until it responds.
      *
-     * @param seconds how long to wait for the answer
-     * @throws IOException if the node does not answer
+     * @param seconds how long to wait for the response
+     * @throws IOException if the node does not respond
      */
-    public String ask(ServerAddress node, String question, int seconds) throws IOException {
-        return questions.ask(node, question, seconds);
+    public String query(ServerAddress node, String query, int seconds) throws IOException {
+        return queryClient.query(node, query, seconds);
     }
 
     /** Closes the port and all connections. <b>Blocks</b> for a second at most. */
