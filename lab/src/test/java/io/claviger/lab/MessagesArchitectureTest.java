@@ -47,7 +47,7 @@ class MessagesArchitectureTest {
             "CredentialsErrorFormatter.java",
             "DynamoWriteErrorKind.java",
             // JRaft, LDLM and the driver of PostgreSQL
-            "DownloadFailure.java",
+            "SnapshotDownloadFailure.java",
             "StepDownFilter.java",
             "LdlmErrorTranslator.java",
             "PostgresErrorClassifier.java");

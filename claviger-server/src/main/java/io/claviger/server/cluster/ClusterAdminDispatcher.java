@@ -1,7 +1,7 @@
 package io.claviger.server.cluster;
 
 import io.claviger.server.admin.ClusterControl;
-import io.claviger.server.cluster.raft.StateChecks;
+import io.claviger.server.cluster.raft.ConsistencyCheckScheduler;
 import io.claviger.server.cluster.survey.Census;
 import io.claviger.server.cluster.survey.NodeSurvey;
 import io.claviger.wire.Request;
@@ -22,9 +22,9 @@ final class ClusterAdminDispatcher implements ClusterControl {
 
     private final NodeSurvey healthMonitor;
     private final MemberAdminHandler memberAdmin;
-    private final StateChecks consistencyChecks;
+    private final ConsistencyCheckScheduler consistencyChecks;
 
-    ClusterAdminDispatcher(NodeSurvey healthMonitor, MemberAdminHandler memberAdmin, StateChecks consistencyChecks) {
+    ClusterAdminDispatcher(NodeSurvey healthMonitor, MemberAdminHandler memberAdmin, ConsistencyCheckScheduler consistencyChecks) {
         this.healthMonitor = healthMonitor;
         this.memberAdmin = memberAdmin;
         this.consistencyChecks = consistencyChecks;

@@ -209,7 +209,7 @@ final class ClusterBootstrapper {
     }
 
     private boolean createCluster() throws IOException {
-        raftLog.found(newGroup);
+        raftLog.bootstrap(newGroup);
         directory.agree(newGroup);
         trackMovedMembers(newGroup);
         log.info("This node has bootstrapped the cluster");

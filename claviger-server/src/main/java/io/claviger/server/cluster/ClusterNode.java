@@ -9,7 +9,7 @@ import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.raft.SnapshotStep;
-import io.claviger.server.cluster.raft.StateChecks;
+import io.claviger.server.cluster.raft.ConsistencyCheckScheduler;
 import io.claviger.server.cluster.relay.Tunnels;
 import io.claviger.server.cluster.survey.NodeSurvey;
 import io.claviger.server.durable.LoggedState;
@@ -64,7 +64,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private final LoggedState state;
     private final ClusterBootstrapper bootstrapper;
     private final RaftLog raftLog;
-    private final StateChecks consistencyChecks;
+    private final ConsistencyCheckScheduler consistencyChecks;
     private final NodeSurvey healthMonitor;
     private final Tunnels tunnels;
     private final ClusterControl control;
@@ -78,7 +78,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private volatile @Nullable Sequencer sequencer;
 
     /** The leader to which this node relays its clients; null if there is none. */
-    private volatile RaftLog.@Nullable Tenure followed;
+    private volatile RaftLog.@Nullable LeaderTerm followed;
 
     /** Is notified when this server becomes the leader or a follower. One thread calls the methods. */
     public interface RoleListener {
@@ -132,7 +132,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     ClusterNode(
             ClusterConfig config,
             Path path,
-            RaftLog.Journals journalFactory,
+            RaftLog.JournalFactory journalFactory,
             Function<String, PeerTransport> transportFactory,
             Supplier<String> ports,
             Duration keptLease,
@@ -160,7 +160,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
                     new RaftLog(directory.log(), journalFactory, SnapshotStep.Listener.NONE, port, state, new ElectionHandler());
             undo = raftLog::close;
             this.bootstrapper = new ClusterBootstrapper(config, directory, raftLog, ports, state);
-            this.consistencyChecks = new StateChecks(directory.peer(), raftLog);
+            this.consistencyChecks = new ConsistencyCheckScheduler(directory.peer(), raftLog);
             this.healthMonitor = new NodeSurvey(
                     config,
                     raftLog,
@@ -192,7 +192,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     }
 
     /** Queues the role changes that result from elections. */
-    private final class ElectionHandler implements RaftLog.Elections {
+    private final class ElectionHandler implements RaftLog.ElectionListener {
         @Override
         public void leading() {
             enqueue(ClusterNode.this::lead);
@@ -249,7 +249,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             roleListener.lead(leading, control);
         } catch (IOException | RuntimeException failed) {
             log.error("This node cannot lead the cluster", failed);
-            raftLog.passLeadershipOn();
+            raftLog.transferLeadership();
             if (raftLog.leads()) {
                 // Without this process, the others elect another leader.
                 halt.accept(failed);
@@ -270,7 +270,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
      * with another key and other ports.
      */
     private void follow(String leader) {
-        RaftLog.Tenure leaderTerm = raftLog.tenure();
+        RaftLog.LeaderTerm leaderTerm = raftLog.leaderTerm();
         if (closed || !leader.equals(leaderTerm.leader()) || leaderTerm.equals(followed)) {
             return;
         }
@@ -297,7 +297,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         if (raftLog.leads()) {
             return sequencer == null ? Optional.of("does not serve yet") : Optional.empty();
         }
-        return raftLog.tenure().equals(followed) ? roleListener.problem() : Optional.of("is not connected to the leader");
+        return raftLog.leaderTerm().equals(followed) ? roleListener.problem() : Optional.of("is not connected to the leader");
     }
 
     /** Appends a no-op entry. */
@@ -384,7 +384,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     public void close() {
         closed = true;
         consistencyChecks.close();
-        raftLog.passLeadershipOn();
+        raftLog.transferLeadership();
         electionThread.shutdownNow();
         try {
             electionThread.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);

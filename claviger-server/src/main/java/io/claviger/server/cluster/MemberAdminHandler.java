@@ -3,9 +3,9 @@ package io.claviger.server.cluster;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.raft.MemberChange;
+import io.claviger.server.cluster.raft.MemberChangeHandle;
 import io.claviger.server.cluster.raft.RaftLog;
-import io.claviger.server.cluster.raft.UnfinishedChangeException;
+import io.claviger.server.cluster.raft.UnfinishedMemberChangeException;
 import io.claviger.server.cluster.survey.Card;
 import io.claviger.server.cluster.survey.Census;
 import io.claviger.server.cluster.survey.NodeSurvey;
@@ -60,7 +60,7 @@ final class MemberAdminHandler {
     }
 
     /** A request that is being executed. */
-    private record RunningChange(ManageNodes request, MemberChange change, CompletableFuture<ChangeResult> result) {
+    private record RunningChange(ManageNodes request, MemberChangeHandle change, CompletableFuture<ChangeResult> result) {
         boolean isFor(ManageNodes other) {
             return request.node().equals(other.node()) && request.address().equals(other.address());
         }
@@ -95,7 +95,7 @@ final class MemberAdminHandler {
         if (request.isCancel()) {
             return cancel();
         }
-        RunningChange own = new RunningChange(request, new MemberChange(System::nanoTime, appendNoOp), new CompletableFuture<>());
+        RunningChange own = new RunningChange(request, new MemberChangeHandle(System::nanoTime, appendNoOp), new CompletableFuture<>());
         RunningChange other = running.compareAndExchange(null, own);
         if (other != null) {
             return other.isFor(request)
@@ -135,7 +135,7 @@ final class MemberAdminHandler {
     List<Response.Node> withProgress(List<Response.Node> members) {
         RunningChange current = running.get();
         List<Response.Node> rows = new ArrayList<>(members);
-        for (MemberChange.Joining each : current == null ? List.<MemberChange.Joining>of() : current.change.joining()) {
+        for (MemberChangeHandle.JoiningNode each : current == null ? List.<MemberChangeHandle.JoiningNode>of() : current.change.joining()) {
             Member node = each.node();
             if (raftLog.members().stream().noneMatch(member -> member.peer().equals(node.peer()))) {
                 Response.Node row = new Response.Node(
@@ -148,7 +148,7 @@ final class MemberAdminHandler {
         return rows;
     }
 
-    private ChangeResult execute(ManageNodes request, MemberChange change) {
+    private ChangeResult execute(ManageNodes request, MemberChangeHandle change) {
         try {
             if (request.nextLeader().isPresent()) {
                 transferLeadership(request.nextLeader().get());
@@ -168,7 +168,7 @@ final class MemberAdminHandler {
     }
 
     private static ChangeEffect effectOf(Exception failed) {
-        if (failed instanceof UnfinishedChangeException unfinished) {
+        if (failed instanceof UnfinishedMemberChangeException unfinished) {
             return unfinished.isInLog() ? ChangeEffect.IRREVERSIBLE : ChangeEffect.UNKNOWN;
         }
         return ChangeEffect.NONE;
@@ -196,12 +196,12 @@ final class MemberAdminHandler {
                     "the healthy nodes are no majority, so an election could fail. See claviger cluster status");
         }
         log.info("An administrator moves the leadership to node {}", node);
-        if (!raftLog.passLeadershipTo(next)) {
+        if (!raftLog.transferLeadershipTo(next)) {
             throw new IOException("node '" + node + "' has not taken the lead. Read its log, and try again");
         }
     }
 
-    private void remove(String node, MemberChange change) throws IOException {
+    private void remove(String node, MemberChangeHandle change) throws IOException {
         List<Member> known = raftLog.members();
         List<Member> others = without(node, known);
         if (others.size() == known.size()) {
@@ -211,7 +211,7 @@ final class MemberAdminHandler {
             throw new IOException("a cluster needs " + ClusterConfig.LEAST_NODES + " nodes. Add another one first");
         }
         requireFollower(node);
-        raftLog.changer().replace(known, others, change);
+        raftLog.coordinator().replace(known, others, change);
         log.info("Node {} no longer belongs to the cluster", node);
     }
 
@@ -232,7 +232,7 @@ final class MemberAdminHandler {
     }
 
     /** Adds a node, or replaces the member with its name. */
-    private void letIn(String node, String address, MemberChange change) throws IOException {
+    private void letIn(String node, String address, MemberChangeHandle change) throws IOException {
         List<Member> known = raftLog.members();
         List<Member> members = new ArrayList<>(without(node, known));
         if (members.size() == known.size() && address.isEmpty()) {
@@ -255,7 +255,7 @@ final class MemberAdminHandler {
         requireFollower(node);
         bootstrapper.invite(next.address());
         members.add(next);
-        raftLog.changer().replace(known, members, change);
+        raftLog.coordinator().replace(known, members, change);
         log.info("Node {} at {} belongs to the cluster now", node, next.address());
     }
 

@@ -195,7 +195,7 @@ class NodeSurveyE2eTest {
             b.ports = "new";
             lead(b, a);
             lead(a, b);
-            await(() -> c.server.log().tenure().equals(b.server.log().tenure()));
+            await(() -> c.server.log().leaderTerm().equals(b.server.log().leaderTerm()));
             assertThat(c.control.notReadyReason()).isPresent();
         } finally {
             resumed.complete(null);
@@ -206,7 +206,7 @@ class NodeSurveyE2eTest {
     }
 
     private static void lead(Node from, Node to) throws Exception {
-        await(() -> from.server.log().passLeadershipTo(to.server.log().port().self())
+        await(() -> from.server.log().transferLeadershipTo(to.server.log().port().self())
                 && to.server.log().leads());
     }
 }

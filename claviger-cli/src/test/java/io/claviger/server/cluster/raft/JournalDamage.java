@@ -19,20 +19,20 @@ public final class JournalDamage {
     /** Replaces a text in the entries of a node by another one of the same length. */
     public static void replace(Path dataDirectory, String right, String wrong) throws IOException {
         Path folder =
-                dataDirectory.resolve("cluster").resolve(FormerJournal.ENGINE).resolve("journal");
-        List<LogEntry> entries = LogView.read(folder, journal -> List.copyOf(StoredLog.entriesIn(journal)));
+                dataDirectory.resolve("cluster").resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("journal");
+        List<LogEntry> entries = LogView.read(folder, journal -> List.copyOf(OfflineRaftLog.entriesIn(journal)));
         List<byte[]> records = new ArrayList<>(
-                List.of(JournalContent.keep(entries.get(0).getId().getIndex(), 0)));
+                List.of(RaftJournalIndex.keep(entries.get(0).getId().getIndex(), 0)));
         for (LogEntry entry : entries) {
             if (entry.getType() == EntryType.ENTRY_TYPE_DATA) {
-                String data = new String(JournalStorage.bytes(entry.getData()), ISO_8859_1);
+                String data = new String(JournalLogStorage.bytes(entry.getData()), ISO_8859_1);
                 entry.setData(ByteBuffer.wrap(data.replace(right, wrong).getBytes(ISO_8859_1)));
             }
-            records.add(JournalContent.encode(entry));
+            records.add(RaftJournalIndex.encode(entry));
         }
         CallerLog journal = CallerLog.open(folder);
         try {
-            new JournalStorage(journal, new JournalContent(), new JournalStorage.Listener() {
+            new JournalLogStorage(journal, new RaftJournalIndex(), new JournalLogStorage.DiskListener() {
                         @Override
                         public void diskFull(boolean full) {}
 

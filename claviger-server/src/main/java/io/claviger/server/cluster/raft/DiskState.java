@@ -7,7 +7,7 @@ enum DiskState {
     /** A leader would refuse new locks. */
     FULL,
 
-    /** The last write took seconds, or does not end. It may be waiting for space. */
+    /** The last write took seconds, or has not returned. It may be waiting for space. */
     HANGING;
 
     boolean isBetterThan(DiskState other) {

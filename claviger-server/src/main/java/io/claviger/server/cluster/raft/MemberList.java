@@ -18,10 +18,10 @@ final class MemberList {
     private final RaftNode node;
     private final PeerTransport port;
     private volatile List<Member> joined = List.of();
-    private volatile @Nullable Change change;
+    private volatile @Nullable PendingChange change;
 
     /** A change that is under way. */
-    record Change(List<Member> former, CompletableFuture<Status> done) {
+    record PendingChange(List<Member> former, CompletableFuture<Status> done) {
         /** See {@link MemberList#settled}. JRaft keeps the former members while a new one catches up. */
         CompletionStage<Boolean> settled(List<Member> members) {
             return members.equals(former) ? CompletableFuture.completedFuture(true) : done.thenApply(Status::isOk);
@@ -62,13 +62,16 @@ final class MemberList {
         return joined.stream().anyMatch(known -> known.peer().equals(member.peer()));
     }
 
-    /** Asks JRaft once to replace the members. {@link MemberChanger} calls this, when no change is under way. */
+    /**
+     * Makes one attempt in JRaft to replace the members. {@link MemberChangeCoordinator} calls this, when no change is
+     * under way.
+     */
     CompletableFuture<Status> change(List<Member> members) {
         members.forEach(port::redirect);
         Configuration next = new Configuration(
-                members.stream().map(this::named).map(PortRpc::peer).toList());
+                members.stream().map(this::named).map(PeerRpcFactory::peer).toList());
         CompletableFuture<Status> done = new CompletableFuture<>();
-        change = new Change(joined, done);
+        change = new PendingChange(joined, done);
         node.get().changePeers(next, done::complete);
         return done.whenComplete((status, failure) -> change = null);
     }
@@ -78,11 +81,11 @@ final class MemberList {
     }
 
     /**
-     * Completes with true when the majority that has just confirmed a read is known to be enough. During a change, JRaft
-     * asks only the new members, though the former ones could have elected another leader.
+     * Completes with true when the quorum that has just confirmed a read is known to be enough. During a change, JRaft
+     * queries only the new members, though the former ones could have elected another leader.
      */
     CompletionStage<Boolean> settled() {
-        Change current = change;
+        PendingChange current = change;
         return current == null ? CompletableFuture.completedFuture(true) : current.settled(node.members());
     }
 }

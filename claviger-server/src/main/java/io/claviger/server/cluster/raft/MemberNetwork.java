@@ -4,7 +4,7 @@ import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import java.util.List;
 
-/** The members, and the connections to them. */
+/** Provides the addresses of the members, and the means to query them. */
 public interface MemberNetwork {
     /** Returns the members with the addresses in the log. */
     List<Member> joinedMembers();
@@ -15,6 +15,6 @@ public interface MemberNetwork {
     /** Sends the messages for a member to its address from now on. */
     void redirect(Member moved);
 
-    /** Returns the queries between this node and the others. */
+    /** Returns the dispatcher of the queries between this node and the others. */
     PeerQueryDispatcher queries();
 }

@@ -16,9 +16,9 @@ import java.util.Optional;
 /**
  * A backup of a cluster, from the data directory of one node.
  *
- * <p>It contains every entry that the node has stored. A node does not store which of them a majority has confirmed, and
- * leaving the newest ones out could lose a confirmed change. So the backup can end with changes whose clients got no
- * answer. If the node lags, it lacks the newest changes.
+ * <p>It contains every entry that the node has stored. A node does not store which of them are committed, and
+ * leaving the newest ones out could lose a committed change. So the backup can end with changes whose clients got no
+ * response. If the node lags, it lacks the newest changes.
  *
  * @param node the name of the node
  * @param term the term of the last entry. Of two backups, the one with the greater term is newer
@@ -52,11 +52,11 @@ public record NodeBackup(Backup backup, String node, long term, long entry) {
     }
 
     private static NodeBackup of(NodeFiles files) throws IOException {
-        RaftProcess.prepare();
+        JRaftGlobalSettings.prepare();
         Instant begun = Instant.now();
-        StoredLog log = files.hasFormerFormat()
-                ? FormerJournal.read(files.log())
-                : StoredLog.read(files.log().resolve(FormerJournal.ENGINE));
+        OfflineRaftLog log = files.hasFormerFormat()
+                ? LegacyJournalConverter.read(files.log())
+                : OfflineRaftLog.read(files.log().resolve(LegacyJournalConverter.JRAFT_DIRECTORY));
         LogId last = log.replay();
         StateCopy state = log.state();
         if (state.isEmpty()) {

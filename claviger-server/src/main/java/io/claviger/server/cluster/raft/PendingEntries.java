@@ -14,13 +14,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries that this node has appended, until JRaft confirms or refuses them. Thread-safe.
+ * Tracks the entries that this node has appended, until JRaft commits or refuses them. Thread-safe.
  *
- * <p>JRaft may refuse one entry and accept the next. A sequencer would take that one for the refused one, and answer the
- * wrong commands. So the entries have numbers, and after a gap none counts as the sequencer's own.
+ * <p>JRaft may refuse one entry and accept the next. A sequencer would mistake that one for the refused one, and reply
+ * to the wrong commands. So the entries have numbers, and after a gap none counts as the sequencer's own.
  */
 final class PendingEntries {
-    private final Runnable refused;
+    private final Runnable refusalListener;
     private final Map<Long, CompletableFuture<Void>> pending = new HashMap<>();
     private long appended;
     private long applied;
@@ -31,15 +31,15 @@ final class PendingEntries {
     /**
      * Creates an empty list.
      *
-     * @param refused hears of the first refusal after each {@link #settle}
+     * @param refusalListener is notified of the first refusal after each {@link #settle}
      */
-    PendingEntries(Runnable refused) {
-        this.refused = refused;
+    PendingEntries(Runnable refusalListener) {
+        this.refusalListener = refusalListener;
     }
 
     /** Passes an entry to JRaft. The result completes as {@link ReplicatedLog#append} describes. */
     CompletionStage<Void> append(byte[] entry, Consumer<Task> node) {
-        Appended done = add();
+        PendingEntry done = add();
         try {
             node.accept(new Task(ByteBuffer.wrap(entry), done));
         } catch (IllegalStateException closing) {
@@ -48,15 +48,15 @@ final class PendingEntries {
         return done.result;
     }
 
-    private synchronized Appended add() {
-        Appended done = new Appended(++appended);
+    private synchronized PendingEntry add() {
+        PendingEntry done = new PendingEntry(++appended);
         pending.put(done.number, done.result);
         return done;
     }
 
-    /** Returns whether a confirmed entry is the one for which the sequencer waits. Then it waits for the next one. */
+    /** Returns whether a committed entry is the one for which the sequencer waits. Then it waits for the next one. */
     synchronized boolean takeIfNext(@Nullable Closure done) {
-        if (done instanceof Appended own && own.number == applied + 1) {
+        if (done instanceof PendingEntry own && own.number == applied + 1) {
             applied = own.number;
             return true;
         }
@@ -65,11 +65,11 @@ final class PendingEntries {
 
     /** <b>Blocks</b> until no entry is pending. The next entry is the first one of a new sequencer. */
     void settle() {
-        CompletableFuture<?>[] open;
+        CompletableFuture<?>[] unfinished;
         synchronized (this) {
-            open = pending.values().toArray(new CompletableFuture<?>[0]);
+            unfinished = pending.values().toArray(new CompletableFuture<?>[0]);
         }
-        CompletableFuture.allOf(open).exceptionally(failure -> null).join();
+        CompletableFuture.allOf(unfinished).exceptionally(failure -> null).join();
         synchronized (this) {
             applied = appended;
             hasGap = false;
@@ -78,19 +78,19 @@ final class PendingEntries {
 
     /** Fails all entries, because the log has ended. */
     void failAll(Throwable cause) {
-        List<CompletableFuture<Void>> open;
+        List<CompletableFuture<Void>> unfinished;
         synchronized (this) {
-            open = List.copyOf(pending.values());
+            unfinished = List.copyOf(pending.values());
             pending.clear();
         }
-        open.forEach(entry -> entry.completeExceptionally(cause));
+        unfinished.forEach(entry -> entry.completeExceptionally(cause));
     }
 
-    private final class Appended implements Closure {
+    private final class PendingEntry implements Closure {
         final long number;
         final CompletableFuture<Void> result = new CompletableFuture<>();
 
-        Appended(long number) {
+        PendingEntry(long number) {
             this.number = number;
         }
 
@@ -111,7 +111,7 @@ final class PendingEntries {
                 result.completeExceptionally(failure);
             }
             if (isFirstGap) {
-                refused.run();
+                refusalListener.run();
             }
         }
     }

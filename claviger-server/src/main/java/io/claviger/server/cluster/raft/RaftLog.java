@@ -40,53 +40,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log of a cluster. An entry is durable when a majority of the nodes has it on disk. Only the leader appends entries.
+ * The replicated log of a cluster. An entry is committed, and so durable, when a quorum of the nodes has it on disk.
+ * Only the leader appends entries.
  *
- * <p>SOFAJRaft decides everything. This class connects it to the journal, the port and the state. All methods are
- * thread-safe, and those that only return a fact never wait for the disk.
+ * <p>SOFAJRaft implements all of Raft. This class connects it to the journal, the port and the state. All methods are
+ * thread-safe, and those that only read a value never wait for the disk.
  */
 public final class RaftLog implements ReplicatedLog, MemberNetwork {
     /** With more pending entries, fewer commands would share one. */
     private static final int MAX_PENDING = 2;
 
-    private static final long WATCH_MILLIS = 50;
-    private static final long PASS_ON_MILLIS = 1_500;
-    private static final long FOUND_MILLIS = 5_000;
-    private static final long SUPERSEDE_MILLIS = 60_000;
+    private static final long MONITOR_INTERVAL_MILLIS = 50;
+    private static final long TRANSFER_TIMEOUT_MILLIS = 1_500;
+    private static final long BOOTSTRAP_TIMEOUT_MILLIS = 5_000;
+    private static final long SUPERSEDE_TIMEOUT_MILLIS = 60_000;
     private static final Logger log = LoggerFactory.getLogger(RaftLog.class);
 
     private final Path directory;
     private final Member self;
     private final LoggedState replica;
-    private final Leadership leadership;
-    private final PendingEntries pending = new PendingEntries(this::refused);
-    private final ReadBarriers reads = new ReadBarriers(this::checkLead);
-    private final Contacts contacts = new Contacts(System::nanoTime);
-    private final ClusterSpace space;
-    private final ElectionTimeout timeout;
-    private final ExecutorService slow =
+    private final LeaderTracker leaderTracker;
+    private final PendingEntries pending = new PendingEntries(this::onEntryRefused);
+    private final ReadIndexBatcher reads = new ReadIndexBatcher(this::checkLead);
+    private final PeerContactTracker contacts = new PeerContactTracker(System::nanoTime);
+    private final QuorumDiskSpaceMonitor diskSpace;
+    private final ElectionTimeoutPolicy timeout;
+    private final ExecutorService slowExecutor =
             Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-raft-slow", true));
-    private final ScheduledExecutorService watcher =
+    private final ScheduledExecutorService monitorThread =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-raft-watch", true));
-    private final JournalStorage storage;
-    private final SnapshotFiles snapshotFiles;
-    private final NodeSnapshots snapshots;
-    private final NodeMachine machine;
-    private final NodeDigests digests;
-    private final Succession succession;
+    private final JournalLogStorage storage;
+    private final RaftSnapshotStorage snapshotStorage;
+    private final RaftSnapshotter snapshotter;
+    private final RaftStateMachine machine;
+    private final StateDigestCalculator digests;
+    private final DiskAwareLeaderPolicy leaderPolicy;
     private final PeerTransport port;
     private final PeerQueryDispatcher queries;
-    private final LogGauges gauges;
-    private final IncomingCalls incoming;
+    private final RaftLogGauges gauges;
+    private final InboundRaftRpcHandler incoming;
     private final RaftNode node;
     private final MemberList members;
-    private final MemberChanger changer;
+    private final MemberChangeCoordinator coordinator;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean isStarted;
 
-    /** Reports changes of the leader, in their order. The methods must not block. */
-    public interface Elections {
+    /** Is notified of changes of the leader, in order. The methods must not block. */
+    public interface ElectionListener {
         /** This server leads now. */
         void leading();
 
@@ -102,11 +103,11 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
      *
      * @param leader its id; empty if this node knows none
      */
-    public record Tenure(String leader, long term) {}
+    public record LeaderTerm(String leader, long term) {}
 
     /** Opens the journal in a directory. Tests use disks that fail. */
     @FunctionalInterface
-    public interface Journals {
+    public interface JournalFactory {
         CallerLog open(Path directory) throws IOException;
     }
 
@@ -120,35 +121,35 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
      */
     public RaftLog(
             Path directory,
-            Journals journals,
+            JournalFactory journalFactory,
             SnapshotStep.Listener steps,
             PeerTransport port,
             LoggedState replica,
-            Elections elections)
+            ElectionListener electionListener)
             throws IOException {
-        RaftProcess.prepare();
+        JRaftGlobalSettings.prepare();
         this.directory = directory;
         this.self = port.self();
         this.port = port;
         this.queries = new PeerQueryDispatcher(port::query, port.electionTimeout());
-        this.timeout = new ElectionTimeout(port.electionTimeout(), System::nanoTime);
+        this.timeout = new ElectionTimeoutPolicy(port.electionTimeout(), System::nanoTime);
         this.replica = replica;
-        this.leadership = new Leadership(self.peer(), elections);
-        this.space = new ClusterSpace(self.peer(), System::nanoTime, contacts, replica::diskFull);
-        Path files = directory.resolve(FormerJournal.ENGINE);
+        this.leaderTracker = new LeaderTracker(self.peer(), electionListener);
+        this.diskSpace = new QuorumDiskSpaceMonitor(self.peer(), System::nanoTime, contacts, replica::diskFull);
+        Path files = directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY);
         try {
-            FormerJournal.convert(directory);
+            LegacyJournalConverter.convert(directory);
             storage =
-                    new JournalStorage(journals.open(files.resolve("journal")), new JournalContent(), new DiskEvents());
+                    new JournalLogStorage(journalFactory.open(files.resolve("journal")), new RaftJournalIndex(), new DiskEventHandler());
         } catch (DamagedLogException | CorruptDataException damaged) {
             throw withAdvice(damaged);
         }
         try {
-            snapshotFiles = SnapshotFiles.open(files.resolve("snapshot"), firstEntry(), slow, steps);
-            gauges = new LogGauges(storage, snapshotFiles, contacts, leadership);
-            // The port passes no call on before this node joins a group.
-            incoming = new IncomingCalls(
-                    this::raft, contacts, timeout, gauges::diskState, new OrderedThread("claviger-raft-entries"), slow);
+            snapshotStorage = RaftSnapshotStorage.open(files.resolve("snapshot"), firstEntry(), slowExecutor, steps);
+            gauges = new RaftLogGauges(storage, snapshotStorage, contacts, leaderTracker);
+            // The port delivers no call before this node joins a group.
+            incoming = new InboundRaftRpcHandler(
+                    this::raft, contacts, timeout, gauges::diskState, new SerialTaskExecutor("claviger-raft-entries"), slowExecutor);
         } catch (CorruptDataException damaged) {
             storage.journal().close();
             throw withAdvice(damaged);
@@ -157,14 +158,14 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
             throw unusable;
         }
         port.redirect(self);
-        snapshots = new NodeSnapshots(storage, snapshotFiles, slow);
-        digests = new NodeDigests(storage, snapshotFiles);
-        succession = new Succession(System::nanoTime, contacts, gauges::diskState);
-        machine = new NodeMachine(replica, pending, snapshots, leadership, this::fail);
-        OutgoingCalls outgoing = new OutgoingCalls(port, contacts, gauges::diskState, this::isAllowed);
-        node = new RaftNode(self, storage, snapshotFiles, machine, outgoing, timeout, this::offered);
+        snapshotter = new RaftSnapshotter(storage, snapshotStorage, slowExecutor);
+        digests = new StateDigestCalculator(storage, snapshotStorage);
+        leaderPolicy = new DiskAwareLeaderPolicy(System::nanoTime, contacts, gauges::diskState);
+        machine = new RaftStateMachine(replica, pending, snapshotter, leaderTracker, this::fail);
+        OutboundRaftRpcSender outgoing = new OutboundRaftRpcSender(port, contacts, gauges::diskState, this::isAllowed);
+        node = new RaftNode(self, storage, snapshotStorage, machine, outgoing, timeout, this::onSnapshotOffered);
         members = new MemberList(node, port);
-        changer = new MemberChanger(self.peer(), node, members, contacts, this::lastStored);
+        coordinator = new MemberChangeCoordinator(self.peer(), node, members, contacts, this::lastStored);
     }
 
     /** Opens the port, once the {@link #queries} have their handlers. <b>Blocks</b> until it is bound. */
@@ -185,10 +186,10 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
                 damage);
     }
 
-    private final class DiskEvents implements JournalStorage.Listener {
+    private final class DiskEventHandler implements JournalLogStorage.DiskListener {
         @Override
         public void diskFull(boolean full) {
-            space.ownDiskFull(full);
+            diskSpace.ownDiskFull(full);
         }
 
         @Override
@@ -222,7 +223,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         return queries;
     }
 
-    public LogGauges gauges() {
+    public RaftLogGauges gauges() {
         return gauges;
     }
 
@@ -231,7 +232,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         return storage.content().first();
     }
 
-    /** Returns whether the log has ended by itself. */
+    /** Returns whether the log has stopped because of a failure. */
     public boolean hasFailed() {
         return failure.get() != null;
     }
@@ -241,7 +242,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
     /**
      * Continues as a member of a group. <b>Blocks</b> until the snapshot is loaded.
      *
-     * @throws IOException if the snapshot is damaged, or the journal is gone. Then this node does not know its votes
+     * @throws IOException if the snapshot is damaged, or the journal is missing. Then this node does not know its votes
      */
     public void resume(UUID group) throws IOException {
         if (storage.content().isEmpty()) {
@@ -259,28 +260,28 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
     }
 
     /**
-     * Founds a group, of which this node is the only member for now. <b>Blocks</b> until this is on the disk.
+     * Bootstraps a group, of which this node is the only member for now. <b>Blocks</b> until this is on the disk.
      *
-     * @throws IOException if that takes more than some seconds. Then this method must be called again
+     * @throws IOException if that takes more than some seconds. Then this method must be retried
      */
-    public void found(UUID group) throws IOException {
+    public void bootstrap(UUID group) throws IOException {
         open(group, true);
-        if (!waitUntil(this::leads, FOUND_MILLIS)) {
+        if (!waitUntil(this::leads, BOOTSTRAP_TIMEOUT_MILLIS)) {
             throw new IOException("the disk is slow");
         }
     }
 
-    private synchronized void open(UUID group, boolean founds) throws IOException {
+    private synchronized void open(UUID group, boolean bootstraps) throws IOException {
         if (!node.isOpen()) {
             try {
-                node.open(founds);
+                node.open(bootstraps);
             } catch (CorruptDataException damaged) {
                 Throwable cause = Objects.requireNonNullElse(failure.get(), damaged);
                 throw cause instanceof ExplainedException noDamage ? noDamage : withAdvice(cause);
             }
             isStarted = true;
             members.update();
-            watcher.scheduleWithFixedDelay(this::watch, 0, WATCH_MILLIS, TimeUnit.MILLISECONDS);
+            monitorThread.scheduleWithFixedDelay(this::monitor, 0, MONITOR_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         }
         port.join(group.toString());
     }
@@ -307,14 +308,15 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
      * Replaces the members of the group. <b>Blocks</b> until the new members have all data.
      *
      * @param former the members that the caller has seen
-     * @throws IOException if the members have changed since, this server does not lead, or a new member does not answer
+     * @throws IOException if the members have changed since, this server does not lead, or a new member does not
+     *     respond
      */
     public void setMembers(List<Member> former, List<Member> next) throws IOException {
-        changer.replace(former, next, MemberChange.withoutWrites());
+        coordinator.replace(former, next, MemberChangeHandle.withoutWrites());
     }
 
-    public MemberChanger changer() {
-        return changer;
+    public MemberChangeCoordinator coordinator() {
+        return coordinator;
     }
 
     /** Returns the members before the change that this node's log ends in; empty if there is no such change. */
@@ -323,20 +325,20 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         List<PeerId> former =
                 changes.isEmpty() ? null : changes.get(changes.size() - 1).getOldPeers();
         return Objects.requireNonNullElse(former, List.<PeerId>of()).stream()
-                .map(peer -> port.routed(PortRpc.member(peer.getEndpoint())))
+                .map(peer -> port.routed(PeerRpcFactory.member(peer.getEndpoint())))
                 .toList();
     }
 
-    NodeDigests digests() {
+    StateDigestCalculator digests() {
         return digests;
     }
 
     /**
-     * Returns the newest confirmed entry on the leader's disk. <b>Blocks</b> while a vote is written.
+     * Returns the newest committed entry on the leader's disk. <b>Blocks</b> while a vote is written.
      *
      * @throws IllegalStateException if this node does not lead. Then its disk may still have entries that were replaced
      */
-    LogId lastConfirmed() {
+    LogId lastCommitted() {
         long applied = raft().getLastAppliedLogIndex();
         if (!raft().isLeader()) {
             throw new IllegalStateException("this node does not lead");
@@ -351,15 +353,15 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
 
     // ------------------------------------------------------------------------------------------ the leader
 
-    private void watch() {
+    private void monitor() {
         try {
             observeSpace();
             node.adjust();
             members.update();
-            if (replica.hasBegun() && !digests.holdsSnapshots()) {
-                snapshots.requestIfDue(done -> digests.snapshot(raft()::snapshot, done), machine);
+            if (replica.hasBegun() && !digests.delaysSnapshots()) {
+                snapshotter.requestIfDue(done -> digests.snapshot(raft()::snapshot, done), machine);
             }
-            Optional<Member> better = succession.successor(
+            Optional<Member> better = leaderPolicy.successor(
                     leads() ? members.joined() : List.of(), storage.content().last());
             if (better.isPresent()) {
                 String disk = gauges.isDiskFull() ? "is full" : "hangs, or has a damaged snapshot";
@@ -367,8 +369,8 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
                         "The disk of this node {}. Node {} takes the lead",
                         disk,
                         better.get().node());
-                changer.stopChange("the disk of the leader " + disk);
-                transferTo(better.get());
+                coordinator.stopChange("the disk of the leader " + disk);
+                startTransfer(better.get());
             }
         } catch (RuntimeException broken) {
             fail(broken);
@@ -376,55 +378,61 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
     }
 
     private void observeSpace() {
-        space.observe(leads() ? List.of(members.joined(), formerMembers()) : List.of(), lastStored());
+        diskSpace.observe(leads() ? List.of(members.joined(), formerMembers()) : List.of(), lastStored());
     }
 
     /**
      * Prepares for a snapshot that the leader offers. <b>Blocks.</b> JRaft cannot load one that is older than its state, and
-     * the leader would offer it for ever. But JRaft confirms it at once if this node has a newer snapshot.
+     * the leader would offer it for ever. But JRaft acknowledges it at once if this node has a newer snapshot.
      */
-    private void offered(long index) {
+    private void onSnapshotOffered(long index) {
         if (index < raft().getLastAppliedLogIndex()) {
-            snapshots.supersede(index);
-            waitUntil(() -> digests.snapshotIndex() > index || closed.get(), SUPERSEDE_MILLIS);
+            snapshotter.supersede(index);
+            waitUntil(() -> digests.snapshotIndex() > index || closed.get(), SUPERSEDE_TIMEOUT_MILLIS);
         }
     }
 
     private boolean isAllowed(Member to, Message request) {
-        if (changer.isMuted(to) || StaleMembers.removesReceiverEarly(request)) {
+        if (coordinator.isMuted(to) || StaleMembershipVoteRules.removesReceiverEarly(request)) {
             return false;
         }
         if (request instanceof RequestVoteRequest vote && vote.getPreVote()) {
-            return succession.mayStand(timeout.leaderlessNanos());
+            return leaderPolicy.mayCampaign(timeout.leaderlessNanos());
         }
-        return !(request instanceof TimeoutNowRequest) || succession.mayTakeOver(to, members.joined());
+        return !(request instanceof TimeoutNowRequest) || leaderPolicy.mayTakeOver(to, members.joined());
     }
 
-    private void transferTo(Member next) {
-        raft().transferLeadershipTo(PortRpc.peer(next));
+    private void startTransfer(Member next) {
+        raft().transferLeadershipTo(PeerRpcFactory.peer(next));
     }
 
-    /** Lets another node lead, if one answers. <b>Blocks</b> until it does, for 1.5 seconds at most. */
-    public void passLeadershipOn() {
-        Optional<Member> next = contacts.best(members.joined());
+    /**
+     * Transfers the leadership to another node, if one responds. <b>Blocks</b> until that node leads, for 1.5 seconds
+     * at most.
+     */
+    public void transferLeadership() {
+        Optional<Member> next = contacts.bestSuccessor(members.joined());
         if (leads() && next.isPresent() && !closed.get()) {
-            slow.execute(() -> transferTo(next.get()));
-            waitUntil(() -> !leads() && !leader().isEmpty(), PASS_ON_MILLIS);
+            slowExecutor.execute(() -> startTransfer(next.get()));
+            waitUntil(() -> !leads() && !leader().isEmpty(), TRANSFER_TIMEOUT_MILLIS);
         }
     }
 
-    /** Lets a member lead, and returns whether it does. <b>Blocks</b> for two election timeouts at most. */
-    public boolean passLeadershipTo(Member next) {
+    /**
+     * Transfers the leadership to a member, and returns whether that member leads. <b>Blocks</b> for two election
+     * timeouts at most.
+     */
+    public boolean transferLeadershipTo(Member next) {
         // JRaft knows a member only by its address in the log.
-        slow.execute(() -> transferTo(members.named(next)));
+        slowExecutor.execute(() -> startTransfer(members.named(next)));
         return waitUntil(
                 () -> leader().equals(next.peer()), 2 * port.electionTimeout().toMillis());
     }
 
     private static boolean waitUntil(BooleanSupplier condition, long millis) {
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         try {
-            while (!condition.getAsBoolean() && System.nanoTime() - end < 0) {
+            while (!condition.getAsBoolean() && System.nanoTime() - deadline < 0) {
                 Thread.sleep(1);
             }
         } catch (InterruptedException interrupted) {
@@ -435,20 +443,20 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
 
     /** Returns whether this node leads, so that it may append entries. */
     public boolean leads() {
-        return leadership.leads();
+        return leaderTracker.leads();
     }
 
     /** Returns the id of the leader; empty if this node knows none. */
     public String leader() {
-        return leadership.leader();
+        return leaderTracker.leader();
     }
 
     /** Returns the leader with its term. */
-    public Tenure tenure() {
-        return leadership.tenure();
+    public LeaderTerm leaderTerm() {
+        return leaderTracker.leaderTerm();
     }
 
-    /** Returns how long this node has not heard from the leader; 0 if it leads. */
+    /** Returns how long this node has received nothing from the leader; 0 if it leads. */
     public long silentMillis() {
         return leads() ? 0 : contacts.silentMillis(leader());
     }
@@ -465,15 +473,15 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         return pending.append(replica.stamp(entry), raft()::apply);
     }
 
-    private void refused() {
+    private void onEntryRefused() {
         if (raft().isLeader()) {
-            leadership.restart();
+            leaderTracker.restart();
         }
     }
 
     /**
-     * Waits until the entries are confirmed that this node has appended so far. <b>Blocks</b>, unless this node stops
-     * leading. A sequencer must not begin earlier: it would take them for its own.
+     * Waits until the entries that this node has appended so far are committed. <b>Blocks</b>, unless this node stops
+     * leading. A sequencer must not begin earlier: it would mistake them for its own.
      */
     public void settle() {
         pending.settle();
@@ -523,16 +531,16 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
             return;
         }
         // Without an interrupt, which would close the file that a thread is writing.
-        watcher.shutdown();
-        node.close(slow);
+        monitorThread.shutdown();
+        node.close(slowExecutor);
         port.close();
         storage.journal().close();
         pending.failAll(new RejectedExecutionException("the log is closed"));
-        slow.shutdown();
+        slowExecutor.shutdown();
     }
 
     /** Returns whether the work on files has ended too. On a slow disk, it can outlast {@link #close}. */
     boolean hasEnded() {
-        return slow.isTerminated();
+        return slowExecutor.isTerminated();
     }
 }

@@ -34,8 +34,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JRaft's node with its settings. Most of its methods wait for a lock that is held while a vote is written, so they block
- * on a hanging disk.
+ * Configures, opens and closes JRaft's node. Most of its methods wait for a lock that is held while a vote is written,
+ * so they block on a hanging disk.
  *
  * <p>JRaft compares members as text, with their addresses. A node that calls itself by another address than the log does
  * would never stand for election. So the node takes its name from the log, and is opened again when the log first names it.
@@ -45,46 +45,46 @@ final class RaftNode {
     private static final int PENDING_CALLS = 8;
 
     private static final int CALL_BYTES = 256 * 1024;
-    private static final int CALL_MILLIS = 30_000;
+    private static final int CALL_TIMEOUT_MILLIS = 30_000;
 
     /** After an hour, the copy of a snapshot begins anew. The port notices a dead follower by itself. */
-    private static final int SNAPSHOT_MILLIS = 3_600_000;
+    private static final int SNAPSHOT_TIMEOUT_MILLIS = 3_600_000;
 
     /** The length of each of JRaft's four queues. */
     private static final int QUEUED_TASKS = 1024;
 
-    /** JRaft starts a third of them for the answers to votes and snapshots. */
-    private static final int ANSWER_THREADS = 6;
+    /** JRaft starts a third of them for the responses to votes and snapshots. */
+    private static final int RESPONSE_THREADS = 6;
 
     private static final int LEASE_PERCENT = 100;
     private static final long CLOSE_SECONDS = 5;
 
     private final Member self;
-    private final JournalStorage storage;
-    private final SnapshotFiles snapshots;
-    private final NodeMachine machine;
-    private final OutgoingCalls calls;
-    private final ElectionTimeout timeout;
-    private final LongConsumer offered;
+    private final JournalLogStorage storage;
+    private final RaftSnapshotStorage snapshots;
+    private final RaftStateMachine machine;
+    private final OutboundRaftRpcSender sender;
+    private final ElectionTimeoutPolicy timeout;
+    private final LongConsumer snapshotOfferListener;
     private volatile @Nullable NodeImpl node;
     private volatile boolean closed;
 
-    /** {@code offered} gets the index of each snapshot that a leader offers, before JRaft does. It may block. */
+    /** {@code snapshotOfferListener} gets the index of each snapshot that a leader offers, before JRaft does. It may block. */
     RaftNode(
             Member self,
-            JournalStorage storage,
-            SnapshotFiles snapshots,
-            NodeMachine machine,
-            OutgoingCalls calls,
-            ElectionTimeout timeout,
-            LongConsumer offered) {
+            JournalLogStorage storage,
+            RaftSnapshotStorage snapshots,
+            RaftStateMachine machine,
+            OutboundRaftRpcSender sender,
+            ElectionTimeoutPolicy timeout,
+            LongConsumer snapshotOfferListener) {
         this.self = self;
         this.storage = storage;
         this.snapshots = snapshots;
         this.machine = machine;
-        this.calls = calls;
+        this.sender = sender;
         this.timeout = timeout;
-        this.offered = offered;
+        this.snapshotOfferListener = snapshotOfferListener;
     }
 
     boolean isOpen() {
@@ -98,13 +98,13 @@ final class RaftNode {
     /**
      * Loads the snapshot, and starts the node. <b>Blocks.</b>
      *
-     * @param founds whether this node is the first member of an empty log
+     * @param bootstraps whether this node is the first member of an empty log
      * @throws CorruptDataException if the snapshot and the journal do not fit together
      */
-    void open(boolean founds) throws IOException {
+    void open(boolean bootstraps) throws IOException {
         List<PeerId> stored = storedMembers();
-        PeerId name = ownName(stored).orElse(PortRpc.peer(self));
-        List<PeerId> first = founds ? List.of(name) : List.of();
+        PeerId name = ownName(stored).orElse(PeerRpcFactory.peer(self));
+        List<PeerId> first = bootstraps ? List.of(name) : List.of();
         NodeOptions options = options(new Configuration(first));
         if ((stored.isEmpty() ? first : stored).equals(List.of(name))) {
             // A sole member elects itself at the end of JRaft's start, which fails if the timer has elected it already.
@@ -127,24 +127,24 @@ final class RaftNode {
 
     private Optional<PeerId> ownName(List<PeerId> members) {
         return members.stream()
-                .filter(member -> PortRpc.member(member.getEndpoint()).peer().equals(self.peer()))
+                .filter(member -> PeerRpcFactory.member(member.getEndpoint()).peer().equals(self.peer()))
                 .findFirst();
     }
 
     private void open(PeerId name, NodeOptions options) {
         NodeManager.getInstance().addAddress(name.getEndpoint());
         // Not the address in the log: a new node fetches the snapshot before it knows that this one has moved.
-        snapshots.setServerAddr(PortRpc.peer(self).getEndpoint());
+        snapshots.setServerAddr(PeerRpcFactory.peer(self).getEndpoint());
         // NodeOptions.validate and RaftGroupService would need Bolt.
-        NodeImpl opened = new NodeImpl(RaftProcess.GROUP, name) {
+        NodeImpl opened = new NodeImpl(JRaftGlobalSettings.GROUP, name) {
             @Override
             public Message handlePreVoteRequest(RequestVoteRequest request) {
-                return super.handlePreVoteRequest(StaleMembers.received(request, peers()));
+                return super.handlePreVoteRequest(StaleMembershipVoteRules.received(request, peers()));
             }
 
             @Override
             public Message handleInstallSnapshot(InstallSnapshotRequest request, RpcRequestClosure done) {
-                offered.accept(request.getMeta().getLastIncludedIndex());
+                snapshotOfferListener.accept(request.getMeta().getLastIncludedIndex());
                 return super.handleInstallSnapshot(request, done);
             }
         };
@@ -161,36 +161,36 @@ final class RaftNode {
     }
 
     private NodeOptions options(Configuration first) {
-        NodeOptions options = new PortRpc.Options(calls);
+        NodeOptions options = new PeerRpcFactory.RpcNodeOptions(sender);
         options.setInitialConf(first);
         options.setFsm(machine);
-        options.setServiceFactory(new Storages(options.getRaftOptions()));
-        options.setSnapshotUri("snapshot"); // Without a value, JRaft has no snapshots. Storages ignores it.
-        options.setSnapshotIntervalSecs(0); // NodeSnapshots asks for them.
-        // The timers for candidates and for a leader without a majority keep their first period.
+        options.setServiceFactory(new StorageFactory(options.getRaftOptions()));
+        options.setSnapshotUri("snapshot"); // Without a value, JRaft has no snapshots. StorageFactory ignores it.
+        options.setSnapshotIntervalSecs(0); // RaftSnapshotter requests them.
+        // The timers for candidates and for a leader without a quorum keep their first period.
         options.setElectionTimeoutMs(timeout.votingMillis());
-        // Reads do not use the lease. It only decides when a leader without a majority resigns.
+        // Reads do not use the lease. It only decides when a leader without a quorum steps down.
         options.setLeaderLeaseTimeRatio(LEASE_PERCENT);
-        options.setRpcDefaultTimeout(CALL_MILLIS);
-        options.setRpcProcessorThreadPoolSize(ANSWER_THREADS);
-        options.setRpcInstallSnapshotTimeout(SNAPSHOT_MILLIS);
+        options.setRpcDefaultTimeout(CALL_TIMEOUT_MILLIS);
+        options.setRpcProcessorThreadPoolSize(RESPONSE_THREADS);
+        options.setRpcInstallSnapshotTimeout(SNAPSHOT_TIMEOUT_MILLIS);
         options.setTimerPoolSize(1);
         options.setDisableCli(true);
         RaftOptions raft = options.getRaftOptions();
         raft.setReadOnlyOptions(ReadOnlyOption.ReadOnlySafe);
-        raft.setMaxElectionDelayMs(ElectionTimeout.DELAY_MILLIS);
-        raft.setElectionHeartbeatFactor(timeout.votingMillis() / ElectionTimeout.HEARTBEAT_MILLIS);
+        raft.setMaxElectionDelayMs(ElectionTimeoutPolicy.DELAY_MILLIS);
+        raft.setElectionHeartbeatFactor(timeout.votingMillis() / ElectionTimeoutPolicy.HEARTBEAT_MILLIS);
         raft.setDisruptorBufferSize(QUEUED_TASKS);
         raft.setMaxReplicatorInflightMsgs(PENDING_CALLS);
         raft.setMaxBodySize(CALL_BYTES);
-        raft.setMaxByteCountPerRpc(OpenSnapshot.PART_BYTES);
+        raft.setMaxByteCountPerRpc(PinnedSnapshotReader.CHUNK_BYTES);
         return options;
     }
 
-    private final class Storages extends DefaultJRaftServiceFactory {
+    private final class StorageFactory extends DefaultJRaftServiceFactory {
         private final RaftOptions options;
 
-        Storages(RaftOptions options) {
+        StorageFactory(RaftOptions options) {
             this.options = options;
         }
 
@@ -201,7 +201,7 @@ final class RaftNode {
 
         @Override
         public RaftMetaStorage createRaftMetaStorage(String uri, RaftOptions unused) {
-            return new JournalVotes(storage, nanos -> {
+            return new RaftVoteStorage(storage, nanos -> {
                 timeout.voted(nanos);
                 // At once, because JRaft starts its timer next.
                 options.setMaxElectionDelayMs(timeout.delayMillis());
@@ -217,7 +217,7 @@ final class RaftNode {
     /** Returns the members in the log, with the addresses with which they joined, in the order of their ids. */
     List<Member> members() {
         return peers().stream()
-                .map(peer -> PortRpc.member(peer.getEndpoint()))
+                .map(peer -> PeerRpcFactory.member(peer.getEndpoint()))
                 .sorted(Comparator.comparing(Member::peer))
                 .toList();
     }
@@ -236,7 +236,7 @@ final class RaftNode {
         int millis = timeout.millis();
         open.getRaftOptions().setMaxElectionDelayMs(timeout.delayMillis());
         if (open.getOptions().getElectionTimeoutMs() != millis) {
-            open.getRaftOptions().setElectionHeartbeatFactor(millis / ElectionTimeout.HEARTBEAT_MILLIS);
+            open.getRaftOptions().setElectionHeartbeatFactor(millis / ElectionTimeoutPolicy.HEARTBEAT_MILLIS);
             open.resetElectionTimeoutMs(millis);
         }
         ownName(peers()).filter(name -> !name.equals(open.getServerId())).ifPresent(this::rename);
@@ -245,9 +245,9 @@ final class RaftNode {
         }
     }
 
-    /** Returns the index of the entry with which this node has removed itself as the leader, unless it is confirmed. */
+    /** Returns the index of the entry with which this node has removed itself as the leader, unless it is committed. */
     private OptionalLong ownRemoval() {
-        return StaleMembers.ownRemoval(self, storage.content()).stream()
+        return StaleMembershipVoteRules.ownRemoval(self, storage.content()).stream()
                 .filter(index -> index
                         > snapshots
                                 .newest()
@@ -257,21 +257,21 @@ final class RaftNode {
                 .findFirst();
     }
 
-    /** See {@link StaleMembers#ownRemoval}. */
+    /** See {@link StaleMembershipVoteRules#ownRemoval}. */
     private synchronized void withdrawOwnRemoval() {
         if (closed || ownRemoval().isEmpty()) {
             return;
         }
         PeerId name = get().getServerId();
         shutDown().join();
-        // Asked again, because a new leader may have called meanwhile.
-        StaleMembers.ownRemoval(self, storage.content()).ifPresent(index -> storage.truncateSuffix(index - 1));
+        // Checked again, because a new leader may have called meanwhile.
+        StaleMembershipVoteRules.ownRemoval(self, storage.content()).ifPresent(index -> storage.truncateSuffix(index - 1));
         open(name, options(new Configuration()));
     }
 
     private synchronized void rename(PeerId name) {
         if (!closed) {
-            // Without a limit: two nodes must never write to the same journal.
+            // Without a timeout: two nodes must never write to the same journal.
             shutDown().join();
             open(name, options(new Configuration()));
         }

@@ -20,32 +20,32 @@ import org.slf4j.LoggerFactory;
 /**
  * Receives the leader's snapshot with JRaft's copier, and stores it. It succeeds exactly if the snapshot has become the
  * newest one, so JRaft loads every snapshot that is stored, even after a cancellation. After a failure the node continues,
- * and the leader tries again.
+ * and the leader retries.
  */
 final class SnapshotDownload extends SnapshotCopier {
 
     private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
 
     private final LocalSnapshotCopier copier = new LocalSnapshotCopier();
-    private final SnapshotFiles files;
+    private final RaftSnapshotStorage files;
     private final SnapshotDraft draft;
     private final Executor background;
-    private final RetryPause pause;
-    private final RareMessage failure;
+    private final SnapshotRetryBackoff backoff;
+    private final RareMessage failureWarning;
     private boolean hasEnded;
     private volatile @Nullable SnapshotReader stored;
 
     /**
      * Creates a download that has not begun.
      *
-     * @param pause hears whether this node could store what it got
+     * @param backoff is notified whether this node could store the snapshot
      */
-    SnapshotDownload(SnapshotFiles files, Executor background, RetryPause pause, RareMessage failure) {
+    SnapshotDownload(RaftSnapshotStorage files, Executor background, SnapshotRetryBackoff backoff, RareMessage failureWarning) {
         this.files = files;
         this.draft = files.create();
         this.background = background;
-        this.pause = pause;
-        this.failure = failure;
+        this.backoff = backoff;
+        this.failureWarning = failureWarning;
     }
 
     /** Returns false if the address of the snapshot is malformed. */
@@ -80,12 +80,12 @@ final class SnapshotDownload extends SnapshotCopier {
             if (draft.isComplete()) {
                 files.store(draft);
                 stored = files.openForLoading();
-                pause.succeeded();
+                backoff.succeeded();
             } else {
-                explain();
+                logFailure();
             }
         } catch (CorruptDataException damaged) {
-            refuse("The snapshot of the leader has arrived damaged: " + damaged.getMessage()
+            warnAndBackOff("The snapshot of the leader has arrived damaged: " + damaged.getMessage()
                     + ". Check the disk of the leader, and the free space on this one");
         } catch (IOException | RuntimeException failed) {
             // If this method threw, JRaft would refuse all entries from now on.
@@ -94,19 +94,19 @@ final class SnapshotDownload extends SnapshotCopier {
         hasEnded = true;
         if (stored == null) {
             draft.discard();
-            // Not EIO: after that, JRaft ends the node.
+            // Not EIO: after that, JRaft stops the node.
             setError(RaftError.EAGAIN, "the snapshot was not stored");
         }
     }
 
-    private void explain() {
+    private void logFailure() {
         IOException own = draft.failure();
         if (own != null) {
             cannotStore(own.toString());
             return;
         }
         String message = Objects.requireNonNullElse(copier.getErrorMsg(), "a file cannot be created");
-        switch (DownloadFailure.of(copier)) {
+        switch (SnapshotDownloadFailure.of(copier)) {
             case LEADER_DISK ->
                 warn("The leader cannot read its snapshot, see its log. This node waits for another one");
             case OWN_DISK -> cannotStore(message);
@@ -117,17 +117,17 @@ final class SnapshotDownload extends SnapshotCopier {
     }
 
     private void cannotStore(String reason) {
-        refuse("This node cannot store the snapshot of the leader (" + reason
+        warnAndBackOff("This node cannot store the snapshot of the leader (" + reason
                 + "). Check its disk, and free some space");
     }
 
-    private void refuse(String message) {
-        pause.failed();
+    private void warnAndBackOff(String message) {
+        backoff.failed();
         warn(message);
     }
 
     private void warn(String message) {
-        if (failure.isDue()) {
+        if (failureWarning.isDue()) {
             log.warn("{}", message);
         }
     }

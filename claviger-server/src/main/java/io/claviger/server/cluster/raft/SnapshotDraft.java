@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The directory of a snapshot that is being written or received.
  *
- * <p>JRaft would store it by closing it, and then either end the node after a failure, or ignore the failure. So closing
- * does nothing here, and {@link SnapshotFiles#store} takes its place.
+ * <p>JRaft would store it by closing it, and then either stop the node after a failure, or ignore the failure. So
+ * closing does nothing here, and {@link RaftSnapshotStorage#store} stores it instead.
  */
 final class SnapshotDraft extends LocalSnapshotWriter {
     private static final Logger log = LoggerFactory.getLogger(SnapshotDraft.class);
@@ -44,7 +44,7 @@ final class SnapshotDraft extends LocalSnapshotWriter {
         return directory;
     }
 
-    /** Writes all files, and makes them durable. May be repeated after a failure. */
+    /** Writes all files, and makes them durable. May be retried after a failure. */
     void write(SnapshotMeta meta, FileLog.Snapshot state) throws IOException {
         writeState(state);
         complete(meta);
@@ -54,17 +54,17 @@ final class SnapshotDraft extends LocalSnapshotWriter {
     void writeState(FileLog.Snapshot state) throws IOException {
         begin();
         steps.before(SnapshotStep.WRITE);
-        try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(directory.resolve(NodeMachine.FILE)))) {
+        try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(directory.resolve(RaftStateMachine.STATE_FILE)))) {
             state.writeTo(out);
         }
     }
 
-    /** Adds the other files to the state, and makes all durable. May be repeated after a failure. */
+    /** Adds the other files to the state, and makes all durable. May be retried after a failure. */
     void complete(SnapshotMeta meta) throws IOException {
-        add(NodeMachine.FILE, null);
+        add(RaftStateMachine.STATE_FILE, null);
         steps.before(SnapshotStep.DESCRIBE);
-        Files.write(directory.resolve(StoredSnapshot.LABEL), StoredSnapshot.label(directory, meta));
-        add(StoredSnapshot.LABEL, null);
+        Files.write(directory.resolve(VerifiedSnapshot.LABEL), VerifiedSnapshot.label(directory, meta));
+        add(VerifiedSnapshot.LABEL, null);
         saveMeta(meta);
         if (!sync()) {
             throw new IOException(directory + " cannot be written");
@@ -83,7 +83,7 @@ final class SnapshotDraft extends LocalSnapshotWriter {
         Utils.fsync(file.toFile());
         String checksum = sent instanceof LocalFileMeta meta && meta.hasChecksum()
                 ? meta.getChecksum()
-                : StoredSnapshot.checksum(file);
+                : VerifiedSnapshot.checksum(file);
         super.addFile(name, LocalFileMeta.newBuilder().setChecksum(checksum).build());
     }
 
@@ -133,7 +133,7 @@ final class SnapshotDraft extends LocalSnapshotWriter {
         return isComplete;
     }
 
-    /** Returns what the disk has said if a call of the copier failed. */
+    /** Returns the I/O error if a call of the copier failed. */
     @Nullable
     IOException failure() {
         return failure;
@@ -156,8 +156,8 @@ final class SnapshotDraft extends LocalSnapshotWriter {
     void discard() {
         try {
             delete(directory);
-        } catch (IOException stays) {
-            log.debug("{} stays until the next snapshot", directory, stays);
+        } catch (IOException undeletable) {
+            log.debug("{} stays until the next snapshot", directory, undeletable);
         }
     }
 

@@ -13,7 +13,7 @@ public enum SnapshotStep {
     /** It adds the label and JRaft's description. */
     DESCRIBE,
 
-    /** A leader checks the snapshot that a follower asks for. */
+    /** A leader checks the snapshot that a follower requests. */
     OFFER,
 
     /** It sends a part of a file, after the first one. */
@@ -31,7 +31,7 @@ public enum SnapshotStep {
     /** It gives the directory its final name. */
     RENAME,
 
-    /** It tells JRaft, which then shortens the journal, or has the snapshot loaded. */
+    /** It notifies JRaft, which then shortens the journal, or has the snapshot loaded. */
     REPORT,
 
     /** It replaces its state by that of the snapshot. */
@@ -43,7 +43,7 @@ public enum SnapshotStep {
     /** It replaces a file of a damaged snapshot. */
     REPLACE;
 
-    /** Hears of each step on the thread that takes it, and may block it or make it fail. */
+    /** Is notified of each step on the thread that takes it, and may block it or make it fail. */
     @FunctionalInterface
     public interface Listener {
         Listener NONE = step -> {};

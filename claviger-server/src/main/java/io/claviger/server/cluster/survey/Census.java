@@ -3,7 +3,7 @@ package io.claviger.server.cluster.survey;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ClusterControl.NodeVitals;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.raft.LogGauges;
+import io.claviger.server.cluster.raft.RaftLogGauges;
 import io.claviger.wire.ProtocolTexts;
 import io.claviger.wire.Response;
 import java.util.Comparator;
@@ -266,7 +266,7 @@ public final class Census {
                         row(node),
                         node.peer().equals(own.leader()) && !node.peer().isEmpty(),
                         answersLeader(node),
-                        node.link().map(LogGauges.Link::silentMillis).orElse(0L),
+                        node.link().map(RaftLogGauges.ReplicationStatus::silentMillis).orElse(0L),
                         node.stored().orElse(0L),
                         node.report().map(NodeReport::vitals)))
                 .toList();

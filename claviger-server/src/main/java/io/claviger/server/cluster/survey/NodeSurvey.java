@@ -6,7 +6,7 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ClusterControl.NodeVitals;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerQueryDispatcher;
-import io.claviger.server.cluster.raft.LogGauges;
+import io.claviger.server.cluster.raft.RaftLogGauges;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.wire.Version;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -61,7 +61,7 @@ public final class NodeSurvey {
 
     private final ClusterConfig config;
     private final RaftLog entries;
-    private final LogGauges gauges;
+    private final RaftLogGauges gauges;
     private final Local local;
     private final Pace pace;
     private final long silenceMillis;
@@ -227,7 +227,7 @@ public final class NodeSurvey {
                 address,
                 peer,
                 replies.getOrDefault(address, Seen.Reply.none(address + " does not answer", false)),
-                isLinked ? Optional.of(gauges.link(peer)) : Optional.empty());
+                isLinked ? Optional.of(gauges.replicationStatus(peer)) : Optional.empty());
     }
 
     /** Returns a census from new answers, after the members had time to confirm a new entry. <b>Blocks</b> for seconds. */
@@ -330,7 +330,7 @@ public final class NodeSurvey {
         long failingMillis = TimeUnit.NANOSECONDS.toMillis(now - silentSinceNanos.getOrDefault(node, now));
         return entries.members().stream()
                 .filter(member -> member.address().equals(node))
-                .anyMatch(member -> gauges.link(member.peer()).silentMillis() + WATCH_MILLIS < failingMillis);
+                .anyMatch(member -> gauges.replicationStatus(member.peer()).silentMillis() + WATCH_MILLIS < failingMillis);
     }
 
     private Seen.Reply replyOf(ServerAddress node) {

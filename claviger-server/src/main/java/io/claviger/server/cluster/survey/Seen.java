@@ -1,7 +1,7 @@
 package io.claviger.server.cluster.survey;
 
 import io.claviger.ServerAddress;
-import io.claviger.server.cluster.raft.LogGauges;
+import io.claviger.server.cluster.raft.RaftLogGauges;
 import java.util.Optional;
 
 /**
@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param reply the last answer from its address
  * @param link present for the other members while this node leads
  */
-record Seen(String name, ServerAddress address, String peer, Reply reply, Optional<LogGauges.Link> link) {
+record Seen(String name, ServerAddress address, String peer, Reply reply, Optional<RaftLogGauges.ReplicationStatus> link) {
     /**
      * The answer from an address.
      *
@@ -46,11 +46,11 @@ record Seen(String name, ServerAddress address, String peer, Reply reply, Option
 
     /** Returns the index of the last entry on its disk, if that is known. */
     Optional<Long> stored() {
-        return link.map(LogGauges.Link::stored).or(() -> details().map(NodeReport.Details::stored));
+        return link.map(RaftLogGauges.ReplicationStatus::matchIndex).or(() -> details().map(NodeReport.Details::stored));
     }
 
     boolean diskHangs() {
-        return link.map(LogGauges.Link::diskHangs)
+        return link.map(RaftLogGauges.ReplicationStatus::diskHangs)
                 .or(() -> details().map(NodeReport.Details::diskHangs))
                 .orElse(false);
     }
@@ -58,7 +58,7 @@ record Seen(String name, ServerAddress address, String peer, Reply reply, Option
     /** A node before 0.3.0 no longer reports a full disk when its reserve is used up, but the leader remembers it. */
     boolean isDiskFull() {
         return report().filter(report -> report.vitals().diskFull()
-                        || link.filter(LogGauges.Link::diskFull).isPresent())
+                        || link.filter(RaftLogGauges.ReplicationStatus::diskFull).isPresent())
                 .isPresent();
     }
 

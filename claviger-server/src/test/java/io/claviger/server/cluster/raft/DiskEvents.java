@@ -1,7 +1,7 @@
 package io.claviger.server.cluster.raft;
 
 /** Remembers what a journal has reported about its disk. */
-final class DiskEvents implements JournalStorage.Listener {
+final class DiskEvents implements JournalLogStorage.DiskListener {
     volatile boolean isFull;
     volatile boolean hasFailed;
 

@@ -59,7 +59,7 @@ class FollowerSafetyTest {
     static void writeLog(@TempDir Path folder) throws IOException {
         TestNode founder = new TestNode(folder, "founder");
         try {
-            founder.open().found(TestNode.GROUP);
+            founder.open().bootstrap(TestNode.GROUP);
             TestWait.until(founder::serves, "a leader");
             List<Command> commands = new ArrayList<>(
                     List.of(new Command.OpenSession(1, SessionKind.CONNECTION, 0, new OwnerKey(0, 1), "test")));
@@ -76,9 +76,9 @@ class FollowerSafetyTest {
         } finally {
             founder.end();
         }
-        Path files = founder.directory.resolve(FormerJournal.ENGINE).resolve("journal");
+        Path files = founder.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("journal");
         try (CallerLog journal = founder.disk.open(files)) {
-            JournalStorage stored = new JournalStorage(journal, new JournalContent(), new DiskEvents());
+            JournalLogStorage stored = new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents());
             LOG.clear();
             for (long index = 1; index <= stored.getLastLogIndex(); index++) {
                 LogEntry entry = Objects.requireNonNull(stored.getEntry(index));
@@ -131,7 +131,7 @@ class FollowerSafetyTest {
         StateCopy state = new StateCopy();
         log.stream()
                 .filter(entry -> entry.getType() == EntryType.ENTRY_TYPE_DATA)
-                .forEach(entry -> state.apply(entry.getId().getIndex(), JournalStorage.bytes(entry.getData())));
+                .forEach(entry -> state.apply(entry.getId().getIndex(), JournalLogStorage.bytes(entry.getData())));
         return state;
     }
 
@@ -142,8 +142,8 @@ class FollowerSafetyTest {
     }
 
     private SnapshotReader snapshotOf(ScriptedPeer leader, List<LogEntry> log) throws IOException {
-        SnapshotFiles files =
-                SnapshotFiles.open(folder.resolve("leader"), 1, Runnable::run, SnapshotStep.Listener.NONE);
+        RaftSnapshotStorage files =
+                RaftSnapshotStorage.open(folder.resolve("leader"), 1, Runnable::run, SnapshotStep.Listener.NONE);
         files.setServerAddr(leader.id().getEndpoint());
         SnapshotDraft draft = files.create();
         draft.write(
@@ -208,11 +208,11 @@ class FollowerSafetyTest {
         assertWaitsForTheDisk(leader.askForVote(2, LOG));
     }
 
-    private void assertWaitsForTheDisk(CompletableFuture<Boolean> answer) {
-        TestWait.aMomentFor(answer::isDone);
-        assertThat(answer).isNotDone();
+    private void assertWaitsForTheDisk(CompletableFuture<Boolean> response) {
+        TestWait.aMomentFor(response::isDone);
+        assertThat(response).isNotDone();
         node.disk.repair();
-        assertThat(answer.join()).isTrue();
+        assertThat(response.join()).isTrue();
     }
 
     @Test
@@ -220,7 +220,7 @@ class FollowerSafetyTest {
         ScriptedPeer leader = peer("x");
         try (SnapshotReader snapshot = snapshotOf(leader, LOG)) {
             RealSyncs.during(
-                            node.directory.resolve(FormerJournal.ENGINE).resolve("snapshot"),
+                            node.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("snapshot"),
                             () -> leader.install(2, snapshot).join())
                     .assertDurable();
         }

@@ -21,13 +21,13 @@ class FounderE2eTest {
             earlier.open().join(TestNode.GROUP);
             RaftLog log = founder.open();
             FutureTask<Boolean> start = new FutureTask<>(() -> {
-                log.found(TestNode.GROUP);
+                log.bootstrap(TestNode.GROUP);
                 return true;
             });
             // JRaft adds the node to this list between the start of its timer and its own election.
-            synchronized (NodeManager.getInstance().getNodesByGroupId(RaftProcess.GROUP)) {
+            synchronized (NodeManager.getInstance().getNodesByGroupId(JRaftGlobalSettings.GROUP)) {
                 new Thread(start).start();
-                Thread.sleep(2L * (ElectionTimeout.VOTING_MILLIS + ElectionTimeout.DELAY_MILLIS));
+                Thread.sleep(2L * (ElectionTimeoutPolicy.VOTING_MILLIS + ElectionTimeoutPolicy.DELAY_MILLIS));
                 assertThat(start).isNotDone();
                 assertThat(founder.leaderships).hasValue(0);
             }

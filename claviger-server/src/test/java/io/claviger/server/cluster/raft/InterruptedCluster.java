@@ -150,25 +150,25 @@ final class InterruptedCluster implements AutoCloseable {
     }
 
     private static Path files(TestNode node) {
-        return node.directory.resolve(FormerJournal.ENGINE);
+        return node.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY);
     }
 
     private static List<Path> snapshots(TestNode node) throws IOException {
-        return StoredSnapshot.allIn(files(node).resolve("snapshot"));
+        return VerifiedSnapshot.allIn(files(node).resolve("snapshot"));
     }
 
     private void lead(TestNode wanted) throws Exception {
         await("the lead of " + wanted.member.node(), () -> {
             all.stream()
                     .filter(node -> !node.equals(wanted))
-                    .forEach(node -> node.log().passLeadershipOn());
+                    .forEach(node -> node.log().transferLeadership());
             return wanted.serves();
         });
     }
 
     /** Starts the cluster, leads a node to a step, and interrupts it there. */
     void interrupt(Work work, SnapshotStep step, Interruption interruption) throws Exception {
-        open(a).found(TestNode.GROUP);
+        open(a).bootstrap(TestNode.GROUP);
         await("a leader", a::serves);
         open(b).join(TestNode.GROUP);
         open(c).join(TestNode.GROUP);
@@ -177,12 +177,12 @@ final class InterruptedCluster implements AutoCloseable {
             fillerBytes = LONG_BYTES;
             await(
                     "a snapshot of two parts",
-                    () -> write(LONG_BYTES) && confirmed.size() * LONG_BYTES > OpenSnapshot.PART_BYTES);
+                    () -> write(LONG_BYTES) && confirmed.size() * LONG_BYTES > PinnedSnapshotReader.CHUNK_BYTES);
             writeUntil(
                     "a long snapshot",
                     () -> snapshots(a).stream()
                             .anyMatch(each ->
-                                    each.resolve(NodeMachine.FILE).toFile().length() > OpenSnapshot.PART_BYTES));
+                                    each.resolve(RaftStateMachine.STATE_FILE).toFile().length() > PinnedSnapshotReader.CHUNK_BYTES));
         }
         writeUntil(
                 "the first snapshots",
@@ -217,7 +217,7 @@ final class InterruptedCluster implements AutoCloseable {
         await(step.name(), () -> {
             if (c.log().leads() && !reached.isDone()) {
                 cHasLed.set(true);
-                c.log().passLeadershipOn();
+                c.log().transferLeadership();
             }
             return reached.isDone()
                     || (cHasLed.get() && b.log().lastStored() >= c.log().lastStored());
@@ -270,7 +270,7 @@ final class InterruptedCluster implements AutoCloseable {
             }
             case NEW_LEADER ->
                 await("another leader", () -> {
-                    a.log().passLeadershipOn();
+                    a.log().transferLeadership();
                     return b.serves() || c.serves();
                 });
             case FULL_DISK -> {
@@ -391,7 +391,7 @@ final class InterruptedCluster implements AutoCloseable {
             List<Path> stored = snapshots(node);
             return stored.isEmpty()
                     ? node.equals(c)
-                    : StoredSnapshot.check(stored.get(0)).index() > 0;
+                    : VerifiedSnapshot.check(stored.get(0)).index() > 0;
         } catch (IOException | CorruptDataException notRepairedYet) {
             return false;
         }

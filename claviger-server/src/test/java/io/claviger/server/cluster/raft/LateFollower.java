@@ -22,15 +22,15 @@ final class LateFollower implements PeerTransport.RpcReceiver {
     private int laterHeartbeats;
 
     @Override
-    public void receive(String peer, byte[] form, Consumer<byte[]> answer) {
-        Message request = RaftMessages.decode(form);
+    public void receive(String peer, byte[] form, Consumer<byte[]> response) {
+        Message request = RaftMessageCodec.decode(form);
         if (request instanceof InstallSnapshotRequest) {
             hasOffer = true;
             refusals.forEach(Runnable::run);
         } else if (request instanceof AppendEntriesRequest call && call.hasData()) {
-            refusals.add(() -> answer.accept(answerTo(call, false)));
+            refusals.add(() -> response.accept(answerTo(call, false)));
         } else if (request instanceof AppendEntriesRequest heartbeat) {
-            answer.accept(answerTo(heartbeat, hasOffer || heartbeat.getPrevLogIndex() > 0));
+            response.accept(answerTo(heartbeat, hasOffer || heartbeat.getPrevLogIndex() > 0));
             isDone = hasOffer && ++laterHeartbeats > 2;
         }
     }
@@ -39,11 +39,11 @@ final class LateFollower implements PeerTransport.RpcReceiver {
     public void disconnected(String peer) {}
 
     private static byte[] answerTo(AppendEntriesRequest call, boolean isAccepted) {
-        Message answer = AppendEntriesResponse.newBuilder()
+        Message response = AppendEntriesResponse.newBuilder()
                 .setTerm(call.getTerm())
                 .setSuccess(isAccepted)
                 .setLastLogIndex(1)
                 .build();
-        return RaftMessages.encode(answer, DiskState.FULL);
+        return RaftMessageCodec.encode(response, DiskState.FULL);
     }
 }

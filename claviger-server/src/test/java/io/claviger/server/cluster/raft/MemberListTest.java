@@ -6,7 +6,7 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.error.RaftError;
 import io.claviger.ServerAddress;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.raft.MemberList.Change;
+import io.claviger.server.cluster.raft.MemberList.PendingChange;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests when a read may be answered during a change of the members. */
 class MemberListTest {
-    private final Change change = new Change(members("a", "b", "c"), new CompletableFuture<>());
+    private final PendingChange change = new PendingChange(members("a", "b", "c"), new CompletableFuture<>());
 
     private static List<Member> members(String... names) {
         return Stream.of(names)

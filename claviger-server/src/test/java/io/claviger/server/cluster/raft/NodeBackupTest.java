@@ -56,7 +56,7 @@ class NodeBackupTest {
 
     private Content backUpInBothFormats(Path directory) throws IOException {
         Content former = backUp(directory);
-        FormerJournal.convert(directory.resolve("cluster"));
+        LegacyJournalConverter.convert(directory.resolve("cluster"));
         assertThat(backUp(directory)).isEqualTo(former);
         return former;
     }
@@ -97,7 +97,7 @@ class NodeBackupTest {
         try (Stream<Path> all = Files.list(node.resolve("cluster/jraft/snapshot"))) {
             snapshot = all.findFirst().orElseThrow();
         }
-        for (String file : List.of(NodeMachine.FILE, "__raft_snapshot_meta")) {
+        for (String file : List.of(RaftStateMachine.STATE_FILE, "__raft_snapshot_meta")) {
             byte[] whole = Files.readAllBytes(snapshot.resolve(file));
             Files.write(snapshot.resolve(file), Arrays.copyOf(whole, whole.length / 2));
             assertDamaged(node);
@@ -136,17 +136,17 @@ class NodeBackupTest {
                     return entry;
                 })
                 .toList();
-        return new StoredLog(new StateCopy(), snapshot, entries).replay();
+        return new OfflineRaftLog(new StateCopy(), snapshot, entries).replay();
     }
 
     @Test
     void L23_aSnapshotThatIsReplacedWhileItsDescriptionIsReadIsNoDamage() throws Exception {
         try (CallerLog journal = CallerLog.open(folder.resolve("journal"))) {
-            new JournalStorage(journal, new JournalContent(), new DiskEvents()).vote(1, PeerId.emptyPeer());
+            new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents()).vote(1, PeerId.emptyPeer());
         }
-        RaftProcess.prepare();
-        SnapshotFiles files =
-                SnapshotFiles.open(folder.resolve("snapshot"), 1, Runnable::run, SnapshotStep.Listener.NONE);
+        JRaftGlobalSettings.prepare();
+        RaftSnapshotStorage files =
+                RaftSnapshotStorage.open(folder.resolve("snapshot"), 1, Runnable::run, SnapshotStep.Listener.NONE);
         store(files, 3);
         Path description = folder.resolve("snapshot/snapshot_3/__raft_snapshot_meta");
         byte[] content = Files.readAllBytes(description);
@@ -154,7 +154,7 @@ class NodeBackupTest {
         assertThat(new ProcessBuilder("mkfifo", description.toString()).start().waitFor())
                 .isZero();
 
-        FutureTask<StoredLog> backup = new FutureTask<>(() -> StoredLog.read(folder));
+        FutureTask<OfflineRaftLog> backup = new FutureTask<>(() -> OfflineRaftLog.read(folder));
         new Thread(backup).start();
         // This opens when the backup has opened the other end.
         try (OutputStream pipe = Files.newOutputStream(description)) {
@@ -166,7 +166,7 @@ class NodeBackupTest {
         assertThat(backup.get().replay().getIndex()).isEqualTo(9);
     }
 
-    private static void store(SnapshotFiles files, long index) throws IOException {
+    private static void store(RaftSnapshotStorage files, long index) throws IOException {
         SnapshotDraft draft = files.create();
         draft.write(
                 SnapshotMeta.newBuilder()

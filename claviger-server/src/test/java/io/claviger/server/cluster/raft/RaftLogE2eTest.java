@@ -78,7 +78,7 @@ class RaftLogE2eTest {
     }
 
     private void found() throws Exception {
-        a.open().found(TestNode.GROUP);
+        a.open().bootstrap(TestNode.GROUP);
         await(a::serves);
     }
 
@@ -95,8 +95,8 @@ class RaftLogE2eTest {
     private static void awaitEqualLogs(TestNode leader) throws InterruptedException {
         await(() -> leader.log().members().stream()
                 .filter(member -> !member.peer().equals(leader.member.peer()))
-                .map(member -> leader.log().gauges().link(member.peer()))
-                .allMatch(link -> link.stored() == leader.log().lastStored() && link.silentMillis() < 200));
+                .map(member -> leader.log().gauges().replicationStatus(member.peer()))
+                .allMatch(link -> link.matchIndex() == leader.log().lastStored() && link.silentMillis() < 200));
     }
 
     @Test
@@ -182,7 +182,7 @@ class RaftLogE2eTest {
         b.disk.fill();
         found();
         add(b, c);
-        a.log().passLeadershipOn();
+        a.log().transferLeadership();
         await(c::serves);
         awaitEqualLogs(c);
         // JRaft itself tells a follower to take over when it stops.
@@ -255,38 +255,38 @@ class RaftLogE2eTest {
         awaitEqualLogs(a);
         a.stop();
         FileUtils.copyDirectory(
-                a.directory.resolve(FormerJournal.ENGINE).resolve("snapshot").toFile(), copy.toFile());
+                a.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("snapshot").toFile(), copy.toFile());
         a.resume();
         await(() -> a.serves() || b.serves());
         await(() -> {
-            b.log().passLeadershipOn();
+            b.log().transferLeadership();
             return a.serves();
         });
         await(() -> Arrays.equals(a.state(), b.state()));
 
-        SnapshotFiles former = SnapshotFiles.open(copy, 1, Runnable::run, SnapshotStep.Listener.NONE);
-        former.setServerAddr(PortRpc.peer(a.member).getEndpoint());
-        try (OpenSnapshot old = Objects.requireNonNull(former.open())) {
-            assertThat(b.log().digests().snapshotIndex()).isLessThan(old.kept().index());
-            await(() -> offer(old) instanceof InstallSnapshotResponse answer && answer.getSuccess());
+        RaftSnapshotStorage former = RaftSnapshotStorage.open(copy, 1, Runnable::run, SnapshotStep.Listener.NONE);
+        former.setServerAddr(PeerRpcFactory.peer(a.member).getEndpoint());
+        try (PinnedSnapshotReader old = Objects.requireNonNull(former.open())) {
+            assertThat(b.log().digests().snapshotIndex()).isLessThan(old.snapshot().index());
+            await(() -> offer(old) instanceof InstallSnapshotResponse response && response.getSuccess());
         }
         await(() -> keepsUp(b));
     }
 
     /** Offers a snapshot to b in the name of a, and returns the answer. */
-    private Message offer(OpenSnapshot snapshot) {
-        b.log().passLeadershipOn();
+    private Message offer(PinnedSnapshotReader snapshot) {
+        b.log().transferLeadership();
         Message offer = InstallSnapshotRequest.newBuilder()
-                .setGroupId(RaftProcess.GROUP)
-                .setServerId(PortRpc.peer(a.member).toString())
-                .setPeerId(PortRpc.peer(b.member).toString())
-                .setTerm(a.log().leads() ? a.log().tenure().term() : 0)
+                .setGroupId(JRaftGlobalSettings.GROUP)
+                .setServerId(PeerRpcFactory.peer(a.member).toString())
+                .setPeerId(PeerRpcFactory.peer(b.member).toString())
+                .setTerm(a.log().leads() ? a.log().leaderTerm().term() : 0)
                 .setMeta(snapshot.load())
                 .setUri(snapshot.generateURIForCopy())
                 .build();
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        a.log().port().call(b.member, RaftMessages.encode(offer, DiskState.READY), 120_000, answer);
-        return answer.thenApply(RaftMessages::decode)
+        CompletableFuture<byte[]> response = new CompletableFuture<>();
+        a.log().port().call(b.member, RaftMessageCodec.encode(offer, DiskState.READY), 120_000, response);
+        return response.thenApply(RaftMessageCodec::decode)
                 .exceptionally(lost -> offer)
                 .join();
     }
@@ -294,15 +294,15 @@ class RaftLogE2eTest {
     /** The members were a, b, c and d, and d is down. So b and c need the vote of a, which has the longest log. */
     @Test
     void aMajorityElectsALeaderAfterANodeHasStoredItsOwnRemovalAlone() throws Exception {
-        PeerId d = PortRpc.peer(new Member("d-1", new ServerAddress("127.0.0.1", FreePorts.next())));
-        List<PeerId> after = List.of(PortRpc.peer(b.member), PortRpc.peer(c.member), d);
+        PeerId d = PeerRpcFactory.peer(new Member("d-1", new ServerAddress("127.0.0.1", FreePorts.next())));
+        List<PeerId> after = List.of(PeerRpcFactory.peer(b.member), PeerRpcFactory.peer(c.member), d);
         List<PeerId> before =
-                Stream.concat(Stream.of(PortRpc.peer(a.member)), after.stream()).toList();
+                Stream.concat(Stream.of(PeerRpcFactory.peer(a.member)), after.stream()).toList();
         for (TestNode node : all) {
             try (CallerLog journal =
-                    node.disk.open(node.directory.resolve(FormerJournal.ENGINE).resolve("journal"))) {
-                JournalStorage storage = new JournalStorage(journal, new JournalContent(), new DiskEvents());
-                storage.vote(2, PortRpc.peer(a.member));
+                    node.disk.open(node.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("journal"))) {
+                JournalLogStorage storage = new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents());
+                storage.vote(2, PeerRpcFactory.peer(a.member));
                 storage.appendEntries(List.of(members(1, before, null), members(2, after, before)));
                 if (node.equals(a)) {
                     storage.appendEntry(members(3, after, null));
@@ -347,7 +347,7 @@ class RaftLogE2eTest {
         a.log().setMembers(a.log().members(), List.of(a.member, named));
         for (int start = 0; start < 2; start++) {
             await(() -> {
-                a.log().passLeadershipOn();
+                a.log().transferLeadership();
                 return b.serves();
             });
             b.stop();
@@ -360,22 +360,22 @@ class RaftLogE2eTest {
     void theLeaderKnowsTheSilenceAndTheLastEntryOfEachMember() throws Exception {
         found();
         add(b, c);
-        LogGauges gauges = a.log().gauges();
-        long before = gauges.link("c-1").stored();
+        RaftLogGauges gauges = a.log().gauges();
+        long before = gauges.replicationStatus("c-1").matchIndex();
         c.stop();
         await(a::serves);
         await(() ->
-                gauges.link("c-1").silentMillis() > 500 && gauges.link("b-1").silentMillis() < 500);
+                gauges.replicationStatus("c-1").silentMillis() > 500 && gauges.replicationStatus("b-1").silentMillis() < 500);
         assertThat(a.log().leader()).isEqualTo("a-1");
-        assertThat(gauges.link("b-1").stored()).isGreaterThan(before);
-        assertThat(gauges.link("c-1").stored()).isEqualTo(before).isPositive();
+        assertThat(gauges.replicationStatus("b-1").matchIndex()).isGreaterThan(before);
+        assertThat(gauges.replicationStatus("c-1").matchIndex()).isEqualTo(before).isPositive();
     }
 
     @Test
     void S12_aNodeWithADamagedOrMissingSnapshotDoesNotStart() throws Exception {
         System.setProperty(SNAPSHOT_BYTES, "2000");
         found();
-        Path files = a.directory.resolve(FormerJournal.ENGINE);
+        Path files = a.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY);
         await(() -> a.serves()
                 && Objects.requireNonNull(files.resolve("journal/snapshot")
                                         .toFile()
@@ -386,7 +386,7 @@ class RaftLogE2eTest {
         Path state;
         try (Stream<Path> found = Files.walk(files)) {
             state = found.filter(file ->
-                            file.endsWith(NodeMachine.FILE) && file.toString().contains("snapshot_"))
+                            file.endsWith(RaftStateMachine.STATE_FILE) && file.toString().contains("snapshot_"))
                     .max(Comparator.comparing(file -> file.toFile().lastModified()))
                     .orElseThrow();
         }

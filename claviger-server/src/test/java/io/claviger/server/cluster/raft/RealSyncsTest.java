@@ -63,8 +63,8 @@ class RealSyncsTest {
             try (ClusterDirectory directory = ClusterDirectory.open(data, "a")) {
                 directory.agree(TestNode.GROUP);
                 try (CallerLog journal = CallerLog.open(directory.log().resolve("journal"))) {
-                    JournalStorage storage = new JournalStorage(journal, new JournalContent(), new DiskEvents());
-                    JournalVotes votes = new JournalVotes(storage, nanos -> {});
+                    JournalLogStorage storage = new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents());
+                    RaftVoteStorage votes = new RaftVoteStorage(storage, nanos -> {});
                     for (int term = 1; term <= COMMANDS; term++) {
                         assertThat(votes.setTerm(term)).isTrue();
                     }
@@ -84,16 +84,16 @@ class RealSyncsTest {
                 .build();
         Path directory = folder.resolve("snapshot");
         RealSyncs.during(folder, () -> {
-                    SnapshotFiles files = SnapshotFiles.open(directory, 1, Runnable::run, SnapshotStep.Listener.NONE);
+                    RaftSnapshotStorage files = RaftSnapshotStorage.open(directory, 1, Runnable::run, SnapshotStep.Listener.NONE);
                     SnapshotDraft draft = files.create();
                     draft.write(meta, out -> out.write(1));
                     files.store(draft);
                 })
                 .assertDurable();
 
-        SnapshotFiles files = SnapshotFiles.open(directory, 1, Runnable::run, SnapshotStep.Listener.NONE);
-        try (OpenSnapshot stored = Objects.requireNonNull(files.open())) {
-            RealSyncs.during(folder, () -> files.repair(stored.kept(), out -> out.write(1)))
+        RaftSnapshotStorage files = RaftSnapshotStorage.open(directory, 1, Runnable::run, SnapshotStep.Listener.NONE);
+        try (PinnedSnapshotReader stored = Objects.requireNonNull(files.open())) {
+            RealSyncs.during(folder, () -> files.repair(stored.snapshot(), out -> out.write(1)))
                     .assertDurable();
         }
     }

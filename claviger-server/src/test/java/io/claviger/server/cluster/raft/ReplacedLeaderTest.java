@@ -42,7 +42,7 @@ class ReplacedLeaderTest {
 
     private Event.Granted formerGrant;
     private Event.Granted nextGrant;
-    private Event.Reply rivalsAnswer;
+    private Event.Reply rivalsResponse;
     private Duration rivalsDelay;
     private long newestVersion;
     private CompletableFuture<Optional<RecordView>> formerRead;
@@ -55,7 +55,7 @@ class ReplacedLeaderTest {
         }
         TestNode a = all.get(0);
         List<TestNode> others = all.subList(1, all.size());
-        a.open(Duration.ofMinutes(1)).found(TestNode.GROUP);
+        a.open(Duration.ofMinutes(1)).bootstrap(TestNode.GROUP);
         TestWait.until(a::serves, "a leader");
         for (TestNode other : others) {
             other.open().join(TestNode.GROUP);
@@ -71,7 +71,7 @@ class ReplacedLeaderTest {
             newestVersion = confirm(others, Event.RecordPut.class, ReplacedLeaderTest::put)
                     .version();
             nextGrant = confirm(others, Event.Granted.class, session -> acquire(session, "lock-" + session));
-            rivalsAnswer = confirm(others, Event.Reply.class, session -> acquire(session, formerGrant.name()));
+            rivalsResponse = confirm(others, Event.Reply.class, session -> acquire(session, formerGrant.name()));
             rivalsDelay = Duration.ofNanos(System.nanoTime() - began);
 
             formerRead = former.query(machine -> machine.record(KEY)).toCompletableFuture();
@@ -109,7 +109,7 @@ class ReplacedLeaderTest {
         AtomicReference<Sequencer> leading = new AtomicReference<>();
         TestWait.until(
                 () -> {
-                    others.forEach(other -> other.log().passLeadershipOn());
+                    others.forEach(other -> other.log().transferLeadership());
                     leading.set(node.sequencer());
                     return leading.get() != null && node.serves();
                 },
@@ -119,7 +119,7 @@ class ReplacedLeaderTest {
 
     /** Submits a command in a new session that is bound to a connection, like that of a text client. */
     private <T extends Event.Reply> T confirm(List<TestNode> nodes, Class<T> expected, LongFunction<Command> command) {
-        AtomicReference<Event.Reply> answer = new AtomicReference<>();
+        AtomicReference<Event.Reply> response = new AtomicReference<>();
         TestWait.until(
                 () -> nodes.stream()
                         .map(TestNode::sequencer)
@@ -128,15 +128,15 @@ class ReplacedLeaderTest {
                             long session = ++sessions;
                             var unused = leader.submit(new Command.OpenSession(
                                     session, SessionKind.CONNECTION, 0, new OwnerKey(0, session), "test"));
-                            answer.set(leader.submit(command.apply(session))
+                            response.set(leader.submit(command.apply(session))
                                     .toCompletableFuture()
                                     .orTimeout(10, TimeUnit.SECONDS)
                                     .exceptionally(deposed -> null)
                                     .join());
-                            return expected.isInstance(answer.get()) && !(answer.get() instanceof Event.Rejected);
+                            return expected.isInstance(response.get()) && !(response.get() instanceof Event.Rejected);
                         }),
                 "a confirmed command");
-        return expected.cast(Objects.requireNonNull(answer.get()));
+        return expected.cast(Objects.requireNonNull(response.get()));
     }
 
     private static Command put(long session) {
@@ -163,7 +163,7 @@ class ReplacedLeaderTest {
 
     @Test
     void S18_theNextLeaderGivesTheLockOfATextClientToNoOtherClientWithinTwentySeconds() {
-        assertThat(rivalsAnswer instanceof Event.Granted && rivalsDelay.toSeconds() < 20)
+        assertThat(rivalsResponse instanceof Event.Granted && rivalsDelay.toSeconds() < 20)
                 .as("a second holder after %s", rivalsDelay)
                 .isFalse();
     }

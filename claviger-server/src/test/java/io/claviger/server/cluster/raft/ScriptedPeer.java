@@ -40,29 +40,29 @@ final class ScriptedPeer implements PeerTransport.RpcReceiver, AutoCloseable {
     }
 
     PeerId id() {
-        return PortRpc.peer(self);
+        return PeerRpcFactory.peer(self);
     }
 
     /** The result says whether the node has voted for this peer, whose log has these entries. */
     CompletableFuture<Boolean> askForVote(long term, List<LogEntry> log) {
         return call(RequestVoteRequest.newBuilder()
-                        .setGroupId(RaftProcess.GROUP)
+                        .setGroupId(JRaftGlobalSettings.GROUP)
                         .setServerId(id().toString())
-                        .setPeerId(PortRpc.peer(node).toString())
+                        .setPeerId(PeerRpcFactory.peer(node).toString())
                         .setTerm(term)
                         .setLastLogIndex(log.size())
                         .setLastLogTerm(lastTerm(log))
                         .setPreVote(false)
                         .build())
-                .thenApply(answer -> ((RequestVoteResponse) answer).getGranted());
+                .thenApply(response -> ((RequestVoteResponse) response).getGranted());
     }
 
     /** Sends the entries after an index, and calls the whole log committed. The result says whether the node has them. */
     CompletableFuture<Boolean> append(long term, List<LogEntry> log, int after) {
         AppendEntriesRequest.Builder request = AppendEntriesRequest.newBuilder()
-                .setGroupId(RaftProcess.GROUP)
+                .setGroupId(JRaftGlobalSettings.GROUP)
                 .setServerId(id().toString())
-                .setPeerId(PortRpc.peer(node).toString())
+                .setPeerId(PeerRpcFactory.peer(node).toString())
                 .setTerm(term)
                 .setPrevLogIndex(after)
                 .setPrevLogTerm(lastTerm(log.subList(0, after)))
@@ -85,9 +85,9 @@ final class ScriptedPeer implements PeerTransport.RpcReceiver, AutoCloseable {
     /** Offers a snapshot. The result completes when the node has loaded it, or has given it up. */
     CompletableFuture<Message> install(long term, SnapshotReader snapshot) {
         return call(InstallSnapshotRequest.newBuilder()
-                .setGroupId(RaftProcess.GROUP)
+                .setGroupId(JRaftGlobalSettings.GROUP)
                 .setServerId(id().toString())
-                .setPeerId(PortRpc.peer(node).toString())
+                .setPeerId(PeerRpcFactory.peer(node).toString())
                 .setTerm(term)
                 .setMeta(snapshot.load())
                 .setUri(snapshot.generateURIForCopy())
@@ -99,15 +99,15 @@ final class ScriptedPeer implements PeerTransport.RpcReceiver, AutoCloseable {
     }
 
     private CompletableFuture<Message> call(Message request) {
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        port.call(node, RaftMessages.encode(request, DiskState.READY), PATIENCE.toMillis(), answer);
-        return answer.thenApply(RaftMessages::decode);
+        CompletableFuture<byte[]> response = new CompletableFuture<>();
+        port.call(node, RaftMessageCodec.encode(request, DiskState.READY), PATIENCE.toMillis(), response);
+        return response.thenApply(RaftMessageCodec::decode);
     }
 
     @Override
-    public void receive(String peer, byte[] form, Consumer<byte[]> answer) {
-        if (RaftMessages.decode(form) instanceof GetFileRequest part) {
-            answer.accept(RaftMessages.encode(FileService.getInstance().handleGetFile(part, null), DiskState.READY));
+    public void receive(String peer, byte[] form, Consumer<byte[]> response) {
+        if (RaftMessageCodec.decode(form) instanceof GetFileRequest part) {
+            response.accept(RaftMessageCodec.encode(FileService.getInstance().handleGetFile(part, null), DiskState.READY));
         }
     }
 

@@ -23,13 +23,13 @@ class StoredFormatTest {
         ReleasedData.unpack(fixture, folder);
         Path node = folder.resolve("data/a");
 
-        FormerJournal.convert(node.resolve("cluster"));
+        LegacyJournalConverter.convert(node.resolve("cluster"));
 
         // Half of the records are only in the snapshot, and the others only in the journal.
         NodeBackup stored = NodeBackup.of(node).orElseThrow();
         assertThat(stored.backup().records()).isEqualTo(16);
-        JournalStorage storage = new JournalStorage(
-                CallerLog.open(node.resolve("cluster/jraft/journal")), new JournalContent(), new DiskEvents());
+        JournalLogStorage storage = new JournalLogStorage(
+                CallerLog.open(node.resolve("cluster/jraft/journal")), new RaftJournalIndex(), new DiskEvents());
         try {
             assertThat(storage.getFirstLogIndex()).isGreaterThan(1);
             assertThat(storage.getLastLogIndex()).isEqualTo(stored.entry());

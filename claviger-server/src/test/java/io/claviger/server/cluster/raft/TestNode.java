@@ -31,7 +31,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** A node with a log and a sequencer, but without clients. Its disk can fail. */
-final class TestNode implements RaftLog.Elections {
+final class TestNode implements RaftLog.ElectionListener {
     static final UUID GROUP = new UUID(1, 2);
 
     final Member member;
@@ -108,7 +108,7 @@ final class TestNode implements RaftLog.Elections {
         CompletableFuture<Void> paused = new CompletableFuture<>();
         CompletableFuture<Void> resumed = new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.MINUTES);
         CompletableFuture<byte[]> call = new CompletableFuture<>();
-        var unused = call.whenComplete((answer, refused) -> {
+        var unused = call.whenComplete((response, refused) -> {
             paused.complete(null);
             resumed.join();
         });

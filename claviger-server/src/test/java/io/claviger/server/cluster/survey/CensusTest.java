@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.admin.ClusterControl.NodeVitals;
-import io.claviger.server.cluster.raft.LogGauges;
+import io.claviger.server.cluster.raft.RaftLogGauges;
 import io.claviger.wire.Response;
 import java.util.List;
 import java.util.Optional;
@@ -59,7 +59,7 @@ class CensusTest {
                 node.address(),
                 node.peer(),
                 node.reply(),
-                Optional.of(new LogGauges.Link(silentMillis, stored, hangs, false)));
+                Optional.of(new RaftLogGauges.ReplicationStatus(silentMillis, stored, hangs, false)));
     }
 
     /** Returns the view of the first node. */
@@ -104,7 +104,7 @@ class CensusTest {
         // A node of 0.2.0 reports only that its disk hangs.
         Seen old = member("b", "a-1", waiting);
         Seen linked = new Seen(
-                "b", old.address(), old.peer(), old.reply(), Optional.of(new LogGauges.Link(1, 100, true, true)));
+                "b", old.address(), old.peer(), old.reply(), Optional.of(new RaftLogGauges.ReplicationStatus(1, 100, true, true)));
         Census census = of(member("a", "a-1"), linked, linked(silent("c"), 9_000, 100, false));
         assertThat(census.rows().get(1).state()).isEqualTo("follows, disk full");
         assertThat(census.unready().orElseThrow()).contains("disk full");
