@@ -6,11 +6,11 @@ import io.claviger.server.cluster.ClusterNode;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.NodeAddress;
 import io.claviger.server.cluster.port.PeerTransport;
-import io.claviger.server.cluster.relay.ClientPort;
+import io.claviger.server.cluster.relay.RoutingClientPort;
 import io.claviger.server.cluster.relay.LeaderRoute;
-import io.claviger.server.cluster.relay.PortList;
-import io.claviger.server.cluster.relay.Role;
-import io.claviger.server.cluster.relay.Target;
+import io.claviger.server.cluster.relay.AdvertisedClientPorts;
+import io.claviger.server.cluster.relay.ClientPortRole;
+import io.claviger.server.cluster.relay.LeaderEndpoint;
 import io.claviger.server.history.History;
 import io.claviger.server.history.SharedHistory;
 import io.claviger.server.net.Front;
@@ -38,9 +38,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the clients of a cluster node, as its leader or as a follower. Each {@link ClientPort} is bound once, and only
- * the {@link Role} behind it changes. The fronts with the engine exist while this node leads. The standby fronts have
- * no engine, and always exist.
+ * Serves the clients of a cluster node, as its leader or as a follower. Each {@link RoutingClientPort} is bound once,
+ * and only the {@link ClientPortRole} behind it changes. The fronts with the engine exist while this node leads. The
+ * standby fronts have no engine, and always exist.
  */
 final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleListener {
     private static final long STEP_MILLIS = 500;
@@ -54,8 +54,8 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
     private final Runnable shutdown;
     private final History history;
     private final Consumer<Throwable> halt;
-    private final List<ClientPort> ports = new CopyOnWriteArrayList<>();
-    private @Nullable PortList portList;
+    private final List<RoutingClientPort> ports = new CopyOnWriteArrayList<>();
+    private @Nullable AdvertisedClientPorts portList;
     private @Nullable ClusterNode node;
     private @Nullable ProtocolListeners standbyFronts;
     private @Nullable ProtocolListeners leaderFronts;
@@ -101,29 +101,29 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
         List<String> hosts =
                 cluster.members().values().stream().map(ServerAddress::host).toList();
         nodeGuard.tls().ifPresent(tls -> tls.checkFor(cluster.address().host(), hosts));
-        PortList.Calls httpTlsMode = httpTlsMode(nodeGuard);
+        AdvertisedClientPorts.HttpTlsMode httpTlsMode = httpTlsMode(nodeGuard);
         bind("text", config.text(), () -> Transport.bootstrap(loops), false);
         bind("gRPC", config.grpc(), () -> Transport.bootstrap(loops), false);
         bind(
                 "HTTP",
                 config.http(),
                 () -> Transport.bootstrap(httpLoop, new JdkListener()),
-                httpTlsMode != PortList.Calls.NONE);
+                httpTlsMode != AdvertisedClientPorts.HttpTlsMode.NONE);
         ClusterNode member = join(nodeGuard, httpTlsMode);
         node = member;
         // This also loads gRPC and Jetty, so that a new leader starts quickly.
         standbyFronts = newFronts(new OutageSequencer(member::outage), member.control());
-        standbyFronts.openBehind(ports, ClientPort::start);
+        standbyFronts.openBehind(ports, RoutingClientPort::start);
     }
 
-    private PortList.Calls httpTlsMode(NodeGuard nodeGuard) {
+    private AdvertisedClientPorts.HttpTlsMode httpTlsMode(NodeGuard nodeGuard) {
         if (!nodeGuard.isVerifiableByNodes()) {
-            return PortList.Calls.NONE;
+            return AdvertisedClientPorts.HttpTlsMode.NONE;
         }
         if (nodeGuard.asksClients()) {
-            return PortList.Calls.CLIENT_CERTIFICATES;
+            return AdvertisedClientPorts.HttpTlsMode.CLIENT_CERTIFICATES;
         }
-        return config.security().encrypts() ? PortList.Calls.TLS : PortList.Calls.PLAIN;
+        return config.security().encrypts() ? AdvertisedClientPorts.HttpTlsMode.TLS : AdvertisedClientPorts.HttpTlsMode.PLAIN;
     }
 
     private void bind(String name, ListenAddress where, Supplier<ServerBootstrap> bootstrap, boolean forwardsCalls)
@@ -133,14 +133,14 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
             ProtocolListeners.listen(
                     name,
                     where,
-                    address -> ports.add(new ClientPort(name, guard.places(), bootstrap.get(), address, route)));
+                    address -> ports.add(new RoutingClientPort(name, guard.places(), bootstrap.get(), address, route)));
         }
     }
 
-    private ClusterNode join(NodeGuard nodeGuard, PortList.Calls httpTlsMode) throws ServerStartException {
+    private ClusterNode join(NodeGuard nodeGuard, AdvertisedClientPorts.HttpTlsMode httpTlsMode) throws ServerStartException {
         try {
             NodeAddress address = NodeAddress.of(cluster);
-            portList = new PortList(address, guard.relayed().orElseThrow().key(), httpTlsMode);
+            portList = new AdvertisedClientPorts(address, guard.relayed().orElseThrow().key(), httpTlsMode);
             String announcement = portList.announce(ports);
             return new ClusterNode(
                     cluster,
@@ -176,7 +176,7 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
                 .ifPresentOrElse(
                         file -> history.elected(cluster.node(), file.rules().checksum()),
                         () -> history.elected(cluster.node()));
-        ports.forEach(port -> port.route().switchTo(new Role.Elected()));
+        ports.forEach(port -> port.route().switchTo(new ClientPortRole.Elected()));
         String key = Objects.requireNonNull(portList).key();
         try {
             leaderFronts = newFronts(sequencer, control);
@@ -184,7 +184,7 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
                     ports,
                     (port, front) -> port.route()
                             .switchTo(
-                                    new Role.Leading(front, new Target(port.address(), key, true, Optional.empty()))));
+                                    new ClientPortRole.Leading(front, new LeaderEndpoint(port.address(), key, true, Optional.empty()))));
         } catch (ServerStartException | RuntimeException failed) {
             follow("");
             throw new IOException(failed.getMessage(), failed);
@@ -199,14 +199,14 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
         ProtocolListeners former = leaderFronts;
         if (former != null) {
             leaderFronts = null;
-            ports.forEach(port -> port.route().switchTo(new Role.WithoutLeader()));
+            ports.forEach(port -> port.route().switchTo(new ClientPortRole.WithoutLeader()));
             // This notifies the clients of a deposed leader that their sessions are no longer served here.
             former.close(STEP_MILLIS);
         }
         ClusterNode member = Objects.requireNonNull(node);
-        for (ClientPort port : ports) {
+        for (RoutingClientPort port : ports) {
             port.route()
-                    .switchTo(Objects.requireNonNull(portList).under(leader, port, () -> member.tunnel(port.name())));
+                    .switchTo(Objects.requireNonNull(portList).roleUnder(leader, port, () -> member.tunnel(port.name())));
         }
     }
 

@@ -7,7 +7,7 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.admin.SessionLabelFormat;
 import io.claviger.server.admin.ServerStatus;
-import io.claviger.server.cluster.relay.ClientPort;
+import io.claviger.server.cluster.relay.RoutingClientPort;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.grpc.GrpcFront;
 import io.claviger.server.history.History;
@@ -127,7 +127,7 @@ final class ProtocolListeners implements ClientFacingService {
      *
      * @param started receives each port with its front, as soon as the front accepts connections
      */
-    void openBehind(List<ClientPort> ports, BiConsumer<ClientPort, Consumer<Channel>> started)
+    void openBehind(List<RoutingClientPort> ports, BiConsumer<RoutingClientPort, Consumer<Channel>> started)
             throws ServerStartException {
         open(new ClientPortSource(ports, started));
     }
@@ -248,7 +248,7 @@ final class ProtocolListeners implements ClientFacingService {
         }
     }
 
-    private record ClientPortSource(List<ClientPort> ports, BiConsumer<ClientPort, Consumer<Channel>> started)
+    private record ClientPortSource(List<RoutingClientPort> ports, BiConsumer<RoutingClientPort, Consumer<Channel>> started)
             implements SocketSource {
         @Override
         public void open(Front front, ListenAddress where, NettyFrontStarter starter) throws ServerStartException {
@@ -266,7 +266,7 @@ final class ProtocolListeners implements ClientFacingService {
             started.accept(of(front), front.openBehind(of(front)));
         }
 
-        private ClientPort of(Front front) {
+        private RoutingClientPort of(Front front) {
             return ports.stream()
                     .filter(port -> port.name().equals(front.name()))
                     .findFirst()

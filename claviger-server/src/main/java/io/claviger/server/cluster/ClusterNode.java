@@ -10,7 +10,7 @@ import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.raft.SnapshotStep;
 import io.claviger.server.cluster.raft.ConsistencyCheckScheduler;
-import io.claviger.server.cluster.relay.Tunnels;
+import io.claviger.server.cluster.relay.ClientTunnels;
 import io.claviger.server.cluster.survey.NodeSurvey;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
@@ -66,7 +66,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private final RaftLog raftLog;
     private final ConsistencyCheckScheduler consistencyChecks;
     private final NodeSurvey healthMonitor;
-    private final Tunnels tunnels;
+    private final ClientTunnels tunnels;
     private final ClusterControl control;
     private final ScheduledExecutorService electionThread =
             Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "claviger-cluster"));
@@ -167,7 +167,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
                     new NodeSurvey.Local(bootstrapper::hello, this::notServingReason, consistencyChecks::differing, this::appendNoOp));
             this.control = new ClusterAdminDispatcher(
                     healthMonitor, new MemberAdminHandler(config, bootstrapper, raftLog, healthMonitor, this::appendNoOp), consistencyChecks);
-            this.tunnels = new Tunnels(raftLog.port(), roleListener::front);
+            this.tunnels = new ClientTunnels(raftLog.port(), roleListener::front);
             raftLog.queries().register(EVENTS, history::exchange);
             bootstrapper.open();
             healthMonitor.start();

@@ -3,7 +3,7 @@ package io.claviger.server.http;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.admin.AdminConsoleService;
-import io.claviger.server.cluster.relay.ClientPort;
+import io.claviger.server.cluster.relay.RoutingClientPort;
 import io.claviger.server.cluster.relay.LeaderRoute;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.http.admin.AdminApi;
@@ -139,7 +139,7 @@ public final class HttpFront implements Front {
     }
 
     /** Starts behind the port of a node, and returns the taker of its connections. <b>Blocks</b> until Jetty runs. */
-    public Consumer<Channel> openBehind(ClientPort port) {
+    public Consumer<Channel> openBehind(RoutingClientPort port) {
         NodeGuard node = guard.node().orElseThrow();
         Server server = web.join().connector().getServer();
         if (ldlm.outage().isPresent()) {

@@ -17,38 +17,38 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The way from one port of this node to the leader. It has the node's role, lets clients wait during an election, and
+ * The route from one port of this node to the leader. It has the node's role, lets clients wait during an election, and
  * closes the connections of a former role. Thread-safe; never blocks.
  */
 // Netty's futures need no check: a failed operation closes the channel.
 @SuppressWarnings("FutureReturnValueIgnored")
 public final class LeaderRoute {
     /** How long clients wait for the cluster to have a leader. */
-    private static final long ELECTION_NANOS = 3_000_000_000L;
+    private static final long ELECTION_WAIT_NANOS = 3_000_000_000L;
 
     /** How long a failure of TLS counts, unless a call succeeds. A node that is not ready may get no further call. */
-    private static final long REFUSAL_NANOS = 30_000_000_000L;
+    private static final long TLS_FAILURE_NANOS = 30_000_000_000L;
 
     private static final long RETRY_MILLIS = 50;
-    private static final long PROBE_MILLIS = 500;
-    private static final int LEAST_CONNECT_MILLIS = 2_000;
+    private static final long PROBE_INTERVAL_MILLIS = 500;
+    private static final int MIN_CONNECT_MILLIS = 2_000;
 
     private final EventLoopGroup loops;
     private final boolean forwardsCalls;
     private final int connectMillis;
-    private volatile Period current = new Period(new Role.WithoutLeader());
+    private volatile RolePeriod current = new RolePeriod(new ClientPortRole.WithoutLeader());
 
     /**
      * A new connection to the leader. It has no handler of its own yet, and reads only on demand.
      *
      * @param isToSelf whether this node is the leader
-     * @param works hears whether the leader has answered a call, or TLS has failed
+     * @param resultListener is notified whether the leader has responded to a call, or TLS has failed
      */
-    public record Opened(Channel channel, String key, boolean isToSelf, Consumer<Boolean> works) {}
+    public record LeaderChannel(Channel channel, String key, boolean isToSelf, Consumer<Boolean> resultListener) {}
 
     /** The time in which this node has one role. */
-    static final class Period {
-        final Role role;
+    static final class RolePeriod {
+        final ClientPortRole role;
 
         /** Closed at the end of the period, also those that are added later. */
         final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
@@ -56,40 +56,40 @@ public final class LeaderRoute {
         private final long sinceNanos = System.nanoTime();
         private final AtomicBoolean isProbing = new AtomicBoolean();
         private volatile boolean isUnreachable;
-        private volatile long refusalEndNanos = sinceNanos;
+        private volatile long tlsFailureEndNanos = sinceNanos;
 
-        Period(Role role) {
+        RolePeriod(ClientPortRole role) {
             this.role = role;
         }
 
-        private void noteCall(boolean works) {
-            if (role instanceof Role.Following) {
-                refusalEndNanos = works ? sinceNanos : System.nanoTime() + REFUSAL_NANOS;
+        private void recordCallResult(boolean resultListener) {
+            if (role instanceof ClientPortRole.Following) {
+                tlsFailureEndNanos = resultListener ? sinceNanos : System.nanoTime() + TLS_FAILURE_NANOS;
             }
         }
     }
 
     /** A client that waits for the leader. */
-    interface Waiter {
-        /** Passes the client on, or runs {@code again}. */
-        void attempt(Period period, Runnable again);
+    interface WaitingClient {
+        /** Routes the client, or runs {@code retry}. */
+        void attempt(RolePeriod period, Runnable retry);
 
-        /** The client has waited for too long. */
-        void giveUp(Period period);
+        /** The client's wait has timed out. */
+        void giveUp(RolePeriod period);
     }
 
     /** Creates the route of a node without a leader. Only an HTTP port {@code forwardsCalls}. */
     public LeaderRoute(EventLoopGroup loops, boolean forwardsCalls, Duration electionTimeout) {
-        this.connectMillis = (int) Math.max(LEAST_CONNECT_MILLIS, electionTimeout.toMillis());
+        this.connectMillis = (int) Math.max(MIN_CONNECT_MILLIS, electionTimeout.toMillis());
         this.loops = loops;
         this.forwardsCalls = forwardsCalls;
     }
 
-    /** Treats new clients according to this role, and closes the connections that were passed on in the former one. */
-    public synchronized void switchTo(Role role) {
-        Period former = current;
+    /** Treats new clients according to this role, and closes the connections that were relayed in the former one. */
+    public synchronized void switchTo(ClientPortRole role) {
+        RolePeriod former = current;
         if (!former.role.equals(role)) {
-            current = new Period(role);
+            current = new RolePeriod(role);
             former.connections.close();
             startProbing(current);
         }
@@ -100,23 +100,23 @@ public final class LeaderRoute {
      * former is kept up to date without clients.
      */
     public boolean isBroken() {
-        Period period = current;
-        return period.isUnreachable || System.nanoTime() - period.refusalEndNanos < 0;
+        RolePeriod period = current;
+        return period.isUnreachable || System.nanoTime() - period.tlsFailureEndNanos < 0;
     }
 
     /** Returns whether clients get to a leader. */
     public boolean hasLeader() {
-        return !(current.role instanceof Role.WithoutLeader) && !isBroken();
+        return !(current.role instanceof ClientPortRole.WithoutLeader) && !isBroken();
     }
 
-    Role role() {
+    ClientPortRole role() {
         return current.role;
     }
 
     /** Returns whether this node reads its clients' calls in a role, instead of relaying whole connections. */
-    boolean forwardsCalls(Role role) {
+    boolean forwardsCalls(ClientPortRole role) {
         return forwardsCalls
-                && (!(role instanceof Role.Following following)
+                && (!(role instanceof ClientPortRole.Following following)
                         || following.leader().takesCalls());
     }
 
@@ -124,35 +124,35 @@ public final class LeaderRoute {
      * Connects to the leader for a client's HTTP calls. The result is empty if there is no leader in time.
      *
      * @param local the address of this node that the client has used
-     * @param isRelayed whether another node has passed the client on. A second hop could be a circle
+     * @param isRelayed whether another node has relayed the client. A second hop could form a loop
      */
-    public CompletionStage<Optional<Opened>> openForCalls(InetAddress local, boolean isRelayed) {
-        CompletableFuture<Optional<Opened>> result = new CompletableFuture<>();
+    public CompletionStage<Optional<LeaderChannel>> openForCalls(InetAddress local, boolean isRelayed) {
+        CompletableFuture<Optional<LeaderChannel>> result = new CompletableFuture<>();
         EventLoop loop = loops.next();
-        await(loop, new Waiter() {
+        await(loop, new WaitingClient() {
             @Override
-            public void attempt(Period period, Runnable again) {
+            public void attempt(RolePeriod period, Runnable retry) {
                 if (!forwardsCalls(period.role)) {
                     giveUp(period);
-                } else if (period.role instanceof Role.Leading leading) {
-                    open(period, leading.self(), again);
-                } else if (period.role instanceof Role.Following following && !isRelayed) {
-                    open(period, following.leader(), again);
+                } else if (period.role instanceof ClientPortRole.Leading leading) {
+                    open(period, leading.self(), retry);
+                } else if (period.role instanceof ClientPortRole.Following following && !isRelayed) {
+                    open(period, following.leader(), retry);
                 } else {
-                    again.run();
+                    retry.run();
                 }
             }
 
-            private void open(Period period, Target target, Runnable again) {
-                connect(period, target, loop, local, again, opened -> {
-                    opened.pipeline().remove(Passing.class);
+            private void open(RolePeriod period, LeaderEndpoint target, Runnable retry) {
+                connect(period, target, loop, local, retry, opened -> {
+                    opened.pipeline().remove(RelayHandler.class);
                     result.complete(Optional.of(
-                            new Opened(opened, target.key(), period.role instanceof Role.Leading, period::noteCall)));
+                            new LeaderChannel(opened, target.key(), period.role instanceof ClientPortRole.Leading, period::recordCallResult)));
                 });
             }
 
             @Override
-            public void giveUp(Period period) {
+            public void giveUp(RolePeriod period) {
                 result.complete(Optional.empty());
             }
         });
@@ -163,28 +163,28 @@ public final class LeaderRoute {
         return loops.next();
     }
 
-    /** Repeats a client's attempt while an election may be under way. */
-    void await(EventLoop loop, Waiter waiter) {
-        attempt(loop, waiter, System.nanoTime());
+    /** Retries a client's attempt while an election may be under way. */
+    void await(EventLoop loop, WaitingClient client) {
+        attempt(loop, client, System.nanoTime());
     }
 
-    private void attempt(EventLoop loop, Waiter waiter, long arrivedNanos) {
-        Period tried = current;
-        waiter.attempt(tried, () -> {
-            boolean isOutageOlder = tried.role instanceof Role.WithoutLeader && tried.sinceNanos - arrivedNanos < 0;
+    private void attempt(EventLoop loop, WaitingClient client, long arrivedNanos) {
+        RolePeriod tried = current;
+        client.attempt(tried, () -> {
+            boolean isOutageOlder = tried.role instanceof ClientPortRole.WithoutLeader && tried.sinceNanos - arrivedNanos < 0;
             long waitedNanos = System.nanoTime() - (isOutageOlder ? tried.sinceNanos : arrivedNanos);
-            if (waitedNanos < ELECTION_NANOS || tried.role instanceof Role.Elected || !tried.equals(current)) {
-                loop.schedule(() -> attempt(loop, waiter, arrivedNanos), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            if (waitedNanos < ELECTION_WAIT_NANOS || tried.role instanceof ClientPortRole.Elected || !tried.equals(current)) {
+                loop.schedule(() -> attempt(loop, client, arrivedNanos), RETRY_MILLIS, TimeUnit.MILLISECONDS);
             } else {
-                waiter.giveUp(tried);
+                client.giveUp(tried);
             }
         });
     }
 
     /** Opens a connection that ends with the period. {@code connected} runs on the event loop of that connection. */
     void connect(
-            Period period,
-            Target target,
+            RolePeriod period,
+            LeaderEndpoint target,
             EventLoop loop,
             InetAddress local,
             Runnable failed,
@@ -206,24 +206,24 @@ public final class LeaderRoute {
         });
     }
 
-    private CompletionStage<Channel> dial(Period period, Target target, EventLoop loop, InetAddress local) {
+    private CompletionStage<Channel> dial(RolePeriod period, LeaderEndpoint target, EventLoop loop, InetAddress local) {
         return target.tunnel()
                 .map(Supplier::get)
-                .orElseGet(() -> Passing.connect(loop, target.address(), local, opening -> {
+                .orElseGet(() -> RelayHandler.connect(loop, target.address(), local, opening -> {
                     opening.config().setConnectTimeoutMillis(connectMillis);
                     // No client waits for a vanished leader once there is a new one.
                     period.connections.add(opening);
                 }));
     }
 
-    private void startProbing(Period period) {
-        if (period.role instanceof Role.Following following && period.isProbing.compareAndSet(false, true)) {
+    private void startProbing(RolePeriod period) {
+        if (period.role instanceof ClientPortRole.Following following && period.isProbing.compareAndSet(false, true)) {
             probe(period, following.leader());
         }
     }
 
     /** Connects to the leader until that succeeds. A node that is not ready gets no clients that would find out. */
-    private void probe(Period period, Target leader) {
+    private void probe(RolePeriod period, LeaderEndpoint leader) {
         if (!period.equals(current)) {
             return;
         }
@@ -233,7 +233,7 @@ public final class LeaderRoute {
                 opened.close();
                 period.isProbing.set(false);
             } else {
-                loops.schedule(() -> probe(period, leader), PROBE_MILLIS, TimeUnit.MILLISECONDS);
+                loops.schedule(() -> probe(period, leader), PROBE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
             }
         });
     }

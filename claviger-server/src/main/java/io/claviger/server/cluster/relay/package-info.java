@@ -1,5 +1,5 @@
 /**
- * Passes the clients of a follower on to the leader.
+ * Relays the clients of a follower to the leader.
  *
  * <p>Internal; may change in any release.
  */

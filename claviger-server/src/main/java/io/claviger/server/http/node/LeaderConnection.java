@@ -40,7 +40,7 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
     private static final RareMessage BAD_TLS = new RareMessage();
     private static final Logger log = LoggerFactory.getLogger(LeaderConnection.class);
 
-    private final LeaderRoute.Opened leader;
+    private final LeaderRoute.LeaderChannel leader;
     private final Channel channel;
     private final ConnectionMetaData client;
     private final @Nullable Place place;
@@ -50,7 +50,7 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
     private @Nullable ForwardedCall call;
 
     /** @param place null if the client is over the limit of connections */
-    LeaderConnection(LeaderRoute.Opened leader, ConnectionMetaData client, @Nullable Place place, NodeGuard guard) {
+    LeaderConnection(LeaderRoute.LeaderChannel leader, ConnectionMetaData client, @Nullable Place place, NodeGuard guard) {
         this.leader = leader;
         this.channel = leader.channel();
         this.client = client;
@@ -128,7 +128,7 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
                 && call.awaitsAnswer()
                 && message instanceof HttpObject part
                 && part.decoderResult().isSuccess()) {
-            leader.works().accept(true);
+            leader.resultListener().accept(true);
             call.received(part);
         } else {
             ReferenceCountUtil.release(message);
@@ -148,7 +148,7 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable lost) {
         if (lost.getCause() instanceof SSLException refused) {
-            leader.works().accept(false);
+            leader.resultListener().accept(false);
             if (BAD_TLS.isDue()) {
                 log.warn(
                         "HTTP calls cannot be forwarded to the leader: {}. Compare the TLS options of the nodes",

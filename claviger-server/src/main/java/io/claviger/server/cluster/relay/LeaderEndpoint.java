@@ -7,13 +7,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A port of the leader.
+ * A client port of the leader, and how this node reaches it.
  *
  * @param key the leader's key, see {@link io.claviger.server.limits.RelayedClients}
  * @param takesCalls whether this node may forward single HTTP calls to it, instead of whole connections
  * @param tunnel opens a connection through the port for nodes; empty if the address can be reached directly
  */
-public record Target(
+public record LeaderEndpoint(
         InetSocketAddress address,
         String key,
         boolean takesCalls,

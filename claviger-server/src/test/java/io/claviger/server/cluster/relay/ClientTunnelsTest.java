@@ -31,12 +31,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("full")
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class TunnelsTest {
+class ClientTunnelsTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
     private static final class NoCalls implements PeerTransport.RpcReceiver {
         @Override
-        public void receive(String peer, byte[] request, Consumer<byte[]> answer) {}
+        public void receive(String peer, byte[] request, Consumer<byte[]> response) {}
 
         @Override
         public void disconnected(String peer) {}
@@ -81,7 +81,7 @@ class TunnelsTest {
         PeerTransport ofFollower =
                 new PeerTransport(new Member("b-1", freeAddress()), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
         ofFollower.listen(question -> "", new NoCalls());
-        ClientPort relay = new ClientPort(
+        RoutingClientPort relay = new RoutingClientPort(
                 "text",
                 Guard.none().places(),
                 Transport.bootstrap(clientLoop),
@@ -89,10 +89,10 @@ class TunnelsTest {
                 new LeaderRoute(clientLoop, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT));
         relay.start(client -> client.unsafe().closeForcibly());
         try (ServerSocket front = new ServerSocket(0, 1, LOOPBACK)) {
-            var unused = new Tunnels(ofLeader, name -> Optional.of((InetSocketAddress) front.getLocalSocketAddress()));
-            Tunnels tunnels = new Tunnels(ofFollower, name -> Optional.empty());
+            var unused = new ClientTunnels(ofLeader, name -> Optional.of((InetSocketAddress) front.getLocalSocketAddress()));
+            ClientTunnels tunnels = new ClientTunnels(ofFollower, name -> Optional.empty());
             relay.route()
-                    .switchTo(new Role.Following(new Target(
+                    .switchTo(new ClientPortRole.Following(new LeaderEndpoint(
                             relay.address(), "key", false, Optional.of(() -> tunnels.open(leader, "text")))));
             byte[] bytes = new byte[40_000];
             new Random(1).nextBytes(bytes);

@@ -1,6 +1,6 @@
 package io.claviger.server.cluster.relay;
 
-import io.claviger.server.cluster.relay.LeaderRoute.Period;
+import io.claviger.server.cluster.relay.LeaderRoute.RolePeriod;
 import io.claviger.server.limits.Places;
 import io.claviger.server.limits.Places.Place;
 import io.claviger.server.limits.RelayedClients;
@@ -32,13 +32,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A port of a node for its clients. It stays bound while the node runs, and the {@link Role} decides who serves a new
- * connection. Thread-safe.
+ * A client port of a cluster node, which routes each connection to this node or to the leader. It stays bound while the
+ * node runs, and the {@link ClientPortRole} decides who serves a new connection. Thread-safe.
  *
  * <ul>
  *   <li>The leader hands it to its front.
  *   <li>A follower relays its bytes to the same port of the leader, and back. So the leader alone decides.
- *   <li>During an election, it waits. If that takes long, the standby front tells the client why.
+ *   <li>During an election, it waits. If that takes long, the standby front reports the reason to the client.
  *   <li>An HTTP connection goes to the standby front at once, unless this node leads. That front forwards each call.
  * </ul>
  *
@@ -46,16 +46,16 @@ import org.jspecify.annotations.Nullable;
  */
 // Netty's futures need no check: a failed operation closes the channel.
 @SuppressWarnings("FutureReturnValueIgnored")
-public final class ClientPort implements Front {
+public final class RoutingClientPort implements Front {
     /** How long a client may stay with the front that explains an outage. Its next connection may reach the leader. */
-    private static final long OUTAGE_SECONDS = 10;
+    private static final long STANDBY_TIMEOUT_SECONDS = 10;
 
     private final String name;
-    private final Places places;
+    private final Places connectionLimiter;
     private final LeaderRoute route;
     private final Channel listener;
     private final ChannelGroup relayed = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-    private final Set<Arrival> waiting = ConcurrentHashMap.newKeySet();
+    private final Set<PendingConnection> waiting = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Consumer<Channel> standby;
 
     /**
@@ -64,11 +64,11 @@ public final class ClientPort implements Front {
      * @param name the name of its fronts
      * @throws IOException if the address cannot be bound
      */
-    public ClientPort(
-            String name, Places places, ServerBootstrap bootstrap, InetSocketAddress address, LeaderRoute route)
+    public RoutingClientPort(
+            String name, Places connectionLimiter, ServerBootstrap bootstrap, InetSocketAddress address, LeaderRoute route)
             throws IOException {
         this.name = name;
-        this.places = places;
+        this.connectionLimiter = connectionLimiter;
         this.route = route;
         ChannelFuture bound = bootstrap
                 .option(ChannelOption.AUTO_READ, false)
@@ -101,7 +101,7 @@ public final class ClientPort implements Front {
         listener.config().setAutoRead(true);
     }
 
-    /** Returns the way to the leader, which has the role. */
+    /** Returns the route to the leader, which has the role. */
     public LeaderRoute route() {
         return route;
     }
@@ -113,55 +113,55 @@ public final class ClientPort implements Front {
             return;
         }
         // An address is null if the client has already disconnected.
-        Optional<Place> place = client.remoteAddress() == null || client.localAddress() == null
+        Optional<Place> slot = client.remoteAddress() == null || client.localAddress() == null
                 ? Optional.empty()
-                : places.enter(client.remoteAddress(), () -> {});
-        if (place.isEmpty()) {
+                : connectionLimiter.enter(client.remoteAddress(), () -> {});
+        if (slot.isEmpty()) {
             client.unsafe().closeForcibly();
             return;
         }
-        place.get().passedOn();
-        Arrival arrival = new Arrival(acceptor, client, place.get());
-        waiting.add(arrival);
-        route.await(arrival.loop, arrival);
+        slot.get().passedOn();
+        PendingConnection pending = new PendingConnection(acceptor, client, slot.get());
+        waiting.add(pending);
+        route.await(pending.loop, pending);
     }
 
-    private @Nullable Consumer<Channel> ownFront(Role role) {
-        if (role instanceof Role.Leading leading) {
+    private @Nullable Consumer<Channel> ownFront(ClientPortRole role) {
+        if (role instanceof ClientPortRole.Leading leading) {
             return leading.front();
         }
         return route.forwardsCalls(role) ? standby : null;
     }
 
-    /** A new connection. It belongs to the thread that removes it from {@link #waiting}. */
-    private final class Arrival implements LeaderRoute.Waiter {
+    /** A new connection that waits to be routed. It belongs to the thread that removes it from {@link #waiting}. */
+    private final class PendingConnection implements LeaderRoute.WaitingClient {
         private final EventLoop loop = route.nextLoop();
         private final ChannelHandlerContext acceptor;
         private final Channel client;
-        private final Place place;
+        private final Place slot;
 
-        Arrival(ChannelHandlerContext acceptor, Channel client, Place place) {
+        PendingConnection(ChannelHandlerContext acceptor, Channel client, Place slot) {
             this.acceptor = acceptor;
             this.client = client;
-            this.place = place;
+            this.slot = slot;
         }
 
         @Override
-        public void attempt(Period period, Runnable again) {
+        public void attempt(RolePeriod period, Runnable retry) {
             Consumer<Channel> front = ownFront(period.role);
             if (front != null) {
                 handTo(front);
-            } else if (period.role instanceof Role.Following following) {
-                Target leader = following.leader();
+            } else if (period.role instanceof ClientPortRole.Following following) {
+                LeaderEndpoint leader = following.leader();
                 route.connect(
                         period,
                         leader,
                         loop,
                         host(client.localAddress()),
-                        again,
+                        retry,
                         opened -> acceptor.executor().execute(() -> relay(opened, leader.key())));
             } else {
-                again.run();
+                retry.run();
             }
         }
 
@@ -172,19 +172,19 @@ public final class ClientPort implements Front {
             }
             leader.write(Unpooled.wrappedBuffer(RelayedClients.header(key, host(client.remoteAddress()))));
             onEventLoop(() -> {
-                client.closeFuture().addListener(closed -> place.leave());
-                client.pipeline().addLast(new FirstHop(), new Passing(client));
-                client.eventLoop().execute(() -> Passing.join(client, leader));
+                client.closeFuture().addListener(closed -> slot.leave());
+                client.pipeline().addLast(new RelayLoopGuard(), new RelayHandler(client));
+                client.eventLoop().execute(() -> RelayHandler.join(client, leader));
             });
             acceptor.fireChannelRead(client);
         }
 
         @Override
-        public void giveUp(Period period) {
+        public void giveUp(RolePeriod period) {
             onEventLoop(() -> {
                 period.connections.add(client);
-                Future<?> limit = client.eventLoop().schedule(() -> client.close(), OUTAGE_SECONDS, TimeUnit.SECONDS);
-                client.closeFuture().addListener(closed -> limit.cancel(false));
+                Future<?> timeout = client.eventLoop().schedule(() -> client.close(), STANDBY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                client.closeFuture().addListener(closed -> timeout.cancel(false));
             });
             handTo(Objects.requireNonNull(standby));
         }
@@ -203,7 +203,7 @@ public final class ClientPort implements Front {
 
         private void handTo(Consumer<Channel> front) {
             if (waiting.remove(this)) {
-                place.leave();
+                slot.leave();
                 front.accept(client);
             }
         }
@@ -214,10 +214,10 @@ public final class ClientPort implements Front {
     }
 
     /**
-     * Closes the connections of other followers, which still take this node for the leader. The leader would read their
-     * header as a request, and its answer would tell the client that it has the wrong port.
+     * Closes the connections of other followers, which still assume that this node is the leader. The leader would read
+     * their header as a request, and would respond that the client has the wrong port.
      */
-    private static final class FirstHop extends ChannelInboundHandlerAdapter {
+    private static final class RelayLoopGuard extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             ByteBuf first = (ByteBuf) message;
@@ -250,8 +250,8 @@ public final class ClientPort implements Front {
     @Override
     public void close(long stepMillis) {
         listener.close().awaitUninterruptibly(stepMillis);
-        route.switchTo(new Role.WithoutLeader());
-        waiting.forEach(arrival -> arrival.handTo(client -> client.unsafe().closeForcibly()));
+        route.switchTo(new ClientPortRole.WithoutLeader());
+        waiting.forEach(pending -> pending.handTo(client -> client.unsafe().closeForcibly()));
         relayed.close().awaitUninterruptibly(stepMillis);
     }
 }

@@ -33,17 +33,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-class ClientPortTest {
+class RoutingClientPortTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
     private static final String KEY = "key";
 
     private final EventLoopGroup loops = Transport.newLoops(1, "test");
     private final ServerSocket leader = new ServerSocket(0, 1, LOOPBACK);
     private final LeaderRoute route = new LeaderRoute(loops, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
-    private final ClientPort port = new ClientPort(
+    private final RoutingClientPort port = new RoutingClientPort(
             "text", Guard.none().places(), Transport.bootstrap(loops), new InetSocketAddress(LOOPBACK, 0), route);
 
-    ClientPortTest() throws IOException {
+    RoutingClientPortTest() throws IOException {
         port.start(front("s"));
     }
 
@@ -70,13 +70,13 @@ class ClientPortTest {
         loops.shutdownGracefully();
     }
 
-    private static Target target(ServerSocket front) {
-        return new Target((InetSocketAddress) front.getLocalSocketAddress(), KEY, false, Optional.empty());
+    private static LeaderEndpoint target(ServerSocket front) {
+        return new LeaderEndpoint((InetSocketAddress) front.getLocalSocketAddress(), KEY, false, Optional.empty());
     }
 
     /** Follows the leader, which gets a probe first. */
     private void follow() throws IOException {
-        route.switchTo(new Role.Following(target(leader)));
+        route.switchTo(new ClientPortRole.Following(target(leader)));
         leader.accept().close();
     }
 
@@ -95,17 +95,17 @@ class ClientPortTest {
     void L11_aRouteWhoseTlsFailsIsBroken_untilACallSucceedsOrTheLeaderChanges() {
         LeaderRoute http = new LeaderRoute(loops, true, Duration.ofMinutes(1));
         InetSocketAddress address = target(leader).address();
-        http.switchTo(new Role.Following(new Target(address, KEY, true, Optional.empty())));
-        LeaderRoute.Opened opened =
+        http.switchTo(new ClientPortRole.Following(new LeaderEndpoint(address, KEY, true, Optional.empty())));
+        LeaderRoute.LeaderChannel opened =
                 http.openForCalls(LOOPBACK, false).toCompletableFuture().join().orElseThrow();
 
-        opened.works().accept(false);
+        opened.resultListener().accept(false);
         assertThat(http.isBroken()).isTrue();
-        opened.works().accept(true);
+        opened.resultListener().accept(true);
         assertThat(http.isBroken()).isFalse();
 
-        opened.works().accept(false);
-        http.switchTo(new Role.Following(new Target(address, "new key", true, Optional.empty())));
+        opened.resultListener().accept(false);
+        http.switchTo(new ClientPortRole.Following(new LeaderEndpoint(address, "new key", true, Optional.empty())));
         assertThat(http.isBroken()).isFalse();
     }
 
@@ -141,21 +141,21 @@ class ClientPortTest {
         follow();
         try (Socket former = connect();
                 Socket passedOn = accept(leader)) {
-            route.switchTo(new Role.Elected());
+            route.switchTo(new ClientPortRole.Elected());
             assertThat(former.getInputStream().read()).isEqualTo(-1);
             assertThat(passedOn.getInputStream().read()).isEqualTo(-1);
         }
         await(() -> port.connections() == 0);
         try (Socket client = connect()) {
             await(() -> port.connections() == 1);
-            route.switchTo(new Role.Leading(front("l"), target(leader)));
+            route.switchTo(new ClientPortRole.Leading(front("l"), target(leader)));
             assertThat(client.getInputStream().read()).isEqualTo('l');
         }
     }
 
     @Test
     void aWaitingClientIsClosedWithThePort() throws Exception {
-        route.switchTo(new Role.Elected());
+        route.switchTo(new ClientPortRole.Elected());
         try (Socket client = connect()) {
             await(() -> port.connections() == 1);
             port.close(1_000);
@@ -168,7 +168,7 @@ class ClientPortTest {
     void anUnreachableLeaderIsNoticedWithoutClients_andSoIsItsReturn() throws Exception {
         int closed = FreePorts.next();
         route.switchTo(
-                new Role.Following(new Target(new InetSocketAddress(LOOPBACK, closed), KEY, false, Optional.empty())));
+                new ClientPortRole.Following(new LeaderEndpoint(new InetSocketAddress(LOOPBACK, closed), KEY, false, Optional.empty())));
         await(route::isBroken);
         assertThat(route.hasLeader()).isFalse();
         try (ServerSocket back = new ServerSocket(closed, 1, LOOPBACK)) {
@@ -183,29 +183,29 @@ class ClientPortTest {
         }
     }
 
-    private static PortList list(boolean isOneMachine, boolean isTranslated, PortList.Calls calls) {
-        return new PortList(
+    private static AdvertisedClientPorts list(boolean isOneMachine, boolean isTranslated, AdvertisedClientPorts.HttpTlsMode calls) {
+        return new AdvertisedClientPorts(
                 new NodeAddress(new ServerAddress("lock1", 1), new InetSocketAddress(1), isOneMachine, isTranslated),
                 KEY,
                 calls);
     }
 
-    private Target under(String announcement, PortList own) {
-        return ((Role.Following) own.under(announcement, port, CompletableFuture::new)).leader();
+    private LeaderEndpoint under(String announcement, AdvertisedClientPorts own) {
+        return ((ClientPortRole.Following) own.roleUnder(announcement, port, CompletableFuture::new)).leader();
     }
 
     @Test
     void aFollowerUsesThePortForNodesIfTheLeadersAddressLeadsElsewhere() {
-        PortList local = list(true, false, PortList.Calls.PLAIN);
+        AdvertisedClientPorts local = list(true, false, AdvertisedClientPorts.HttpTlsMode.PLAIN);
         assertThat(under("text=127.0.0.1:1,key=k", local).tunnel()).isEmpty();
         assertThat(under(local.announce(List.of(port)), local).tunnel())
                 .as("its own port")
                 .isPresent();
-        assertThat(under("text=127.0.0.1:1,key=k", list(false, false, PortList.Calls.PLAIN))
+        assertThat(under("text=127.0.0.1:1,key=k", list(false, false, AdvertisedClientPorts.HttpTlsMode.PLAIN))
                         .tunnel())
                 .as("the loopback address of another machine")
                 .isPresent();
-        String behindNat = list(false, true, PortList.Calls.PLAIN)
+        String behindNat = list(false, true, AdvertisedClientPorts.HttpTlsMode.PLAIN)
                 .announce(List.of(port))
                 .replace(":" + port.address().getPort(), ":1");
         assertThat(under(behindNat, local).tunnel()).isPresent();
@@ -214,8 +214,8 @@ class ClientPortTest {
     @Test
     void callsAreForwardedOnlyToALeaderThatProtectsThemAlike() {
         String released = "text=127.0.0.1:1,key=k";
-        PortList tls = list(true, false, PortList.Calls.TLS);
-        PortList certificates = list(true, false, PortList.Calls.CLIENT_CERTIFICATES);
+        AdvertisedClientPorts tls = list(true, false, AdvertisedClientPorts.HttpTlsMode.TLS);
+        AdvertisedClientPorts certificates = list(true, false, AdvertisedClientPorts.HttpTlsMode.CLIENT_CERTIFICATES);
         assertThat(under(released, tls).takesCalls()).isTrue();
         assertThat(under(released, certificates).takesCalls()).isFalse();
         assertThat(under(certificates.announce(List.of(port)), certificates).takesCalls())

@@ -10,39 +10,40 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Carries clients through the port for nodes, if the leader listens for clients only on the loopback address of its host,
- * or is behind NAT. That costs more than a direct connection, but serves the local clients of every node. Thread-safe.
+ * Tunnels the connections of clients through the port for nodes, if the leader listens for clients only on the loopback
+ * address of its host, or is behind NAT. That costs more than a direct connection, but serves the local clients of
+ * every node. Thread-safe.
  */
 // Netty's futures need no check: a failed operation closes the channel.
 @SuppressWarnings("FutureReturnValueIgnored")
-public final class Tunnels {
+public final class ClientTunnels {
     private final PeerTransport port;
     private final Function<String, Optional<InetSocketAddress>> fronts;
 
     /** Accepts tunnels from now on. {@code fronts} returns the address of a port for clients by its name. */
-    public Tunnels(PeerTransport port, Function<String, Optional<InetSocketAddress>> fronts) {
+    public ClientTunnels(PeerTransport port, Function<String, Optional<InetSocketAddress>> fronts) {
         this.port = port;
         this.fronts = fronts;
         port.acceptStreams(this::accepted);
     }
 
-    /** Connects to a front of the leader. The channel is like that of {@link Passing#connect}. */
+    /** Connects to a front of the leader. The channel is like that of {@link RelayHandler#connect}. */
     public CompletionStage<Channel> open(ServerAddress leader, String front) {
-        return port.openStream(leader, front, Passing::new);
+        return port.openStream(leader, front, RelayHandler::new);
     }
 
-    private Passing accepted(String front, Channel tunnel) {
+    private RelayHandler accepted(String front, Channel tunnel) {
         // Later, because the handler is not in the pipeline yet.
         tunnel.eventLoop()
                 .execute(() -> fronts.apply(front).ifPresentOrElse(address -> connect(tunnel, address), tunnel::close));
-        return new Passing(tunnel);
+        return new RelayHandler(tunnel);
     }
 
     private static void connect(Channel tunnel, InetSocketAddress front) {
         InetAddress local = ((InetSocketAddress) tunnel.localAddress()).getAddress();
-        Passing.connect(tunnel.eventLoop(), front, local, opening -> {}).whenComplete((opened, failure) -> {
+        RelayHandler.connect(tunnel.eventLoop(), front, local, opening -> {}).whenComplete((opened, failure) -> {
             if (failure == null) {
-                Passing.join(tunnel, opened);
+                RelayHandler.join(tunnel, opened);
             } else {
                 tunnel.close();
             }

@@ -21,13 +21,13 @@ import java.util.stream.Stream;
  *
  * @param key the key of this node, see {@link io.claviger.server.limits.RelayedClients}
  */
-public record PortList(NodeAddress node, String key, Calls calls) {
+public record AdvertisedClientPorts(NodeAddress node, String key, HttpTlsMode httpTlsMode) {
     private static final String KEY = "key";
     private static final String CALLS = "calls";
     private static final String TUNNEL = "tunnel";
 
-    /** The protection of an HTTP port. A follower forwards single calls only to a leader with the same one. */
-    public enum Calls {
+    /** The TLS mode of an HTTP port. A follower forwards single calls only to a leader with the same one. */
+    public enum HttpTlsMode {
         PLAIN,
         TLS,
         CLIENT_CERTIFICATES,
@@ -40,7 +40,7 @@ public record PortList(NodeAddress node, String key, Calls calls) {
         return ports.stream()
                         .map(port -> port.name() + "=" + announced(port.address()) + ",")
                         .collect(Collectors.joining())
-                + KEY + "=" + key + "," + CALLS + "=" + calls + "," + TUNNEL + "=" + node.isTranslated();
+                + KEY + "=" + key + "," + CALLS + "=" + httpTlsMode + "," + TUNNEL + "=" + node.isTranslated();
     }
 
     private String announced(InetSocketAddress bound) {
@@ -59,23 +59,23 @@ public record PortList(NodeAddress node, String key, Calls calls) {
      * @param leader its announcement; empty without a leader
      * @param tunnel connects to the leader's port through its port for nodes
      */
-    public Role under(String leader, Front own, Supplier<CompletionStage<Channel>> tunnel) {
+    public ClientPortRole roleUnder(String leader, Front own, Supplier<CompletionStage<Channel>> tunnel) {
         Map<String, String> entries = Stream.of(leader.split(",", -1))
                 .filter(entry -> !entry.isEmpty())
                 .map(entry -> entry.split("=", 2))
                 .collect(Collectors.toMap(entry -> entry[0], entry -> entry[1]));
         String port = entries.get(own.name());
         if (port == null) {
-            return new Role.WithoutLeader();
+            return new ClientPortRole.WithoutLeader();
         }
         ServerAddress named = ServerAddress.parse(port);
         InetSocketAddress address = new InetSocketAddress(named.host(), named.port());
         boolean isDirect = !Boolean.parseBoolean(entries.get(TUNNEL)) && reachesLeader(address, own.address());
         // A leader of 0.1.0 does not announce this, and takes no client certificate from a follower.
         boolean takesCalls = entries.containsKey(CALLS)
-                ? calls.name().equals(entries.get(CALLS))
-                : calls != Calls.CLIENT_CERTIFICATES;
-        return new Role.Following(new Target(
+                ? httpTlsMode.name().equals(entries.get(CALLS))
+                : httpTlsMode != HttpTlsMode.CLIENT_CERTIFICATES;
+        return new ClientPortRole.Following(new LeaderEndpoint(
                 address,
                 Objects.requireNonNull(entries.get(KEY)),
                 takesCalls,

@@ -21,24 +21,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the bytes of one side on to the other. Reads more only when they are written, so a slow side needs no
+ * Relays the bytes of one channel to another. Reads more only when they are written, so a slow side needs no
  * memory. If a client ends its output early, Netty reads its bytes before the leader is connected. They are kept
  * until then.
  */
 // Netty's futures need no check: a failed operation closes the channel.
 @SuppressWarnings("FutureReturnValueIgnored")
-final class Passing extends ChannelInboundHandlerAdapter {
+final class RelayHandler extends ChannelInboundHandlerAdapter {
 
     private final Channel self;
-    private final CompositeByteBuf early = Unpooled.compositeBuffer();
+    private final CompositeByteBuf earlyBytes = Unpooled.compositeBuffer();
     private boolean inputEnded;
     private @Nullable Channel other;
 
-    Passing(Channel self) {
+    RelayHandler(Channel self) {
         this.self = self;
     }
 
-    /** Begins to pass bytes on in both directions. Both channels have this handler, unless they are closed. */
+    /** Begins to relay bytes in both directions. Both channels have this handler, unless they are closed. */
     static void join(Channel one, Channel another) {
         begin(one, another);
         begin(another, one);
@@ -49,11 +49,11 @@ final class Passing extends ChannelInboundHandlerAdapter {
             from.eventLoop().execute(() -> begin(from, to));
             return;
         }
-        Passing passing = from.pipeline().get(Passing.class);
-        if (passing == null || !from.isActive()) {
+        RelayHandler handler = from.pipeline().get(RelayHandler.class);
+        if (handler == null || !from.isActive()) {
             to.close();
         } else {
-            passing.begin(to);
+            handler.begin(to);
         }
     }
 
@@ -75,7 +75,7 @@ final class Passing extends ChannelInboundHandlerAdapter {
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel opened) {
-                        opened.pipeline().addLast(new Passing(opened));
+                        opened.pipeline().addLast(new RelayHandler(opened));
                         prepare.accept(opened);
                     }
                 })
@@ -93,13 +93,13 @@ final class Passing extends ChannelInboundHandlerAdapter {
     private void begin(Channel target) {
         other = target;
         boolean hasEnded = inputEnded;
-        target.writeAndFlush(early).addListener(written -> {
+        target.writeAndFlush(earlyBytes).addListener(written -> {
             if (!written.isSuccess()) {
                 self.close();
             } else if (hasEnded) {
                 end(target);
             } else {
-                readOn();
+                readMore();
             }
         });
     }
@@ -109,13 +109,13 @@ final class Passing extends ChannelInboundHandlerAdapter {
         ByteBuf bytes = (ByteBuf) message;
         Channel target = other;
         if (target == null) {
-            early.addComponent(true, bytes);
+            earlyBytes.addComponent(true, bytes);
             return;
         }
         target.writeAndFlush(bytes).addListener(written -> {
-            // A server that refuses a long request closes early. The end of its answer then ends both connections.
+            // A server that refuses a long request closes early. The end of its response then ends both connections.
             if (written.isSuccess() || (target.isActive() && !target.config().isAutoClose())) {
-                readOn();
+                readMore();
             } else {
                 self.close();
             }
@@ -134,9 +134,9 @@ final class Passing extends ChannelInboundHandlerAdapter {
     }
 
     /** Netty's epoll transport fails a read after the end of the input, and closes the channel. */
-    private void readOn() {
+    private void readMore() {
         if (!self.eventLoop().inEventLoop()) {
-            self.eventLoop().execute(this::readOn);
+            self.eventLoop().execute(this::readMore);
         } else if (!inputEnded) {
             self.read();
         }
@@ -159,7 +159,7 @@ final class Passing extends ChannelInboundHandlerAdapter {
     public void channelInactive(ChannelHandlerContext ctx) {
         Channel target = other;
         if (target == null) {
-            early.release();
+            earlyBytes.release();
         } else {
             target.close();
         }
