@@ -2,8 +2,8 @@ package io.claviger.server.cluster;
 
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.raft.ConsistencyCheckScheduler;
-import io.claviger.server.cluster.survey.Census;
-import io.claviger.server.cluster.survey.NodeSurvey;
+import io.claviger.server.cluster.survey.ClusterHealth;
+import io.claviger.server.cluster.survey.ClusterHealthMonitor;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -20,11 +20,11 @@ final class ClusterAdminDispatcher implements ClusterControl {
     private static final Executor THREADS =
             Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-members", true));
 
-    private final NodeSurvey healthMonitor;
+    private final ClusterHealthMonitor healthMonitor;
     private final MemberAdminHandler memberAdmin;
     private final ConsistencyCheckScheduler consistencyChecks;
 
-    ClusterAdminDispatcher(NodeSurvey healthMonitor, MemberAdminHandler memberAdmin, ConsistencyCheckScheduler consistencyChecks) {
+    ClusterAdminDispatcher(ClusterHealthMonitor healthMonitor, MemberAdminHandler memberAdmin, ConsistencyCheckScheduler consistencyChecks) {
         this.healthMonitor = healthMonitor;
         this.memberAdmin = memberAdmin;
         this.consistencyChecks = consistencyChecks;
@@ -35,7 +35,7 @@ final class ClusterAdminDispatcher implements ClusterControl {
         return CompletableFuture.supplyAsync(
                 () -> {
                     String problem = memberAdmin.manage(request);
-                    Census health = problem.isEmpty() ? healthMonitor.fresh() : healthMonitor.latest();
+                    ClusterHealth health = problem.isEmpty() ? healthMonitor.fresh() : healthMonitor.latest();
                     return new Response.Nodes(request.sequence(), memberAdmin.withProgress(health.rows()), problem);
                 },
                 THREADS);

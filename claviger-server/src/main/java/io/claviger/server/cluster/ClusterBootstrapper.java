@@ -6,7 +6,7 @@ import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.RaftLog;
-import io.claviger.server.cluster.survey.Card;
+import io.claviger.server.cluster.survey.NodeHello;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.limits.RareMessage;
@@ -80,7 +80,7 @@ final class ClusterBootstrapper {
         this.raftLog = raftLog;
         this.ports = ports;
         this.state = state;
-        raftLog.queries().register(Card.QUERY, none -> hello());
+        raftLog.queries().register(NodeHello.QUERY, none -> hello());
         raftLog.queries().register(JOIN, this::join);
     }
 
@@ -121,11 +121,11 @@ final class ClusterBootstrapper {
 
     // ------------------------------------------------------------------------------------------ queries
 
-    Card hello() {
+    NodeHello hello() {
         try {
             String group = directory.group().map(UUID::toString).orElse("");
             boolean hasData = group.isEmpty() && directory.hasDataOfOneServer();
-            return new Card(config.node(), directory.peer(), configuredMembers(), group, hasData, ports.get());
+            return new NodeHello(config.node(), directory.peer(), configuredMembers(), group, hasData, ports.get());
         } catch (IOException unreadable) {
             throw new IllegalStateException(unreadable);
         }
@@ -140,8 +140,8 @@ final class ClusterBootstrapper {
     }
 
     /** Queries a node for its hello. <b>Blocks</b> for seconds. */
-    Card queryHello(ServerAddress node) throws IOException {
-        return raftLog.queries().query(node, Card.QUERY);
+    NodeHello queryHello(ServerAddress node) throws IOException {
+        return raftLog.queries().query(node, NodeHello.QUERY);
     }
 
     /** Lets a cluster add this node. Returns {@value #OK}, or the reason why not. */
@@ -183,7 +183,7 @@ final class ClusterBootstrapper {
                 // An earlier attempt has bootstrapped it.
                 return createCluster();
             }
-            List<Card> hellos = new ArrayList<>();
+            List<NodeHello> hellos = new ArrayList<>();
             IOException firstFailure = null;
             for (ServerAddress address : config.members().values()) {
                 try {
@@ -195,7 +195,7 @@ final class ClusterBootstrapper {
                 }
             }
             hellos.add(0, hello());
-            if (hellos.stream().anyMatch(Card::isInGroup)) {
+            if (hellos.stream().anyMatch(NodeHello::isInGroup)) {
                 uninvitedAttempts++;
             } else if (firstFailure != null) {
                 throw firstFailure;
@@ -231,20 +231,20 @@ final class ClusterBootstrapper {
      *
      * @throws IOException if the nodes do not agree
      */
-    private String chooseBootstrapNode(List<Card> hellos) throws IOException {
-        for (Card hello : hellos) {
+    private String chooseBootstrapNode(List<NodeHello> hellos) throws IOException {
+        for (NodeHello hello : hellos) {
             if (!hello.members().equals(configuredMembers())) {
                 throw new IOException("node " + hello.node() + " was started with --cluster " + hello.members()
                         + ", but this one with " + configuredMembers() + ". Start all nodes with the same members");
             }
         }
         List<String> withData =
-                hellos.stream().filter(Card::hasData).map(Card::node).toList();
+                hellos.stream().filter(NodeHello::hasData).map(NodeHello::node).toList();
         if (withData.size() > 1) {
             throw new IOException("the nodes " + String.join(" and ", withData)
                     + " have data of their own. Move the data directories of all but one away");
         }
-        return Stream.concat(withData.stream(), hellos.stream().map(Card::node).sorted())
+        return Stream.concat(withData.stream(), hellos.stream().map(NodeHello::node).sorted())
                 .findFirst()
                 .orElseThrow();
     }

@@ -11,7 +11,7 @@ import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.raft.SnapshotStep;
 import io.claviger.server.cluster.raft.ConsistencyCheckScheduler;
 import io.claviger.server.cluster.relay.ClientTunnels;
-import io.claviger.server.cluster.survey.NodeSurvey;
+import io.claviger.server.cluster.survey.ClusterHealthMonitor;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
@@ -65,7 +65,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private final ClusterBootstrapper bootstrapper;
     private final RaftLog raftLog;
     private final ConsistencyCheckScheduler consistencyChecks;
-    private final NodeSurvey healthMonitor;
+    private final ClusterHealthMonitor healthMonitor;
     private final ClientTunnels tunnels;
     private final ClusterControl control;
     private final ScheduledExecutorService electionThread =
@@ -161,10 +161,10 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             undo = raftLog::close;
             this.bootstrapper = new ClusterBootstrapper(config, directory, raftLog, ports, state);
             this.consistencyChecks = new ConsistencyCheckScheduler(directory.peer(), raftLog);
-            this.healthMonitor = new NodeSurvey(
+            this.healthMonitor = new ClusterHealthMonitor(
                     config,
                     raftLog,
-                    new NodeSurvey.Local(bootstrapper::hello, this::notServingReason, consistencyChecks::differing, this::appendNoOp));
+                    new ClusterHealthMonitor.LocalNodeHooks(bootstrapper::hello, this::notServingReason, consistencyChecks::differing, this::appendNoOp));
             this.control = new ClusterAdminDispatcher(
                     healthMonitor, new MemberAdminHandler(config, bootstrapper, raftLog, healthMonitor, this::appendNoOp), consistencyChecks);
             this.tunnels = new ClientTunnels(raftLog.port(), roleListener::front);
@@ -186,7 +186,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
 
     private void createClusterIfDue() {
         if (!closed && !bootstrapper.createClusterIfDue()) {
-            guarded(() -> bootstrapper.explainWaiting(healthMonitor::nextStep)).run();
+            guarded(() -> bootstrapper.explainWaiting(healthMonitor::noLeaderAdvice)).run();
             electionThread.schedule(this::createClusterIfDue, RETRY_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
@@ -312,7 +312,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         return raftLog;
     }
 
-    NodeSurvey healthMonitor() {
+    ClusterHealthMonitor healthMonitor() {
         return healthMonitor;
     }
 

@@ -6,9 +6,9 @@ import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.raft.MemberChangeHandle;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.raft.UnfinishedMemberChangeException;
-import io.claviger.server.cluster.survey.Card;
-import io.claviger.server.cluster.survey.Census;
-import io.claviger.server.cluster.survey.NodeSurvey;
+import io.claviger.server.cluster.survey.NodeHello;
+import io.claviger.server.cluster.survey.ClusterHealth;
+import io.claviger.server.cluster.survey.ClusterHealthMonitor;
 import io.claviger.wire.ProtocolTexts;
 import io.claviger.wire.Request.ManageNodes;
 import io.claviger.wire.Response;
@@ -41,7 +41,7 @@ final class MemberAdminHandler {
     private final ClusterBootstrapper bootstrapper;
     private final RaftLog raftLog;
     private final AtomicReference<@Nullable RunningChange> running = new AtomicReference<>();
-    private final NodeSurvey healthMonitor;
+    private final ClusterHealthMonitor healthMonitor;
     private final Supplier<CompletionStage<?>> appendNoOp;
 
     /** The effect that a change has had. */
@@ -78,7 +78,7 @@ final class MemberAdminHandler {
             ClusterConfig config,
             ClusterBootstrapper bootstrapper,
             RaftLog raftLog,
-            NodeSurvey healthMonitor,
+            ClusterHealthMonitor healthMonitor,
             Supplier<CompletionStage<?>> appendNoOp) {
         this.config = config;
         this.bootstrapper = bootstrapper;
@@ -185,7 +185,7 @@ final class MemberAdminHandler {
         if (next.peer().equals(raftLog.leader())) {
             return;
         }
-        Census health = healthMonitor.fresh();
+        ClusterHealth health = healthMonitor.fresh();
         for (Response.Node row : health.rows()) {
             if (row.name().equals(node) && !row.healthy()) {
                 throw new IOException("node '" + node + "' cannot lead, because it is not healthy: " + row.state());
@@ -260,7 +260,7 @@ final class MemberAdminHandler {
     }
 
     private Member nodeAt(String node, ServerAddress address) throws IOException {
-        Card hello = bootstrapper.queryHello(address);
+        NodeHello hello = bootstrapper.queryHello(address);
         if (!hello.node().equals(node)) {
             throw new IOException("the node at " + address + " is '" + hello.node() + "'");
         }

@@ -115,8 +115,8 @@ class NodeSurveyE2eTest {
     }
 
     private static String awaitMessage(Node node, String part) throws InterruptedException {
-        String message = node.server.healthMonitor().nextStep();
-        for (; !message.contains(part); message = node.server.healthMonitor().nextStep()) {
+        String message = node.server.healthMonitor().noLeaderAdvice();
+        for (; !message.contains(part); message = node.server.healthMonitor().noLeaderAdvice()) {
             Thread.sleep(100);
         }
         return message;

@@ -9,20 +9,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The answer of a node to a {@link NodeSurvey}.
+ * The status that a node reports to a {@link ClusterHealthMonitor}.
  *
  * @param leader the id of the leader that the node knows; empty if there is none
  * @param details empty for a node of 0.1.0
  */
-record NodeReport(Card card, String leader, NodeVitals vitals, Optional<Details> details) {
+record NodeReport(NodeHello hello, String leader, NodeVitals vitals, Optional<StatusDetails> details) {
     static final PeerQuery<PeerQuery.NoArgument, NodeReport> QUERY =
             PeerQuery.of("report with fields", new TextCodec<>(NodeReport::encode, NodeReport::decode));
 
     /** Nodes of 0.1.0 know only this query, and accept no further field. */
-    static final PeerQuery<PeerQuery.NoArgument, NodeReport> FIRST_QUERY =
-            PeerQuery.of("report", new TextCodec<>(NodeReport::encodeFirstForm, NodeReport::decodeFirstForm));
+    static final PeerQuery<PeerQuery.NoArgument, NodeReport> LEGACY_QUERY =
+            PeerQuery.of("report", new TextCodec<>(NodeReport::encodeLegacy, NodeReport::decodeLegacy));
 
-    private static final String FIRST_VERSION = "0.1.0";
+    private static final String LEGACY_VERSION = "0.1.0";
     private static final int FORMAT = 1;
     private static final int PARTS = 5;
 
@@ -31,19 +31,20 @@ record NodeReport(Card card, String leader, NodeVitals vitals, Optional<Details>
      *
      * @param members the ids of the members that it knows, in their order
      * @param stored the index of the last entry on its disk
-     * @param obstacle why it serves no client despite a leader, as words that follow its name; empty if it serves them
+     * @param notServingReason why it serves no client despite a leader, as a phrase to put after its name; empty if it
+     *     serves them
      */
-    record Details(List<String> members, long stored, boolean diskHangs, boolean snapshotDamaged, String obstacle) {
+    record StatusDetails(List<String> members, long stored, boolean diskHangs, boolean snapshotDamaged, String notServingReason) {
         private void addTo(UrlEncodedFields fields) {
             members.forEach(peer -> fields.add("member", peer));
             fields.add("stored", stored)
                     .add("hangs", diskHangs)
                     .add("damaged", snapshotDamaged)
-                    .add("obstacle", obstacle);
+                    .add("obstacle", notServingReason);
         }
 
-        private static Details of(UrlEncodedFields fields) {
-            return new Details(
+        private static StatusDetails of(UrlEncodedFields fields) {
+            return new StatusDetails(
                     fields.all("member"),
                     fields.number("stored"),
                     Boolean.parseBoolean(fields.text("hangs")),
@@ -54,22 +55,22 @@ record NodeReport(Card card, String leader, NodeVitals vitals, Optional<Details>
 
     String encode() {
         UrlEncodedFields fields = UrlEncodedFields.ofFormat(FORMAT)
-                .add("report", encodeFirstForm())
+                .add("report", encodeLegacy())
                 .add("version", vitals.version())
                 .add("commit", vitals.commit());
         details.ifPresent(known -> known.addTo(fields));
         return fields.encoded();
     }
 
-    String encodeFirstForm() {
+    String encodeLegacy() {
         return vitals.uptimeNanos() + "\n" + vitals.diskNanos() + "\n" + vitals.diskFull() + "\n" + leader + "\n"
-                + card.encode();
+                + hello.encode();
     }
 
     /**
-     * Reads the form of {@link #encode}.
+     * Reads the output of {@link #encode}.
      *
-     * @throws IllegalArgumentException if the text has another form
+     * @throws IllegalArgumentException if the text is malformed
      */
     static NodeReport decode(String text) {
         UrlEncodedFields fields = UrlEncodedFields.read(text.getBytes(StandardCharsets.UTF_8), FORMAT);
@@ -77,30 +78,30 @@ record NodeReport(Card card, String leader, NodeVitals vitals, Optional<Details>
                 fields.text("report"),
                 fields.text("version"),
                 fields.text("commit"),
-                fields.optional("stored").map(present -> Details.of(fields)));
+                fields.optional("stored").map(present -> StatusDetails.of(fields)));
     }
 
-    /** Reads the answer of a node that knows only {@link #FIRST_QUERY}, like {@link #decode(String)}. */
-    static NodeReport decodeFirstForm(String text) {
-        return decode(text, FIRST_VERSION, "", Optional.empty());
+    /** Reads the response of a node that knows only {@link #LEGACY_QUERY}, like {@link #decode(String)}. */
+    static NodeReport decodeLegacy(String text) {
+        return decode(text, LEGACY_VERSION, "", Optional.empty());
     }
 
-    private static NodeReport decode(String text, String version, String commit, Optional<Details> details) {
+    private static NodeReport decode(String text, String version, String commit, Optional<StatusDetails> details) {
         String[] parts = text.split("\n", PARTS);
         if (parts.length != PARTS) {
             throw new IllegalArgumentException("a node of another version answers");
         }
         NodeVitals vitals = new NodeVitals(
                 Long.parseLong(parts[0]), Long.parseLong(parts[1]), Boolean.parseBoolean(parts[2]), version, commit);
-        return new NodeReport(Card.decode(parts[4]), parts[3], vitals, details);
+        return new NodeReport(NodeHello.decode(parts[4]), parts[3], vitals, details);
     }
 
     boolean leads() {
-        return leader.equals(card.peer());
+        return leader.equals(hello.peer());
     }
 
-    /** Returns what a node without a leader should know about this one. */
-    NodeState standing(String peer) {
+    /** Returns the state of this node as another one should see it: whether it has a leader, and lists that node. */
+    NodeState stateAsSeenBy(String peer) {
         if (leader.isEmpty() || details.filter(known -> known.members.isEmpty()).isPresent()) {
             return NodeState.WITHOUT_LEADER;
         }

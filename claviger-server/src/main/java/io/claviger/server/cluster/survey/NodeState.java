@@ -4,7 +4,7 @@ import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import java.util.Optional;
 
-/** The state of a node, as another one finds it. Nodes send each other the names of the constants. */
+/** The state of a node, as another one observes it. Nodes send each other the names of the constants. */
 enum NodeState {
     SILENT("does not answer"),
     EMPTY("has lost its data"),
@@ -14,7 +14,7 @@ enum NodeState {
     WITH_LEADER("has a leader"),
     WITHOUT_THIS_NODE("has a leader, and does not list this node");
 
-    /** Asks a node whether it has a leader, and lists the member with an id. Only nodes of 0.1.0 need this query. */
+    /** Queries whether a node has a leader, and lists the member with an id. Only nodes of 0.1.0 need this query. */
     static final PeerQuery<String, NodeState> QUERY = new PeerQuery<>(
             "standing ", PeerQuery.DEFAULT_TIMEOUT_SECONDS, TextCodec.TEXT, new TextCodec<>(NodeState::name, NodeState::valueOf));
 
@@ -27,21 +27,21 @@ enum NodeState {
     /**
      * Returns the state of a node that is outside this node's cluster; empty for other nodes.
      *
-     * @param own the card of this node. While it has no cluster, any cluster counts as its own
+     * @param own the hello of this node. While it has no cluster, any cluster counts as its own
      */
-    static Optional<NodeState> ofOutsider(Card card, Card own) {
-        if (!card.isInGroup()) {
-            return Optional.of(card.hasData() ? HAS_OWN_DATA : EMPTY);
+    static Optional<NodeState> ofOutsider(NodeHello hello, NodeHello own) {
+        if (!hello.isInGroup()) {
+            return Optional.of(hello.hasData() ? HAS_OWN_DATA : EMPTY);
         }
-        return own.isInGroup() && !card.group().equals(own.group()) ? Optional.of(IN_OTHER_CLUSTER) : Optional.empty();
+        return own.isInGroup() && !hello.group().equals(own.group()) ? Optional.of(IN_OTHER_CLUSTER) : Optional.empty();
     }
 
-    /** Returns the words for the log. */
+    /** Returns the text for the log. */
     String text() {
         return text;
     }
 
-    /** Returns whether the node counts for the majority. */
+    /** Returns whether the node counts for the quorum. */
     boolean isMember() {
         return this == WITHOUT_LEADER || hasLeader();
     }

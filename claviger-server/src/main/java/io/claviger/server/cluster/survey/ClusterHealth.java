@@ -13,43 +13,43 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The state of all nodes at one moment, as this node sees it. It decides which nodes are healthy, and whether they are a
- * majority. A node is healthy if it confirms changes and serves clients (L11). Immutable.
+ * The health of all nodes at one moment, as this node sees it. It decides which nodes are healthy, and whether they are
+ * a quorum. A node is healthy if it confirms changes and serves clients (L11). Immutable.
  */
-public final class Census {
+public final class ClusterHealth {
     /**
-     * The standard for a healthy node.
+     * The criteria for a healthy node.
      *
-     * @param newest the index of the last entry
-     * @param due the index of the last entry that a node must have
-     * @param silenceMillis how long a node may leave the leader without an answer
+     * @param newestIndex the index of the last entry
+     * @param requiredIndex the index of the last entry that a node must have
+     * @param silenceMillis how long a node may leave the leader without a response
      */
-    record Standard(long newest, long due, long silenceMillis) {}
+    record HealthCriteria(long newestIndex, long requiredIndex, long silenceMillis) {}
 
-    private final Seen self;
+    private final ObservedNode self;
     private final NodeReport own;
-    private final List<Seen> nodes;
-    private final List<Seen> former;
-    private final Standard standard;
+    private final List<ObservedNode> nodes;
+    private final List<ObservedNode> former;
+    private final HealthCriteria criteria;
     private final Set<String> differing;
 
     /**
-     * Creates a census.
+     * Creates a view of the cluster's health.
      *
      * @param nodes the members, or the nodes of {@code --cluster} while this node is not a member
      * @param former the members before an unfinished change; empty if there is none
      * @param differing the names of the nodes whose state differs
      */
-    Census(Seen self, List<Seen> nodes, List<Seen> former, Standard standard, Set<String> differing) {
+    ClusterHealth(ObservedNode self, List<ObservedNode> nodes, List<ObservedNode> former, HealthCriteria criteria, Set<String> differing) {
         this.self = self;
         this.own = self.report().orElseThrow();
         this.nodes = nodes;
         this.former = former;
-        this.standard = standard;
+        this.criteria = criteria;
         this.differing = differing;
     }
 
-    Seen self() {
+    ObservedNode self() {
         return self;
     }
 
@@ -57,69 +57,69 @@ public final class Census {
         return own;
     }
 
-    List<Seen> nodes() {
+    List<ObservedNode> nodes() {
         return nodes;
     }
 
-    List<Seen> former() {
+    List<ObservedNode> former() {
         return former;
     }
 
-    static int majorityOf(int members) {
+    static int quorumOf(int members) {
         return members / 2 + 1;
     }
 
     // ------------------------------------------------------------------------------------------ one node
 
-    NodeState state(Seen node) {
-        Card card = node.report().map(NodeReport::card).orElse(null);
-        if (card == null) {
+    NodeState state(ObservedNode node) {
+        NodeHello hello = node.report().map(NodeReport::hello).orElse(null);
+        if (hello == null) {
             return NodeState.SILENT;
         }
-        NodeState standing = node.reply().standing();
+        NodeState reportedState = node.response().reportedState();
         // If the node does not list this one either, then the ids that this one knows are out of date.
         boolean isReplaced = !node.peer().isEmpty()
-                && !node.peer().equals(card.peer())
+                && !node.peer().equals(hello.peer())
                 && (own.leads()
-                        || standing != NodeState.WITHOUT_THIS_NODE
+                        || reportedState != NodeState.WITHOUT_THIS_NODE
                         || node.name().equals(self.name()));
-        return NodeState.ofOutsider(card, own.card()).orElse(isReplaced ? NodeState.EMPTY : standing);
+        return NodeState.ofOutsider(hello, own.hello()).orElse(isReplaced ? NodeState.EMPTY : reportedState);
     }
 
-    boolean leads(Seen node) {
+    boolean leads(ObservedNode node) {
         return state(node).hasLeader()
                 && node.report().filter(NodeReport::leads).isPresent();
     }
 
-    private boolean answersLeader(Seen node) {
-        return node.link()
-                .map(link -> link.silentMillis() < standard.silenceMillis)
+    private boolean respondsToLeader(ObservedNode node) {
+        return node.replication()
+                .map(replication -> replication.silentMillis() < criteria.silenceMillis)
                 .orElse(true);
     }
 
-    private long lag(Seen node) {
+    private long lag(ObservedNode node) {
         return node.stored()
-                .map(stored -> Math.max(0, standard.newest - stored))
+                .map(stored -> Math.max(0, criteria.newestIndex - stored))
                 .orElse(Response.Node.UNKNOWN_LAG);
     }
 
     /** Returns why a member confirms no changes. */
-    private Optional<String> stall(Seen node) {
-        if (!answersLeader(node)) {
+    private Optional<String> stallReason(ObservedNode node) {
+        if (!respondsToLeader(node)) {
             return Optional.of("does not answer the leader");
         }
-        if (node.details().filter(NodeReport.Details::snapshotDamaged).isPresent()) {
+        if (node.details().filter(NodeReport.StatusDetails::snapshotDamaged).isPresent()) {
             return Optional.of("snapshot damaged");
         }
         if (node.diskHangs()) {
             return Optional.of(node.isDiskFull() ? ProtocolTexts.DISK_FULL : ProtocolTexts.DISK_HANGS);
         }
         return node.stored()
-                .filter(stored -> stored < standard.due && !own.leader().isEmpty())
+                .filter(stored -> stored < criteria.requiredIndex && !own.leader().isEmpty())
                 .map(stored -> "lags by " + lag(node) + (lag(node) == 1 ? " entry" : " entries"));
     }
 
-    private Optional<String> fault(Seen node) {
+    private Optional<String> fault(ObservedNode node) {
         if (node.isDiskFull()) {
             return Optional.of(ProtocolTexts.DISK_FULL);
         }
@@ -128,24 +128,24 @@ public final class Census {
                     ? Optional.of(ProtocolTexts.DISK_HANGS)
                     : Optional.empty();
         }
-        return stall(node).or(node::obstacle);
+        return stallReason(node).or(node::notServingReason);
     }
 
-    boolean isHealthy(Seen node) {
-        return state(node).hasLeader() && fault(node).isEmpty() && !isFounding();
+    boolean isHealthy(ObservedNode node) {
+        return state(node).hasLeader() && fault(node).isEmpty() && !isBootstrapping();
     }
 
     /** Returns the state of a node in words. It is just {@code leads} or {@code follows} only if the node is healthy. */
-    String text(Seen node) {
+    String text(ObservedNode node) {
         NodeState state = state(node);
-        if (isFounding() && state != NodeState.SILENT && state != NodeState.IN_OTHER_CLUSTER) {
+        if (isBootstrapping() && state != NodeState.SILENT && state != NodeState.IN_OTHER_CLUSTER) {
             String waits = "waits for the first start";
             return node.isDiskFull() ? ProtocolTexts.withFault(waits, ProtocolTexts.DISK_FULL) : waits;
         }
-        if (node.link().isPresent() && answersLeader(node) && node.reply().isStillLinked()) {
+        if (node.replication().isPresent() && respondsToLeader(node) && node.response().isStillReplicating()) {
             return ProtocolTexts.withFault(
                     ProtocolTexts.memberState(false),
-                    "new connections fail: " + node.reply().silence());
+                    "new connections fail: " + node.response().failure());
         }
         String text = switch (state) {
             case SILENT ->
@@ -154,7 +154,7 @@ public final class Census {
                                 .map(other -> ", node " + other + " has its address")
                                 .orElse("");
             case IN_OTHER_CLUSTER -> state.text();
-            case EMPTY -> "has no data. " + stepForEmpty(node);
+            case EMPTY -> "has no data. " + adviceForEmptyNode(node);
             case HAS_OWN_DATA -> state.text() + ". Read its log";
             case WITHOUT_LEADER -> "has no leader";
             case WITH_LEADER, WITHOUT_THIS_NODE -> ProtocolTexts.memberState(leads(node));
@@ -162,72 +162,77 @@ public final class Census {
         return fault(node).map(fault -> ProtocolTexts.withFault(text, fault)).orElse(text);
     }
 
-    private String stepForEmpty(Seen node) {
+    private String adviceForEmptyNode(ObservedNode node) {
         if (nodes.stream().noneMatch(this::leads)) {
             return "Without a leader, see recovery.md in the manual";
         }
-        return isFurther(node)
+        return isAdditionalNode(node)
                 ? "Add it: claviger cluster add " + node.name() + "=" + node.address()
                 : "Add it again: claviger cluster replace " + node.name();
     }
 
-    /** Returns whether no member is known to have the name of a node. Nodes of 0.1.0 do not tell. */
-    boolean isFurther(Seen node) {
+    /** Returns whether no member is known to have the name of a node. Nodes of 0.1.0 do not report their members. */
+    boolean isAdditionalNode(ObservedNode node) {
         return members()
                 .flatMap(member -> member.details().stream())
-                .max(Comparator.comparingLong(NodeReport.Details::stored))
-                .filter(newest -> newest.members().size() > 1)
-                .filter(newest -> newest.members().stream().map(Member::nodeOf).noneMatch(node.name()::equals))
+                .max(Comparator.comparingLong(NodeReport.StatusDetails::stored))
+                .filter(newestIndex -> newestIndex.members().size() > 1)
+                .filter(newestIndex -> newestIndex.members().stream().map(Member::nodeOf).noneMatch(node.name()::equals))
                 .isPresent();
     }
 
     // ------------------------------------------------------------------------------------------ all nodes
 
-    /** Returns the nodes that answer, and have the data of the cluster. */
-    Stream<Seen> members() {
+    /** Returns the nodes that respond, and have the data of the cluster. */
+    Stream<ObservedNode> members() {
         return nodes.stream().filter(node -> state(node).isMember());
     }
 
-    /** Returns whether the first start is under way. It lasts until the founder has added the other nodes. */
-    boolean isFounding() {
+    /**
+     * Returns whether the cluster is being bootstrapped. That lasts until the bootstrapping node has added the other
+     * nodes.
+     */
+    boolean isBootstrapping() {
         boolean isComplete = members()
                 .anyMatch(node ->
                         node.details().map(known -> known.members().size() > 1).orElse(true));
         // A member also knows no members while it loads its snapshot.
         return !isComplete
-                && (members().anyMatch(Census::isSoleMember)
-                        || (!own.card().isInGroup() && members().findAny().isEmpty()));
+                && (members().anyMatch(ClusterHealth::isSoleMember)
+                        || (!own.hello().isInGroup() && members().findAny().isEmpty()));
     }
 
-    private static boolean isSoleMember(Seen node) {
+    private static boolean isSoleMember(ObservedNode node) {
         List<String> itself =
-                node.report().map(report -> report.card().peer()).stream().toList();
+                node.report().map(report -> report.hello().peer()).stream().toList();
         return node.details().filter(known -> known.members().equals(itself)).isPresent();
     }
 
-    /** Returns how many healthy nodes may stop. It is negative if they are no majority. */
+    /** Returns how many healthy nodes may stop. It is negative if they are not a quorum. */
     public int spare() {
         return former.isEmpty() ? spareOf(nodes) : Math.min(spareOf(nodes), spareOf(former));
     }
 
-    private int spareOf(List<Seen> members) {
-        return (int) members.stream().filter(this::isHealthy).count() - majorityOf(members.size());
+    private int spareOf(List<ObservedNode> members) {
+        return (int) members.stream().filter(this::isHealthy).count() - quorumOf(members.size());
     }
 
-    /** Returns the node that should lead if this one is removed; empty if the healthy nodes would be no majority then. */
+    /**
+     * Returns the node that should lead if this one is removed; empty if the healthy nodes would not be a quorum then.
+     */
     public Optional<String> successor() {
-        List<Seen> others =
+        List<ObservedNode> others =
                 nodes.stream().filter(node -> !node.name().equals(self.name())).toList();
         return others.stream()
                 .filter(node -> isHealthy(node) && spareOf(others) >= 0)
-                .min(Comparator.comparing((Seen node) -> differing.contains(node.name()))
+                .min(Comparator.comparing((ObservedNode node) -> differing.contains(node.name()))
                         // A leader of 0.1.0 checks no change of members.
                         .thenComparing(node -> node.details().isEmpty())
                         .thenComparingLong(this::lag))
-                .map(Seen::name);
+                .map(ObservedNode::name);
     }
 
-    /** Returns whether each node has stored an entry and serves clients, or has a fault that waiting does not mend. */
+    /** Returns whether each node has stored an entry and serves clients, or has a fault that waiting does not fix. */
     boolean isSettled(long index) {
         return members()
                 .filter(node -> !node.diskHangs() && !node.isDiskFull())
@@ -241,7 +246,7 @@ public final class Census {
         return nodes.stream().map(this::row).toList();
     }
 
-    private Response.Node row(Seen node) {
+    private Response.Node row(ObservedNode node) {
         Optional<NodeVitals> vitals = node.report().map(NodeReport::vitals);
         // A node without the member's data has neither its entries nor its state. Its text ends with a command.
         boolean hasData = state(node).isMember() || state(node) == NodeState.SILENT;
@@ -265,8 +270,8 @@ public final class Census {
                 .map(node -> new ClusterControl.NodeStatus(
                         row(node),
                         node.peer().equals(own.leader()) && !node.peer().isEmpty(),
-                        answersLeader(node),
-                        node.link().map(RaftLogGauges.ReplicationStatus::silentMillis).orElse(0L),
+                        respondsToLeader(node),
+                        node.replication().map(RaftLogGauges.ReplicationStatus::silentMillis).orElse(0L),
                         node.stored().orElse(0L),
                         node.report().map(NodeReport::vitals)))
                 .toList();
@@ -274,23 +279,23 @@ public final class Census {
 
     /** Returns why this node serves no client, as one line without an address. */
     public String outage() {
-        return new OutageText(this).line();
+        return new OutageMessageFormatter(this).line();
     }
 
     /**
      * Returns why this node is not ready, as one line without an address. A full disk is no reason while the node keeps
-     * pace, because holders must still reach it to renew and release.
+     * up with the log, because holders must still reach it to renew and release.
      */
     public Optional<String> unready() {
         String name = "node " + self.name();
-        if (state(self) != NodeState.WITH_LEADER || isFounding()) {
+        if (state(self) != NodeState.WITH_LEADER || isBootstrapping()) {
             return Optional.of(outage());
         }
-        if (own.leads() && nodes.stream().filter(node -> stall(node).isEmpty()).count() < majorityOf(nodes.size())) {
-            String cause = nodes.stream().anyMatch(Seen::waitsForSpace) ? ": disk full" : "";
+        if (own.leads() && nodes.stream().filter(node -> stallReason(node).isEmpty()).count() < quorumOf(nodes.size())) {
+            String cause = nodes.stream().anyMatch(ObservedNode::waitsForSpace) ? ": disk full" : "";
             return Optional.of(
                     name + " leads but no majority confirms changes" + cause + ". See claviger cluster status");
         }
-        return stall(self).or(self::obstacle).map(fault -> name + " is not ready: " + fault);
+        return stallReason(self).or(self::notServingReason).map(fault -> name + " is not ready: " + fault);
     }
 }

@@ -3,13 +3,13 @@ package io.claviger.server.cluster.survey;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
-import io.claviger.server.cluster.survey.NextStep.Other;
+import io.claviger.server.cluster.survey.NoLeaderAdvice.OtherNode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class NextStepTest {
+class NoLeaderAdviceTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             SILENT            | SILENT            | Start the missing nodes. If they have moved
@@ -22,7 +22,7 @@ class NextStepTest {
             WITHOUT_THIS_NODE | SILENT            | This node was removed
             """)
     void aMemberWithoutALeaderNamesTheNextStep(NodeState b, NodeState c, String expected) {
-        String message = NextStep.ofMember("a", new ServerAddress("lock1", 7660), others(b, c), List.of());
+        String message = NoLeaderAdvice.ofMember("a", new ServerAddress("lock1", 7660), others(b, c), List.of());
         assertThat(message).contains(expected);
         assertThat(message.contains("removed")).isEqualTo(b == NodeState.WITHOUT_THIS_NODE);
     }
@@ -39,22 +39,22 @@ class NextStepTest {
             true  | WITHOUT_THIS_NODE | WITHOUT_THIS_NODE | stop node b and node c
             """)
     void aNewNodeAdvisesReplaceOnlyIfThatCanWork(boolean hasData, NodeState b, NodeState c, String expected) {
-        String message = NextStep.ofNewNode("a", new ServerAddress("lock1", 7660), hasData, false, others(b, c));
+        String message = NoLeaderAdvice.ofNewNode("a", new ServerAddress("lock1", 7660), hasData, false, others(b, c));
         assertThat(message).contains(expected);
         assertThat(message.contains("cluster replace")).isEqualTo(expected.contains("cluster replace"));
     }
 
     @Test
     void anUnfinishedChangeIsNamedIfItsFormerMembersAreNoMajority() {
-        assertThat(NextStep.ofUnfinishedChange(others(NodeState.SILENT, NodeState.SILENT), true)
+        assertThat(NoLeaderAdvice.ofUnfinishedChange(others(NodeState.SILENT, NodeState.SILENT), true)
                         .orElseThrow())
                 .contains("is unfinished", "2 of the 3 former members", "node b does not answer");
-        assertThat(NextStep.ofUnfinishedChange(others(NodeState.WITHOUT_LEADER, NodeState.SILENT), true))
+        assertThat(NoLeaderAdvice.ofUnfinishedChange(others(NodeState.WITHOUT_LEADER, NodeState.SILENT), true))
                 .isEmpty();
-        assertThat(NextStep.ofUnfinishedChange(List.of(), false)).isEmpty();
+        assertThat(NoLeaderAdvice.ofUnfinishedChange(List.of(), false)).isEmpty();
     }
 
-    private static List<Other> others(NodeState b, NodeState c) {
-        return List.of(new Other("b", b), new Other("c", c));
+    private static List<OtherNode> others(NodeState b, NodeState c) {
+        return List.of(new OtherNode("b", b), new OtherNode("c", c));
     }
 }

@@ -7,15 +7,15 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Words the log message of a node without a leader, with the administrator's next step. */
-final class NextStep {
+/** Builds the log message of a node without a leader, with the administrator's next step. */
+final class NoLeaderAdvice {
     /**
      * Another node.
      *
      * @param text the state with the name of the node, for the log
      */
-    record Other(String node, NodeState state, String text) {
-        Other(String node, NodeState state) {
+    record OtherNode(String node, NodeState state, String text) {
+        OtherNode(String node, NodeState state) {
             this(node, state, "node " + node + " " + state.text());
         }
     }
@@ -23,71 +23,74 @@ final class NextStep {
     private static final String RESTORE = "stop all nodes, run claviger backup on a node with data, and start a new"
             + " cluster with claviger restore (see recovery.md in the manual)";
 
-    private NextStep() {}
+    private NoLeaderAdvice() {}
 
-    /** Returns the message for a census. {@code reports} also has the nodes that only {@code --cluster} names. */
-    static String of(Census census, List<NodeReport> reports) {
-        Seen self = census.self();
-        Card card = census.own().card();
-        List<Other> others = others(census, census.nodes());
-        if (census.isFounding() && !card.hasData()) {
+    /**
+     * Returns the message for the given health of the cluster. {@code reports} also has the nodes that only {@code
+     * --cluster} names.
+     */
+    static String of(ClusterHealth health, List<NodeReport> reports) {
+        ObservedNode self = health.self();
+        NodeHello hello = health.own().hello();
+        List<OtherNode> others = others(health, health.nodes());
+        if (health.isBootstrapping() && !hello.hasData()) {
             return "The first start is under way, and this node waits to be added. If this lasts, read the logs of the other nodes";
         }
-        if (!card.isInGroup()) {
-            return ofNewNode(self.name(), self.address(), card.hasData(), census.isFurther(self), others);
+        if (!hello.isInGroup()) {
+            return ofNewNode(self.name(), self.address(), hello.hasData(), health.isAdditionalNode(self), others);
         }
         boolean wasMember =
-                census.former().stream().anyMatch(node -> node.peer().equals(card.peer()));
-        List<Seen> hanging = census.members().filter(Seen::diskHangs).toList();
-        return ofMissedChange(census.own(), reports)
-                .or(() -> ofUnfinishedChange(others(census, census.former()), wasMember))
+                health.former().stream().anyMatch(node -> node.peer().equals(hello.peer()));
+        List<ObservedNode> hanging = health.members().filter(ObservedNode::diskHangs).toList();
+        return ofMissedChange(health.own(), reports)
+                .or(() -> ofUnfinishedChange(others(health, health.former()), wasMember))
                 .filter(cause -> count(others, NodeState::hasLeader) == 0)
                 .orElseGet(() -> ofMember(self.name(), self.address(), others, hanging));
     }
 
-    private static List<Other> others(Census census, List<Seen> nodes) {
-        Seen self = census.self();
+    private static List<OtherNode> others(ClusterHealth health, List<ObservedNode> nodes) {
+        ObservedNode self = health.self();
         return nodes.stream()
                 .filter(node -> node.peer().isEmpty()
                         ? !node.name().equals(self.name())
                         : !node.peer().equals(self.peer()))
-                .map(node -> other(census, node))
+                .map(node -> other(health, node))
                 .toList();
     }
 
-    private static Other other(Census census, Seen node) {
+    private static OtherNode other(ClusterHealth health, ObservedNode node) {
         if (node.report().isPresent()) {
-            return new Other(node.name(), census.state(node));
+            return new OtherNode(node.name(), health.state(node));
         }
         String silence = node.occupant().isPresent()
-                ? census.text(node)
-                : "at " + node.reply().silence();
-        return new Other(node.name(), NodeState.SILENT, "node " + node.name() + " " + silence);
+                ? health.text(node)
+                : "at " + node.response().failure();
+        return new OtherNode(node.name(), NodeState.SILENT, "node " + node.name() + " " + silence);
     }
 
     /** Explains why a member finds no leader. {@code hanging} has the members whose disks hang, which may include this one. */
-    static String ofMember(String node, ServerAddress address, List<Other> others, List<Seen> hanging) {
-        String states = others.stream().map(Other::text).collect(Collectors.joining("; "));
+    static String ofMember(String node, ServerAddress address, List<OtherNode> others, List<ObservedNode> hanging) {
+        String states = others.stream().map(OtherNode::text).collect(Collectors.joining("; "));
         String disks = hanging.stream()
                 .map(each -> "The disk of " + (each.name().equals(node) ? "this node" : "node " + each.name())
                         + (each.isDiskFull() ? " is full. " : " hangs. "))
                 .collect(Collectors.joining());
         return "This node finds no leader: " + states + ". " + disks
-                + stepOfMember(node, address, others, !hanging.isEmpty());
+                + adviceForMember(node, address, others, !hanging.isEmpty());
     }
 
-    private static String stepOfMember(String node, ServerAddress address, List<Other> others, boolean diskHangs) {
+    private static String adviceForMember(String node, ServerAddress address, List<OtherNode> others, boolean diskHangs) {
         long members = count(others, NodeState::isMember);
         if (count(others, NodeState.WITHOUT_THIS_NODE::equals) > 0) {
             return "This node was removed or replaced, or adding it has not finished. Stop it, and delete its data"
                     + " directory. To add it instead, run: claviger cluster add " + node + "=" + address;
         }
-        if (count(others, NodeState::hasLeader) > 0 || isMajority(1 + members, others)) {
+        if (count(others, NodeState::hasLeader) > 0 || isQuorum(1 + members, others)) {
             return diskHangs
                     ? "A node votes only when its disk has stored the vote. Repair the disk or free some space, and start any missing nodes"
                     : "Check that the other nodes can reach this one at " + address;
         }
-        if (isMajority(1 + members + count(others, NodeState.SILENT::equals), others)) {
+        if (isQuorum(1 + members + count(others, NodeState.SILENT::equals), others)) {
             return "Start the missing nodes. If they have moved, restart them with all new addresses in --cluster."
                     + " If they run an older version, upgrade them. If their data is lost, " + RESTORE;
         }
@@ -102,11 +105,11 @@ final class NextStep {
         return "Only a minority has the data of the cluster. If the other data directories are lost, " + RESTORE;
     }
 
-    /** Looks for a node with a longer log and other members. */
+    /** Searches for a node with a longer log and other members. */
     private static Optional<String> ofMissedChange(NodeReport own, List<NodeReport> reports) {
-        NodeReport.Details known = own.details().orElseThrow();
+        NodeReport.StatusDetails known = own.details().orElseThrow();
         return reports.stream()
-                .filter(other -> other.card().group().equals(own.card().group()))
+                .filter(other -> other.hello().group().equals(own.hello().group()))
                 .flatMap(other -> other
                         .details()
                         .filter(later -> later.stored() > known.stored()
@@ -115,7 +118,7 @@ final class NextStep {
                         .map(later -> "This node finds no leader, and has missed a change of the members. They are now "
                                 + later.members().stream().map(Member::nodeOf).collect(Collectors.joining(", "))
                                 + ". Start a majority of these nodes, and read the log of node "
-                                + other.card().node())
+                                + other.hello().node())
                         .stream())
                 .findFirst();
     }
@@ -126,13 +129,13 @@ final class NextStep {
      * @param former the other members before the change; empty if no change is under way
      * @param wasMember whether this node was a member before the change
      */
-    static Optional<String> ofUnfinishedChange(List<Other> former, boolean wasMember) {
+    static Optional<String> ofUnfinishedChange(List<OtherNode> former, boolean wasMember) {
         int self = wasMember ? 1 : 0;
-        int needed = Census.majorityOf(former.size() + self);
+        int needed = ClusterHealth.quorumOf(former.size() + self);
         if (former.isEmpty() || count(former, NodeState::isMember) + self >= needed) {
             return Optional.empty();
         }
-        String states = former.stream().map(Other::text).collect(Collectors.joining("; "));
+        String states = former.stream().map(OtherNode::text).collect(Collectors.joining("; "));
         return Optional.of(
                 "This node finds no leader: a change of the members is unfinished, so an election also needs "
                         + needed + " of the " + (former.size() + self) + " former members: " + states
@@ -144,21 +147,21 @@ final class NextStep {
      * Explains why a node without a cluster waits, when another node has one.
      *
      * @param hasData whether this node has the data of a single server, or of a restore
-     * @param isFurther whether it is known that no member has its name
+     * @param isAdditionalNode whether it is known that no member has its name
      */
     static String ofNewNode(
-            String node, ServerAddress address, boolean hasData, boolean isFurther, List<Other> others) {
+            String node, ServerAddress address, boolean hasData, boolean isAdditionalNode, List<OtherNode> others) {
         String members = others.stream()
                 .filter(other -> other.state.isMember())
                 .map(other -> "node " + other.node)
                 .collect(Collectors.joining(" and "));
         boolean clusterWorks =
-                count(others, NodeState::hasLeader) > 0 || isMajority(count(others, NodeState::isMember), others);
+                count(others, NodeState::hasLeader) > 0 || isQuorum(count(others, NodeState::isMember), others);
         if (hasData && clusterWorks) {
             return "This node has data of its own, and a cluster exists. To start a new cluster with this data, stop "
                     + members + ", and start them with empty data directories. To join, empty this node's instead";
         }
-        if (clusterWorks && isFurther) {
+        if (clusterWorks && isAdditionalNode) {
             return "This node is new, and the cluster exists. To add it, run: claviger cluster add " + node + "="
                     + address;
         }
@@ -168,7 +171,7 @@ final class NextStep {
         }
         if (count(others, NodeState.SILENT::equals) > 0) {
             return "This node is new, and the cluster has no leader: "
-                    + others.stream().map(Other::text).collect(Collectors.joining("; ")) + ". Start the missing nodes";
+                    + others.stream().map(OtherNode::text).collect(Collectors.joining("; ")) + ". Start the missing nodes";
         }
         if (hasData || count(others, NodeState.HAS_OWN_DATA::equals) > 0) {
             return "The cluster cannot be bootstrapped yet: the former cluster is still on " + members
@@ -178,11 +181,11 @@ final class NextStep {
                 + ". If the other data directories are lost, " + RESTORE;
     }
 
-    private static long count(List<Other> others, Predicate<NodeState> condition) {
-        return others.stream().map(Other::state).filter(condition).count();
+    private static long count(List<OtherNode> others, Predicate<NodeState> condition) {
+        return others.stream().map(OtherNode::state).filter(condition).count();
     }
 
-    private static boolean isMajority(long nodes, List<Other> others) {
-        return nodes >= Census.majorityOf(1 + others.size());
+    private static boolean isQuorum(long nodes, List<OtherNode> others) {
+        return nodes >= ClusterHealth.quorumOf(1 + others.size());
     }
 }

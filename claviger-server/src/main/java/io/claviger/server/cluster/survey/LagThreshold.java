@@ -9,36 +9,36 @@ import java.util.function.LongSupplier;
  * Decides which entries a healthy node must have by now. No number of entries suits both a busy and an idle cluster, so
  * the limit is a time. Thread-safe.
  */
-final class Pace {
-    private record Sample(long nanos, long newest) {}
+final class LagThreshold {
+    private record IndexSample(long nanos, long newest) {}
 
     private final long limitNanos;
     private final LongSupplier clock;
-    private final Deque<Sample> recent = new ArrayDeque<>();
+    private final Deque<IndexSample> recent = new ArrayDeque<>();
     private long newest;
-    private long due;
+    private long requiredIndex;
     private boolean hasLeader;
 
-    Pace(Duration limit, LongSupplier clock) {
+    LagThreshold(Duration limit, LongSupplier clock) {
         this.limitNanos = limit.toNanos();
         this.clock = clock;
     }
 
-    /** Notes the index of the newest entry. Returns the index of the last one that is older than the limit. */
-    synchronized long due(long newestNow, boolean hasLeaderNow) {
+    /** Records the index of the newest entry. Returns the index of the last one that is older than the limit. */
+    synchronized long requiredIndex(long newestNow, boolean hasLeaderNow) {
         long now = clock.getAsLong();
         // The entries that a node has missed without a leader may have any age. A new leader may also drop some.
         if (!hasLeader || newestNow < newest) {
             recent.clear();
-            due = newestNow;
+            requiredIndex = newestNow;
         } else if (newestNow > newest) {
-            recent.add(new Sample(now, newestNow));
+            recent.add(new IndexSample(now, newestNow));
         }
         newest = newestNow;
         hasLeader = hasLeaderNow;
         while (!recent.isEmpty() && now - recent.element().nanos >= limitNanos) {
-            due = recent.remove().newest;
+            requiredIndex = recent.remove().newest;
         }
-        return due;
+        return requiredIndex;
     }
 }

@@ -13,58 +13,58 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class CensusTest {
+class ClusterHealthTest {
     private static final List<String> MEMBERS = List.of("a-1", "b-1", "c-1");
-    private static final Census.Standard STANDARD = new Census.Standard(100, 90, 2_000);
-    private static final NodeReport.Details WELL = knowing(MEMBERS, 100);
+    private static final ClusterHealth.HealthCriteria STANDARD = new ClusterHealth.HealthCriteria(100, 90, 2_000);
+    private static final NodeReport.StatusDetails WELL = knowing(MEMBERS, 100);
 
-    private static NodeReport.Details knowing(List<String> members, long stored) {
-        return new NodeReport.Details(members, stored, false, false, "");
+    private static NodeReport.StatusDetails knowing(List<String> members, long stored) {
+        return new NodeReport.StatusDetails(members, stored, false, false, "");
     }
 
-    private static Seen seen(String name, Seen.Reply reply) {
-        return new Seen(name, new ServerAddress(name, 1), name + "-1", reply, Optional.empty());
+    private static ObservedNode seen(String name, ObservedNode.StatusResponse reply) {
+        return new ObservedNode(name, new ServerAddress(name, 1), name + "-1", reply, Optional.empty());
     }
 
-    private static Seen seen(String name, NodeReport report) {
-        return seen(name, Seen.Reply.of(report, report.standing("a-1")));
+    private static ObservedNode seen(String name, NodeReport report) {
+        return seen(name, ObservedNode.StatusResponse.of(report, report.stateAsSeenBy("a-1")));
     }
 
-    private static Seen silent(String name) {
-        return seen(name, Seen.Reply.none(name + ":1 does not answer", false));
+    private static ObservedNode silent(String name) {
+        return seen(name, ObservedNode.StatusResponse.none(name + ":1 does not answer", false));
     }
 
-    private static Seen node(String name, String group, String leader, boolean diskFull, NodeReport.Details details) {
-        Card card = new Card(name, name + "-1", "a,b,c", group, false, "");
+    private static ObservedNode node(String name, String group, String leader, boolean diskFull, NodeReport.StatusDetails details) {
+        NodeHello card = new NodeHello(name, name + "-1", "a,b,c", group, false, "");
         NodeReport report =
                 new NodeReport(card, leader, new NodeVitals(1, 2, diskFull, "0.2.0", "abc"), Optional.of(details));
         return seen(name, NodeReport.decode(report.encode()));
     }
 
-    private static Seen node(String name, String group, String leader, boolean diskFull) {
+    private static ObservedNode node(String name, String group, String leader, boolean diskFull) {
         return node(name, group, leader, diskFull, group.isEmpty() ? knowing(List.of(), 0) : WELL);
     }
 
-    private static Seen member(String name, String leader) {
+    private static ObservedNode member(String name, String leader) {
         return member(name, leader, WELL);
     }
 
-    private static Seen member(String name, String leader, NodeReport.Details details) {
+    private static ObservedNode member(String name, String leader, NodeReport.StatusDetails details) {
         return node(name, "group", leader, false, details);
     }
 
-    private static Seen linked(Seen node, long silentMillis, long stored, boolean hangs) {
-        return new Seen(
+    private static ObservedNode linked(ObservedNode node, long silentMillis, long stored, boolean hangs) {
+        return new ObservedNode(
                 node.name(),
                 node.address(),
                 node.peer(),
-                node.reply(),
+                node.response(),
                 Optional.of(new RaftLogGauges.ReplicationStatus(silentMillis, stored, hangs, false)));
     }
 
     /** Returns the view of the first node. */
-    private static Census of(Seen... nodes) {
-        return new Census(nodes[0], List.of(nodes), List.of(), STANDARD, Set.of());
+    private static ClusterHealth of(ObservedNode... nodes) {
+        return new ClusterHealth(nodes[0], List.of(nodes), List.of(), STANDARD, Set.of());
     }
 
     @ParameterizedTest
@@ -78,12 +78,12 @@ class CensusTest {
             """)
     void L11_onlyANodeThatConfirmsAndServesIsHealthy(
             long silentMillis, long stored, boolean hangs, boolean damaged, String obstacle, String state) {
-        Seen b = linked(
-                member("b", "a-1", new NodeReport.Details(MEMBERS, 1, false, damaged, obstacle)),
+        ObservedNode b = linked(
+                member("b", "a-1", new NodeReport.StatusDetails(MEMBERS, 1, false, damaged, obstacle)),
                 silentMillis,
                 stored,
                 hangs);
-        Census census = of(member("a", "a-1"), b, member("c", "a-1"));
+        ClusterHealth census = of(member("a", "a-1"), b, member("c", "a-1"));
         boolean healthy = state.equals("follows");
         assertThat(census.rows().get(1))
                 .isEqualTo(new Response.Node("b", "b:1", state, "0.2.0", "abc", false, 100 - stored, healthy, true));
@@ -94,25 +94,25 @@ class CensusTest {
 
     @Test
     void L20_aWriteThatWaitsForSpaceIsCalledDiskFull() {
-        NodeReport.Details waiting = new NodeReport.Details(MEMBERS, 100, true, false, "");
-        Seen full = node("a", "group", "b-1", true, waiting);
+        NodeReport.StatusDetails waiting = new NodeReport.StatusDetails(MEMBERS, 100, true, false, "");
+        ObservedNode full = node("a", "group", "b-1", true, waiting);
         assertThat(of(full, member("b", "b-1"), silent("c")).unready()).contains("node a is not ready: disk full");
         assertThat(of(node("a", "group", "", true, waiting), member("b", ""), silent("c"))
                         .outage())
                 .contains("disk full on a");
 
         // A node of 0.2.0 reports only that its disk hangs.
-        Seen old = member("b", "a-1", waiting);
-        Seen linked = new Seen(
-                "b", old.address(), old.peer(), old.reply(), Optional.of(new RaftLogGauges.ReplicationStatus(1, 100, true, true)));
-        Census census = of(member("a", "a-1"), linked, linked(silent("c"), 9_000, 100, false));
+        ObservedNode old = member("b", "a-1", waiting);
+        ObservedNode linked = new ObservedNode(
+                "b", old.address(), old.peer(), old.response(), Optional.of(new RaftLogGauges.ReplicationStatus(1, 100, true, true)));
+        ClusterHealth census = of(member("a", "a-1"), linked, linked(silent("c"), 9_000, 100, false));
         assertThat(census.rows().get(1).state()).isEqualTo("follows, disk full");
         assertThat(census.unready().orElseThrow()).contains("disk full");
     }
 
     @Test
     void L12_aNodeIsReadyIfItKeepsPace_evenWithAFullDisk() {
-        Seen leader = member("b", "b-1");
+        ObservedNode leader = member("b", "b-1");
         assertThat(of(node("a", "group", "b-1", true), leader, silent("c")).unready())
                 .isEmpty();
         assertThat(of(member("a", "b-1", knowing(MEMBERS, 7)), leader, silent("c"))
@@ -131,36 +131,36 @@ class CensusTest {
 
     @Test
     void duringAChangeNoNodeMayStopThatTheFormerMembersNeed() {
-        Seen a = member("a", "a-1");
-        Seen b = member("b", "a-1");
-        assertThat(new Census(a, List.of(a, b, member("c", "a-1")), List.of(a, b, silent("d")), STANDARD, Set.of())
+        ObservedNode a = member("a", "a-1");
+        ObservedNode b = member("b", "a-1");
+        assertThat(new ClusterHealth(a, List.of(a, b, member("c", "a-1")), List.of(a, b, silent("d")), STANDARD, Set.of())
                         .spare())
                 .isZero();
     }
 
     @Test
     void aSlowFirstStartAdvisesNoReplace() {
-        Census census = of(
+        ClusterHealth census = of(
                 node("c", "", "", false),
                 member("a", "a-1", knowing(List.of("a-1"), 2)),
                 member("b", "", knowing(List.of(), 0)));
         assertThat(census.rows()).extracting(Response.Node::state).containsOnly("waits for the first start");
-        assertThat(List.of(census.outage(), NextStep.of(census, List.of())))
+        assertThat(List.of(census.outage(), NoLeaderAdvice.of(census, List.of())))
                 .allSatisfy(text -> assertThat(text).contains("first start").doesNotContain("replace"));
     }
 
     @Test
     void aNewNodeAtTheAddressOfADeadMemberIsToBeAdded() {
-        Seen d = node("d", "", "", false);
-        assertThat(of(member("a", "a-1"), member("b", "a-1"), seen("c", d.reply()))
+        ObservedNode d = node("d", "", "", false);
+        assertThat(of(member("a", "a-1"), member("b", "a-1"), seen("c", d.response()))
                         .rows()
                         .get(2)
                         .state())
                 .isEqualTo("does not answer, node d has its address");
-        Census census = of(d, member("a", "a-1"), member("b", "a-1"));
+        ClusterHealth census = of(d, member("a", "a-1"), member("b", "a-1"));
         assertThat(List.of(
                         census.outage(),
-                        NextStep.of(census, List.of()),
+                        NoLeaderAdvice.of(census, List.of()),
                         census.rows().get(0).state()))
                 .allSatisfy(text -> assertThat(text).contains("cluster add").doesNotContain("replace"));
     }
@@ -175,13 +175,13 @@ class CensusTest {
 
     @Test
     void aMissedChangeShowsInALongerLogWithOtherMembers() {
-        Census census = of(member("c", ""), silent("a"), silent("b"));
+        ClusterHealth census = of(member("c", ""), silent("a"), silent("b"));
         List<String> later = List.of("a-1", "c-1", "d-1");
-        assertThat(NextStep.of(
+        assertThat(NoLeaderAdvice.of(
                         census,
                         member("d", "", knowing(later, 104)).report().stream().toList()))
                 .contains("now a, c, d.", "log of node d");
-        assertThat(NextStep.of(
+        assertThat(NoLeaderAdvice.of(
                         census,
                         member("d", "", knowing(later, 99)).report().stream().toList()))
                 .contains("Start the missing nodes");
@@ -198,10 +198,10 @@ class CensusTest {
     @Test
     void eachNodeHasItsVersionAndItsAlarm() {
         String released = "1\n2\nfalse\na-1\nb\nb-1\na,b,c\ngroup\nfalse\n";
-        NodeReport old = NodeReport.decodeFirstForm(released);
-        assertThat(old.encodeFirstForm()).isEqualTo(released);
-        Seen a = member("a", "a-1");
-        assertThat(new Census(
+        NodeReport old = NodeReport.decodeLegacy(released);
+        assertThat(old.encodeLegacy()).isEqualTo(released);
+        ObservedNode a = member("a", "a-1");
+        assertThat(new ClusterHealth(
                                 a,
                                 List.of(a, linked(seen("b", old), 0, 98, false), silent("c")),
                                 List.of(),
@@ -228,7 +228,7 @@ class CensusTest {
 
     @Test
     void replaceIsAdvisedOnlyIfThatCanWork() {
-        Seen empty = node("c", "", "", false);
+        ObservedNode empty = node("c", "", "", false);
         assertThat(of(member("a", "a-1"), member("b", "a-1"), empty)
                         .rows()
                         .get(2)
@@ -239,12 +239,12 @@ class CensusTest {
                 .doesNotContain("replace");
 
         NodeReport report = new NodeReport(
-                new Card("c", "c-2", "a,b,c", "", true, ""),
+                new NodeHello("c", "c-2", "a,b,c", "", true, ""),
                 "",
                 new NodeVitals(1, 2, false, "0.2.0", ""),
                 Optional.empty());
-        Seen restored = seen("c", report);
-        Census states = of(restored, member("a", "a-1"), member("b", "a-1"));
+        ObservedNode restored = seen("c", report);
+        ClusterHealth states = of(restored, member("a", "a-1"), member("b", "a-1"));
         assertThat(states.rows().get(0).state()).startsWith("has data for a new cluster");
         assertThat(states.outage()).contains("has data for a new cluster").doesNotContain("replace");
     }
@@ -262,8 +262,8 @@ class CensusTest {
 
     @Test
     void L11_aFollowerThatAcceptsNoNewConnectionIsShownWithTheCause() {
-        Seen.Reply refused = Seen.Reply.none("bad certificate", true);
-        Census census = of(
+        ObservedNode.StatusResponse refused = ObservedNode.StatusResponse.none("bad certificate", true);
+        ClusterHealth census = of(
                 member("a", "a-1"),
                 linked(seen("b", refused), 100, 100, false),
                 linked(seen("c", refused), 9_000, 100, false));

@@ -14,9 +14,9 @@ import java.util.List;
  * @param hasData whether the node was a single server before, and has its data
  * @param ports the addresses for clients, by the front, such as {@code text=10.0.0.1:7654}
  */
-public record Card(String node, String peer, String members, String group, boolean hasData, String ports) {
-    public static final PeerQuery<PeerQuery.NoArgument, Card> QUERY =
-            PeerQuery.of("card", new TextCodec<>(Card::encode, Card::decode));
+public record NodeHello(String node, String peer, String members, String group, boolean hasData, String ports) {
+    public static final PeerQuery<PeerQuery.NoArgument, NodeHello> QUERY =
+            PeerQuery.of("card", new TextCodec<>(NodeHello::encode, NodeHello::decode));
 
     private static final int LINES = 6;
 
@@ -25,16 +25,16 @@ public record Card(String node, String peer, String members, String group, boole
     }
 
     /**
-     * Reads the form of {@link #encode}.
+     * Reads the output of {@link #encode}.
      *
-     * @throws IllegalArgumentException if the text has another form
+     * @throws IllegalArgumentException if the text is malformed
      */
-    static Card decode(String text) {
+    static NodeHello decode(String text) {
         String[] lines = text.split("\n", -1);
         if (lines.length != LINES) {
             throw new IllegalArgumentException("a node of another version answers");
         }
-        return new Card(lines[0], lines[1], lines[2], lines[3], Boolean.parseBoolean(lines[4]), lines[5]);
+        return new NodeHello(lines[0], lines[1], lines[2], lines[3], Boolean.parseBoolean(lines[4]), lines[5]);
     }
 
     public boolean isInGroup() {
