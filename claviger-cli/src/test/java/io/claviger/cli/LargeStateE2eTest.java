@@ -13,7 +13,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.kv.Value;
-import io.claviger.server.durable.Recovery;
+import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.Sequencer;
 import io.netty.util.concurrent.DefaultEventExecutor;
@@ -188,7 +188,7 @@ class LargeStateE2eTest {
     /** Writes the directory of a single server. It has records up to their limit, and locks up to that of the state. */
     private void fill(Path directory) throws Exception {
         DefaultEventExecutor loop = new DefaultEventExecutor();
-        try (Sequencer server = Recovery.start(
+        try (Sequencer server = LogRecovery.start(
                 loop, directory, Duration.ofMinutes(10), Throwable::printStackTrace, EngineObserver.NONE, PLAN)) {
             accepted(server, 1, Command.Tick::new);
             accepted(server, 1, () -> new Command.LimitMemory(PLAN.records() * 95 / 100, PLAN.state() * 95 / 100));

@@ -4,7 +4,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.EngineObserver;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.durable.Recovery;
+import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.durable.ReplicatedSequencer;
 import io.claviger.test.VirtualTime;
 import java.io.IOException;
@@ -33,7 +33,7 @@ final class DurableVirtualServer implements VirtualServer {
 
     private ReplicatedSequencer start() {
         try {
-            return Recovery.start(
+            return LogRecovery.start(
                     loop,
                     () -> true,
                     time,

@@ -3,7 +3,7 @@ package io.claviger.server;
 import io.claviger.engine.EngineObserver;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.admin.ClusterControl;
-import io.claviger.server.durable.Recovery;
+import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.history.History;
 import io.claviger.server.history.HistoryTask;
 import io.claviger.server.limits.MemoryPlan;
@@ -162,7 +162,7 @@ public final class ClavigerServer implements AutoCloseable {
         Optional<Path> directory = config.dataDirectory();
         return directory.isEmpty()
                 ? new VolatileSequencer(machineLoop, observer, memory)
-                : Recovery.start(
+                : LogRecovery.start(
                         machineLoop,
                         directory.get(),
                         config.ldlm().leaseAfterRestart(),

@@ -4,7 +4,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.EngineObserver;
 import io.claviger.engine.EngineLimits;
 import io.claviger.server.durable.DiskFaults;
-import io.claviger.server.durable.Recovery;
+import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.Shortage;
@@ -27,7 +27,7 @@ public final class FullServer implements AutoCloseable {
                 .ldlm(ldlm)
                 .build();
         server = ClavigerServer.start(config, executor -> {
-            sequencer.complete(Recovery.start(
+            sequencer.complete(LogRecovery.start(
                     executor,
                     data,
                     Duration.ofMinutes(10),

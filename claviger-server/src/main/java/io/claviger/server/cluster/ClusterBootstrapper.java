@@ -7,8 +7,8 @@ import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.survey.NodeHello;
-import io.claviger.server.durable.LoggedState;
-import io.claviger.server.durable.Recovery;
+import io.claviger.server.durable.ReplicatedEngineState;
+import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.limits.RareMessage;
 import io.claviger.server.log.ClusterDirectory;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -51,7 +51,7 @@ final class ClusterBootstrapper {
     private final ClusterConfig config;
     private final ClusterDirectory directory;
     private final Supplier<String> ports;
-    private final LoggedState state;
+    private final ReplicatedEngineState state;
     private final RaftLog raftLog;
 
     private final UUID newGroup = UUID.randomUUID();
@@ -74,7 +74,7 @@ final class ClusterBootstrapper {
             ClusterDirectory directory,
             RaftLog raftLog,
             Supplier<String> ports,
-            LoggedState state) {
+            ReplicatedEngineState state) {
         this.config = config;
         this.directory = directory;
         this.raftLog = raftLog;
@@ -259,7 +259,7 @@ final class ClusterBootstrapper {
         }
         if (raftLog.members().size() == 1) {
             if (state.isEmpty()) {
-                Recovery.begin(raftLog, directory);
+                LogRecovery.writeInitialState(raftLog, directory);
             }
             try {
                 raftLog.setMembers(raftLog.members(), inviteConfiguredMembers());

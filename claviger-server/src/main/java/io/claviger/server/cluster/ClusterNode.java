@@ -12,8 +12,8 @@ import io.claviger.server.cluster.raft.SnapshotStep;
 import io.claviger.server.cluster.raft.ConsistencyCheckScheduler;
 import io.claviger.server.cluster.relay.ClientTunnels;
 import io.claviger.server.cluster.survey.ClusterHealthMonitor;
-import io.claviger.server.durable.LoggedState;
-import io.claviger.server.durable.Recovery;
+import io.claviger.server.durable.ReplicatedEngineState;
+import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.history.History;
 import io.claviger.server.history.SharedHistory;
 import io.claviger.server.log.CallerLog;
@@ -61,7 +61,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private final EventExecutor machineLoop;
     private final History history;
     private final ClusterDirectory directory;
-    private final LoggedState state;
+    private final ReplicatedEngineState state;
     private final ClusterBootstrapper bootstrapper;
     private final RaftLog raftLog;
     private final ConsistencyCheckScheduler consistencyChecks;
@@ -108,7 +108,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
      * @param transportFactory creates the port for other nodes from this node's id
      * @param ports returns this server's addresses for clients, such as {@code text=10.0.0.1:7654}
      * @param keptLease the lease that some grants get after a change of the leader, see
-     *     {@link Recovery#lead}
+     *     {@link LogRecovery#lead}
      * @param machineLoop the thread on which commands are applied while this server leads
      * @param history records what the engine does while this server leads
      * @param halt ends the process. Called when the disk or the engine has failed
@@ -148,7 +148,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         this.machineLoop = machineLoop;
         this.history = history;
         this.directory = ClusterDirectory.open(path, config.node());
-        this.state = new LoggedState(halt);
+        this.state = new ReplicatedEngineState(halt);
         // The log reports elections as soon as it is open, but the start can still fail then.
         CompletableFuture<Void> complete = new CompletableFuture<>();
         electionThread.execute(complete::join);
@@ -244,7 +244,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             }
             raftLog.settle();
             log.info("This node leads the cluster");
-            Sequencer leading = Recovery.lead(machineLoop, raftLog, state, keptLease, history);
+            Sequencer leading = LogRecovery.lead(machineLoop, raftLog, state, keptLease, history);
             sequencer = leading;
             roleListener.lead(leading, control);
         } catch (IOException | RuntimeException failed) {

@@ -34,11 +34,11 @@ public final class Backup {
     private static final int MAGIC = 0x434C5642;
     private static final int HEADER_BYTES = Integer.BYTES + Long.BYTES;
 
-    private final Instant made;
+    private final Instant createdAt;
     private final LockMachine machine;
 
-    private Backup(Instant made, LockMachine machine) {
-        this.made = made;
+    private Backup(Instant createdAt, LockMachine machine) {
+        this.createdAt = createdAt;
         this.machine = machine;
     }
 
@@ -50,9 +50,9 @@ public final class Backup {
     public static Backup of(Path directory) throws IOException {
         Instant begun = Instant.now();
         try {
-            return of(directory, FileLog.copy(directory, StateCopy::givingWay), begun);
-        } catch (NoHeapException tooLarge) {
-            throw tooLarge.ofCommand();
+            return of(directory, FileLog.copy(directory, ReplayedState::withHeapGuard), begun);
+        } catch (InsufficientHeapException tooLarge) {
+            throw tooLarge.asCommandFailure();
         } catch (CorruptDataException | IllegalStateException unreadable) {
             throw new IOException(
                     directory + " is damaged, or is not the data directory itself: " + unreadable.getMessage(),
@@ -66,7 +66,7 @@ public final class Backup {
      * @param begun when the reading began
      * @throws IOException if the state is empty
      */
-    public static Backup of(Path directory, StateCopy state, Instant begun) throws IOException {
+    public static Backup of(Path directory, ReplayedState state, Instant begun) throws IOException {
         LockMachine machine = state.machine();
         if (machine == null) {
             throw new IOException(directory + " has no data yet");
@@ -89,10 +89,10 @@ public final class Backup {
             if (in.remaining() < HEADER_BYTES || in.getInt() != MAGIC) {
                 throw new IOException(file + " is not a backup");
             }
-            Instant made = Instant.ofEpochMilli(in.getLong());
-            return new Backup(made, LockMachine.restore(in, new SecureRandom().nextLong(), new HeapReserve()::check));
-        } catch (NoHeapException tooLarge) {
-            throw tooLarge.ofCommand();
+            Instant createdAt = Instant.ofEpochMilli(in.getLong());
+            return new Backup(createdAt, LockMachine.restore(in, new SecureRandom().nextLong(), new HeapHeadroomGuard()::check));
+        } catch (InsufficientHeapException tooLarge) {
+            throw tooLarge.asCommandFailure();
         } catch (CorruptDataException damaged) {
             throw new IOException(file + " is damaged: " + damaged.getMessage(), damaged);
         }
@@ -135,17 +135,17 @@ public final class Backup {
             OutputStream out = new BufferedOutputStream(Channels.newOutputStream(file));
             out.write(ByteBuffer.allocate(HEADER_BYTES)
                     .putInt(MAGIC)
-                    .putLong(made.toEpochMilli())
+                    .putLong(createdAt.toEpochMilli())
                     .array());
-            StateCopy.writeSnapshot(machine, out);
+            ReplayedState.writeSnapshot(machine, out);
             out.flush();
             file.force(true);
         }
     }
 
     /** Returns when this backup was made, by the wall clock. */
-    public Instant made() {
-        return made;
+    public Instant createdAt() {
+        return createdAt;
     }
 
     /** Returns the number of records. */
@@ -166,20 +166,20 @@ public final class Backup {
      */
     public void restore(Path directory) throws IOException {
         long wallMillis = System.currentTimeMillis();
-        if (wallMillis < made.toEpochMilli()) {
-            throw new IOException("the clock of this machine is earlier than the backup, which is of " + made
+        if (wallMillis < createdAt.toEpochMilli()) {
+            throw new IOException("the clock of this machine is earlier than the backup, which is of " + createdAt
                     + ". Set the clock first: tokens must not go back");
         }
-        long start = new CounterFloor(wallMillis).start();
+        long start = new WallClockTokenFloor(wallMillis).start();
         LockMachine restored = LockMachine.withRecordsOf(machine, start, new SecureRandom().nextLong());
         FileLog.create(directory, log -> {
-            log.start(new Stateless());
-            Recovery.begin(log, restored);
+            log.start(new NoOpReplica());
+            LogRecovery.writeInitialState(log, restored);
         });
     }
 
-    /** Builds no second state from the entries that are written. */
-    private static final class Stateless implements ReplicatedLog.Replica {
+    /** A replica that ignores everything, so that no second state is built from the entries that are written. */
+    private static final class NoOpReplica implements ReplicatedLog.Replica {
         @Override
         public void restore(long index, ByteBuffer snapshot) {}
 

@@ -36,12 +36,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes each command to a log before it applies and answers the command. So a restart restores every change that was
- * confirmed. {@link Recovery} creates it.
+ * Writes each command to a log before it applies the command and replies. So a restart restores every change that was
+ * confirmed. {@link LogRecovery} creates it.
  *
- * <p>The commands of one turn of the event loop share one log entry. The log stamps each entry with the machine time
- * and returns it when it is durable. Then the commands are applied and answered on the event loop, in the order of the
- * log.
+ * <p>The commands of one iteration of the event loop share one log entry. The log stamps each entry with the machine
+ * time and returns it when it is durable. Then the commands are applied and their replies sent on the event loop, in
+ * the order of the log.
  *
  * <p><b>Time.</b> After a restart, machine time continues from the last entry of the log. While an entry is being
  * written, the clock is not read, so a disk that stalls does not end a lease (see {@link MachineClock}).
@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Rejections.</b> If the disk is full, or too many commands wait for it, commands that store something new are
  * rejected with {@link Rejection#NO_STORAGE}. Renewals, releases, deletions and ends of sessions are always accepted.
  * A retry of a command that has taken effect gets its reply from the state instead (S8, K4).
- * {@link WaitingCommands} limits the memory of the waiting commands.
+ * {@link PendingCommandLimiter} limits the memory of the waiting commands.
  */
 public final class ReplicatedSequencer implements Sequencer {
 
@@ -59,8 +59,8 @@ public final class ReplicatedSequencer implements Sequencer {
      */
     static final long RENEWAL_DELAY_NANOS = 100_000_000L;
 
-    /** How often the clock is read at least while no entry is being written: 250 ms. */
-    private static final long BEAT_NANOS = 250_000_000L;
+    /** The maximum interval between two readings of the clock while no entry is being written: 250 ms. */
+    private static final long CLOCK_READ_INTERVAL_NANOS = 250_000_000L;
 
     /** How much machine time a crash can undo at most: a minute. */
     private static final long MAX_LOST_NANOS = 60_000_000_000L;
@@ -75,20 +75,20 @@ public final class ReplicatedSequencer implements Sequencer {
     private final Executor loop;
     private final BooleanSupplier isOnLoop;
     private final TimeSource time;
-    private final ReplicatedLog entries;
+    private final ReplicatedLog replicatedLog;
     private final Consumer<Throwable> halt;
     private final LockMachine machine;
     private final MachineClock clock;
 
     // The fields below are confined to the event loop.
     private final Observers observers = new Observers();
-    private final MemoryReport memory = new MemoryReport();
-    private final WaitingCommands waiting;
-    private final ArrayDeque<Batch> underWay = new ArrayDeque<>();
+    private final MemoryReport memoryGuard = new MemoryReport();
+    private final PendingCommandLimiter limiter;
+    private final ArrayDeque<CommandBatch> inFlight = new ArrayDeque<>();
     /** The queries that wait for the log to confirm that this server still leads. */
     private final Set<CompletableFuture<?>> queries = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    private Batch next = new Batch();
+    private CommandBatch next = new CommandBatch();
 
     private boolean flushScheduled;
     private boolean renewalsWait;
@@ -108,15 +108,15 @@ public final class ReplicatedSequencer implements Sequencer {
             Executor loop,
             BooleanSupplier isOnLoop,
             TimeSource time,
-            ReplicatedLog entries,
+            ReplicatedLog replicatedLog,
             Consumer<Throwable> halt,
             LockMachine machine,
             long waitingBytes) {
-        this.waiting = new WaitingCommands(waitingBytes);
+        this.limiter = new PendingCommandLimiter(waitingBytes);
         this.loop = loop;
         this.isOnLoop = isOnLoop;
         this.time = time;
-        this.entries = entries;
+        this.replicatedLog = replicatedLog;
         this.halt = halt;
         this.machine = machine;
         this.clock = new MachineClock(time::nanoTime, machine.nowNanos());
@@ -130,9 +130,9 @@ public final class ReplicatedSequencer implements Sequencer {
         if (!machine.limits().equals(limits)) {
             submit(limits);
         }
-        new FormerSessions(this, machine, time, () -> closed).takeOver(keptLease, entries.isShared());
+        new OrphanedSessionReaper(this, machine, time, () -> closed).takeOver(keptLease, replicatedLog.isShared());
         armTimer(machine.nowNanos());
-        beat();
+        readClock();
     }
 
     /** Returns the machine time for the next entry. Thread-safe. */
@@ -140,14 +140,14 @@ public final class ReplicatedSequencer implements Sequencer {
         return clock.nowNanos();
     }
 
-    /** Applies an entry that the log has confirmed. Thread-safe. */
-    void confirmed(byte[] entry) {
-        run(() -> durable(entry));
+    /** Applies an entry that the log has committed. Thread-safe. */
+    void onCommitted(byte[] entry) {
+        run(() -> applyCommitted(entry));
     }
 
-    /** Reads the state after all confirmed entries, on the event loop. <b>Blocks</b> until this is done. */
-    <T> T inspect(Function<LockMachine, T> reading) {
-        return CompletableFuture.supplyAsync(() -> reading.apply(machine), loop).join();
+    /** Reads the state after all committed entries, on the event loop. <b>Blocks</b> until this is done. */
+    <T> T inspect(Function<LockMachine, T> reader) {
+        return CompletableFuture.supplyAsync(() -> reader.apply(machine), loop).join();
     }
 
     void diskFull(boolean full) {
@@ -155,14 +155,14 @@ public final class ReplicatedSequencer implements Sequencer {
     }
 
     /**
-     * Stops applying commands, because another server may lead now. Fails unanswered commands and queries. Afterwards,
+     * Stops applying commands, because another server may lead now. Fails pending commands and queries. Afterwards,
      * the caller may use the state. <b>Blocks</b> until the event loop has done this.
      */
     void resign() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         run(
                 () -> {
-                    failUnanswered(new RejectedExecutionException("this server no longer leads the cluster"));
+                    failPending(new RejectedExecutionException("this server no longer leads the cluster"));
                     machine.observe(EngineObserver.NONE);
                     machine.closeCursors();
                     done.complete(null);
@@ -192,7 +192,7 @@ public final class ReplicatedSequencer implements Sequencer {
 
     @Override
     public long allowanceBytes() {
-        return waiting.allowanceBytes();
+        return limiter.allowanceBytes();
     }
 
     @Override
@@ -206,7 +206,7 @@ public final class ReplicatedSequencer implements Sequencer {
             reply.completeExceptionally(new RejectedExecutionException("the server is closing"));
             return;
         }
-        if (waiting.shutsOut(command, machine)) {
+        if (limiter.failsAtOnce(command, machine)) {
             reply.completeExceptionally(new RejectedExecutionException("too many commands wait for the disk"));
             return;
         }
@@ -214,41 +214,41 @@ public final class ReplicatedSequencer implements Sequencer {
                 && command instanceof Command.EndSession
                 && command.origin().sequence() == 0) {
             // A client that ends its own session numbers the command.
-            refuse(command, Rejection.NO_STORAGE, reply);
+            reject(command, Rejection.NO_STORAGE, reply);
             return;
         }
-        Event.Rejected denial = admission.refusal(command, machine);
-        if (denial != null) {
-            refuse(command, denial, reply);
+        Event.Rejected notAdmitted = admission.refusal(command, machine);
+        if (notAdmitted != null) {
+            reject(command, notAdmitted, reply);
             return;
         }
         int bytes = CommandBytes.of(command);
         boolean stores = storesSomethingNew(command);
         // A full disk still takes sessions, because a deletion needs one.
-        boolean yields = stores || command instanceof Command.OpenSession || bytes > WaitingCommands.LONG_BYTES;
-        if ((diskFull && stores) || (yields && !waiting.hasRoomFor(bytes))) {
-            refuse(command, Rejection.NO_STORAGE, reply);
+        boolean isLowPriority = stores || command instanceof Command.OpenSession || bytes > PendingCommandLimiter.LONG_BYTES;
+        if ((diskFull && stores) || (isLowPriority && !limiter.hasRoomFor(bytes))) {
+            reject(command, Rejection.NO_STORAGE, reply);
             return;
         }
-        if (memory.refusal(command, machine) != null) {
-            refuse(command, Rejection.NO_MEMORY, reply);
+        if (memoryGuard.refusal(command, machine) != null) {
+            reject(command, Rejection.NO_MEMORY, reply);
             return;
         }
-        byte[] form;
+        byte[] encoded;
         try {
-            form = CommandCodec.encode(command);
+            encoded = CommandCodec.encode(command);
         } catch (IllegalArgumentException malformed) {
-            refuse(command, Rejection.INVALID_NAME, reply);
+            reject(command, Rejection.INVALID_NAME, reply);
             return;
         }
-        if (form.length > MAX_COMMAND_BYTES) {
+        if (encoded.length > MAX_COMMAND_BYTES) {
             boolean value = command instanceof Command.PutRecord;
-            refuse(command, value ? Rejection.VALUE_TOO_LONG : Rejection.INVALID_NAME, reply);
+            reject(command, value ? Rejection.VALUE_TOO_LONG : Rejection.INVALID_NAME, reply);
             return;
         }
-        Batch.Item item = new Batch.Item(command, null, reply, bytes);
-        waiting.add(item);
-        next.add(item, form);
+        CommandBatch.PendingCommand item = new CommandBatch.PendingCommand(command, null, reply, bytes);
+        limiter.add(item);
+        next.add(item, encoded);
         if (next.isFull()) {
             flush();
         } else if (command instanceof Command.RenewSession) {
@@ -264,22 +264,22 @@ public final class ReplicatedSequencer implements Sequencer {
                 || command instanceof Command.HandOff;
     }
 
-    private void refuse(Command command, Rejection reason, CompletableFuture<Event.Reply> reply) {
+    private void reject(Command command, Rejection reason, CompletableFuture<Event.Reply> reply) {
         long session = command instanceof Command.OpenSession open
                 ? open.session()
                 : command.origin().session();
-        refuse(command, new Event.Rejected(session, reason), reply);
+        reject(command, new Event.Rejected(session, reason), reply);
     }
 
-    private void refuse(Command command, Event.Rejected rejection, CompletableFuture<Event.Reply> reply) {
-        Batch.Refusal refusal = new Batch.Refusal(rejection, machine.asRetry(command));
-        Batch.Item item = new Batch.Item(
+    private void reject(Command command, Event.Rejected rejection, CompletableFuture<Event.Reply> reply) {
+        CommandBatch.PendingRejection pendingRejection = new CommandBatch.PendingRejection(rejection, machine.asRetry(command));
+        CommandBatch.PendingCommand item = new CommandBatch.PendingCommand(
                 null,
-                refusal,
+                pendingRejection,
                 reply,
                 CommandBytes.BASE + Character.BYTES * rejection.denial().length());
-        waiting.add(item);
-        next.refuse(item);
+        limiter.add(item);
+        next.addRejected(item);
         scheduleFlush();
     }
 
@@ -306,7 +306,7 @@ public final class ReplicatedSequencer implements Sequencer {
     }
 
     private void flush() {
-        if (underWay.size() >= entries.maxPending() && !next.isFull()) {
+        if (inFlight.size() >= replicatedLog.maxPending() && !next.isFull()) {
             heldBack = true;
         } else {
             write();
@@ -317,31 +317,31 @@ public final class ReplicatedSequencer implements Sequencer {
         if (next.items().isEmpty()) {
             return;
         }
-        Batch batch = next;
-        next = new Batch();
-        underWay.add(batch);
+        CommandBatch batch = next;
+        next = new CommandBatch();
+        inFlight.add(batch);
         if (batch.isLogged()) {
-            entries.append(batch.takeEntry()).whenComplete((done, failure) -> {
+            replicatedLog.append(batch.takeEntry()).whenComplete((done, failure) -> {
                 if (failure != null) {
-                    run(() -> failUnanswered(failure));
+                    run(() -> failPending(failure));
                 }
             });
         } else {
-            answerRefusals();
+            sendRejections();
         }
     }
 
-    /** Fails the commands and queries without an answer. The outcome of the commands is unknown, and they are not repeated. */
-    private void failUnanswered(Throwable failure) {
+    /** Fails the pending commands and queries. The outcome of the commands is unknown, and they are not retried. */
+    private void failPending(Throwable failure) {
         closed = true;
-        underWay.add(next);
-        next = new Batch();
-        for (Batch batch = underWay.poll(); batch != null; batch = underWay.poll()) {
+        inFlight.add(next);
+        next = new CommandBatch();
+        for (CommandBatch batch = inFlight.poll(); batch != null; batch = inFlight.poll()) {
             batch.items().forEach(item -> item.reply().completeExceptionally(failure));
         }
-        List<CompletableFuture<?>> unanswered = List.copyOf(queries);
+        List<CompletableFuture<?>> pendingQueries = List.copyOf(queries);
         queries.clear();
-        unanswered.forEach(query -> query.completeExceptionally(notLeading(failure)));
+        pendingQueries.forEach(query -> query.completeExceptionally(notLeading(failure)));
         if (timer != null) {
             // It would keep this state in memory beside a snapshot that replaces it.
             timer.cancel();
@@ -350,31 +350,31 @@ public final class ReplicatedSequencer implements Sequencer {
 
     // ------------------------------------------------------------------------------------------ reading from the log
 
-    /** Applies and answers the commands of an entry that is durable now. It is the oldest pending one. */
-    private void durable(byte[] entry) {
-        long nowNanos = LogEntry.nowNanos(entry);
-        Batch batch = underWay.poll();
+    /** Applies the commands of an entry that is durable now, and sends their replies. It is the oldest pending one. */
+    private void applyCommitted(byte[] entry) {
+        long nowNanos = LogEntryCodec.nowNanos(entry);
+        CommandBatch batch = inFlight.poll();
         if (batch == null) {
-            // The clients were told that the outcome is unknown. Now it is known, and the state must contain it.
-            LogEntry.commands(entry).forEach(command -> apply(nowNanos, command));
+            // The clients were notified that the outcome is unknown. Now it is known, and the state must contain it.
+            LogEntryCodec.commands(entry).forEach(command -> apply(nowNanos, command));
             return;
         }
-        for (Batch.Item item : batch.items()) {
-            waiting.remove(item);
+        for (CommandBatch.PendingCommand item : batch.items()) {
+            limiter.remove(item);
             Command command = item.command();
             if (command == null) {
-                answerRefusal(item);
+                sendRejection(item);
                 continue;
             }
             List<Event> events = apply(nowNanos, command);
-            memory.look(events.get(0), machine);
+            memoryGuard.look(events.get(0), machine);
             item.reply().complete((Event.Reply) events.get(0));
             for (int i = 1; i < events.size(); i++) {
                 observers.tell((Event.Notice) events.get(i));
             }
         }
 
-        answerRefusals();
+        sendRejections();
         if (heldBack) {
             heldBack = false;
             scheduleFlush();
@@ -386,25 +386,25 @@ public final class ReplicatedSequencer implements Sequencer {
         try {
             return machine.apply(machine.lastIndex() + 1, nowNanos, command);
         } catch (RuntimeException | Error broken) {
-            // The command may have been applied in part. A restart restores a consistent state, and the command has not
-            // been answered.
+            // The command may have been applied in part. A restart restores a consistent state, and the command has had
+            // no reply.
             log.error("Command {} cannot be applied", machine.lastIndex(), broken);
             halt.accept(broken);
             throw broken;
         }
     }
 
-    private void answerRefusal(Batch.Item item) {
-        Batch.Refusal refusal = Objects.requireNonNull(item.refusal());
-        item.reply().complete(machine.replyTo(refusal.retry()).orElse(refusal.rejection()));
+    private void sendRejection(CommandBatch.PendingCommand item) {
+        CommandBatch.PendingRejection pendingRejection = Objects.requireNonNull(item.pendingRejection());
+        item.reply().complete(machine.replyTo(pendingRejection.retry()).orElse(pendingRejection.rejection()));
     }
 
-    private void answerRefusals() {
-        for (Batch oldest = underWay.peek(); oldest != null && !oldest.isLogged(); oldest = underWay.peek()) {
-            underWay.remove();
-            for (Batch.Item item : oldest.items()) {
-                waiting.remove(item);
-                answerRefusal(item);
+    private void sendRejections() {
+        for (CommandBatch oldest = inFlight.peek(); oldest != null && !oldest.isLogged(); oldest = inFlight.peek()) {
+            inFlight.remove();
+            for (CommandBatch.PendingCommand item : oldest.items()) {
+                limiter.remove(item);
+                sendRejection(item);
             }
         }
     }
@@ -430,7 +430,7 @@ public final class ReplicatedSequencer implements Sequencer {
     private void expire() {
         timer = null;
         timerNanos = Long.MAX_VALUE;
-        if (closed || !underWay.isEmpty()) {
+        if (closed || !inFlight.isEmpty()) {
             return;
         }
         long nowNanos = clock.nowNanos();
@@ -441,17 +441,20 @@ public final class ReplicatedSequencer implements Sequencer {
         }
     }
 
-    private void beat() {
+    private void readClock() {
         if (closed) {
             return;
         }
-        if (underWay.isEmpty() && clock.nowNanos() - machine.nowNanos() >= MAX_LOST_NANOS) {
+        if (inFlight.isEmpty() && clock.nowNanos() - machine.nowNanos() >= MAX_LOST_NANOS) {
             storeTime();
         }
-        time.schedule(this::beat, BEAT_NANOS);
+        time.schedule(this::readClock, CLOCK_READ_INTERVAL_NANOS);
     }
 
-    /** Stores the machine time, from which it continues after a restart. If nothing has an end, the time does not matter. */
+    /**
+     * Stores the machine time, from which it continues after a restart. If nothing can expire, the time does not
+     * matter.
+     */
     private void storeTime() {
         if (machine.nextTickNanos() != Long.MAX_VALUE) {
             submit(TICK);
@@ -461,20 +464,20 @@ public final class ReplicatedSequencer implements Sequencer {
     // ------------------------------------------------------------------------------------------ other calls
 
     @Override
-    public <T> CompletionStage<T> query(Function<LockMachine, T> question) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
+    public <T> CompletionStage<T> query(Function<LockMachine, T> query) {
+        CompletableFuture<T> result = new CompletableFuture<>();
         run(
                 () -> {
                     if (closed) {
-                        answer.completeExceptionally(new RejectedExecutionException("the server is closing"));
+                        result.completeExceptionally(new RejectedExecutionException("the server is closing"));
                         return;
                     }
-                    queries.add(answer);
-                    entries.readBarrier()
-                            .whenComplete((current, failure) -> run(() -> answer(question, answer, failure), answer));
+                    queries.add(result);
+                    replicatedLog.readBarrier()
+                            .whenComplete((current, failure) -> run(() -> runQuery(query, result, failure), result));
                 },
-                answer);
-        return answer;
+                result);
+        return result;
     }
 
     private static RejectedExecutionException notLeading(Throwable cause) {
@@ -482,28 +485,28 @@ public final class ReplicatedSequencer implements Sequencer {
     }
 
     @SuppressWarnings("CollectionUndefinedEquality") // The set compares identities.
-    private <T> void answer(
-            Function<LockMachine, T> question, CompletableFuture<T> answer, @Nullable Throwable failure) {
-        queries.remove(answer);
+    private <T> void runQuery(
+            Function<LockMachine, T> query, CompletableFuture<T> result, @Nullable Throwable failure) {
+        queries.remove(result);
         if (failure != null) {
-            answer.completeExceptionally(notLeading(failure));
+            result.completeExceptionally(notLeading(failure));
             return;
         }
         if (closed) {
             // After this server has resigned, another thread uses the state.
-            answer.completeExceptionally(new RejectedExecutionException("the server is closing"));
+            result.completeExceptionally(new RejectedExecutionException("the server is closing"));
             return;
         }
-        T found;
+        T value;
         try {
             machine.setQueryTime(clock.peekNanos());
-            found = question.apply(machine);
+            value = query.apply(machine);
         } catch (RuntimeException | Error broken) {
             log.error("A query failed", broken);
-            answer.completeExceptionally(broken);
+            result.completeExceptionally(broken);
             return;
         }
-        answer.complete(found);
+        result.complete(value);
     }
 
     @Override
@@ -541,7 +544,7 @@ public final class ReplicatedSequencer implements Sequencer {
         } catch (ExecutionException | TimeoutException | RejectedExecutionException stuck) {
             log.warn("The last commands were not written: {}", stuck.toString());
         }
-        entries.close();
+        replicatedLog.close();
     }
 
     private void run(Runnable action) {

@@ -1,6 +1,6 @@
 /**
  * The sequencer of a durable server. Commands go into a {@link io.claviger.server.log.ReplicatedLog} before they are
- * applied and answered.
+ * applied and get a reply.
  *
  * <p>Start with {@link io.claviger.server.durable.ReplicatedSequencer}.
  *

@@ -86,7 +86,7 @@ final class MemoryLog implements ReplicatedLog {
     /** Returns the first entries of a log that begins with a state. */
     static List<byte[]> beginning(LockMachine machine) {
         List<byte[]> entries = new ArrayList<>();
-        LogEntry.Beginning beginning = new LogEntry.Beginning(entries::add);
+        LogEntryCodec.InitialStateWriter beginning = new LogEntryCodec.InitialStateWriter(entries::add);
         byte[] snapshot = machine.snapshot();
         beginning.write(snapshot, 0, snapshot.length);
         beginning.finish();

@@ -55,7 +55,7 @@ class OldLogsTest {
     }
 
     private static String hash(List<byte[]> entries) throws Exception {
-        StateCopy state = new StateCopy();
+        ReplayedState state = new ReplayedState();
         for (int i = 0; i < entries.size(); i++) {
             state.apply(i + 1, entries.get(i));
         }
@@ -73,7 +73,7 @@ class OldLogsTest {
             for (int j = random.nextInt(4); j >= 0; j--) {
                 commands.add(CommandCodec.encode(command(random, Origin::unnumbered)));
             }
-            entries.add(LogEntry.stamped(LogEntry.of(commands), i * SECOND / 4));
+            entries.add(LogEntryCodec.stamped(LogEntryCodec.of(commands), i * SECOND / 4));
         }
         List<String> lines = new ArrayList<>(List.of(hash(entries)));
         entries.forEach(entry -> lines.add(HEX.formatHex(entry)));

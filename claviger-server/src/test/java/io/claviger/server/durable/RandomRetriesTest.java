@@ -73,11 +73,11 @@ class RandomRetriesTest {
         private long sequence;
 
         World() {
-            LoggedState state = new LoggedState(broken -> violations.add("halted: " + broken));
+            ReplicatedEngineState state = new ReplicatedEngineState(broken -> violations.add("halted: " + broken));
             log.start(state);
             sequencer = new ReplicatedSequencer(
                     turns::add, () -> true, new VirtualTime(), log, state.halt(), machine, WAITING_BYTES);
-            state.leadBy(sequencer);
+            state.handOverTo(sequencer);
             submit(new Command.OpenSession(1, SessionKind.TIMED, 10_000_000_000L, new OwnerKey(0, 1), "client"));
         }
 

@@ -40,7 +40,7 @@ class ReplicatedSequencerTest {
 
     private ReplicatedSequencer start() {
         try {
-            return Recovery.start(
+            return LogRecovery.start(
                     turns::add, () -> true, time, log, Duration.ofMinutes(10), halts::add, EngineObserver.NONE);
         } catch (IOException failed) {
             throw new AssertionError(failed);
@@ -176,7 +176,7 @@ class ReplicatedSequencerTest {
         assertThat(unknown).isCompletedExceptionally();
         log.replica().apply(99, entry);
         turn();
-        LockMachine state = Objects.requireNonNull(((LoggedState) log.replica()).machine());
+        LockMachine state = Objects.requireNonNull(((ReplicatedEngineState) log.replica()).machine());
         assertThat(state.isHeld(1, key(1))).isTrue();
     }
 
@@ -226,7 +226,7 @@ class ReplicatedSequencerTest {
                 sequencer.query(LockMachine::sessionCount).toCompletableFuture();
         assertThat(read).isNotDone();
 
-        ((LoggedState) log.replica()).follow();
+        ((ReplicatedEngineState) log.replica()).follow();
 
         assertThat(read).isCompletedExceptionally();
         assertThatThrownBy(read::join).hasCauseInstanceOf(RejectedExecutionException.class);
@@ -236,19 +236,19 @@ class ReplicatedSequencerTest {
     @ValueSource(ints = {-1, 0, 1})
     void aBeginningHasNoEmptyPart_andMarksOnlyItsFirstAndItsLast(int beyondTwoParts) {
         List<byte[]> entries = new ArrayList<>();
-        LogEntry.Beginning beginning = new LogEntry.Beginning(entries::add);
-        int length = 2 * LogEntry.PART_BYTES + beyondTwoParts;
+        LogEntryCodec.InitialStateWriter beginning = new LogEntryCodec.InitialStateWriter(entries::add);
+        int length = 2 * LogEntryCodec.PART_BYTES + beyondTwoParts;
 
         beginning.write(new byte[length], 0, length);
-        assertThat(entries).as("parts leave before the end").isNotEmpty().noneMatch(LogEntry::isLastPart);
+        assertThat(entries).as("parts leave before the end").isNotEmpty().noneMatch(LogEntryCodec::isLastPart);
         beginning.finish();
 
         assertThat(entries).hasSize(beyondTwoParts > 0 ? 3 : 2);
         assertThat(entries.stream()
-                        .mapToInt(entry -> LogEntry.part(entry).remaining())
+                        .mapToInt(entry -> LogEntryCodec.part(entry).remaining())
                         .sum())
                 .isEqualTo(length);
-        assertThat(entries).filteredOn(LogEntry::isFirstPart).containsExactly(entries.get(0));
-        assertThat(entries).filteredOn(LogEntry::isLastPart).containsExactly(entries.get(entries.size() - 1));
+        assertThat(entries).filteredOn(LogEntryCodec::isFirstPart).containsExactly(entries.get(0));
+        assertThat(entries).filteredOn(LogEntryCodec::isLastPart).containsExactly(entries.get(entries.size() - 1));
     }
 }

@@ -56,7 +56,7 @@ class SequencerSafetyTest implements EngineObserver {
     private ReplicatedSequencer start() {
         try {
             ReplicatedSequencer started =
-                    Recovery.start(turns::add, () -> true, time, log, Duration.ofSeconds(10), halts::add, this);
+                    LogRecovery.start(turns::add, () -> true, time, log, Duration.ofSeconds(10), halts::add, this);
             turn();
             return started;
         } catch (IOException failed) {
@@ -163,7 +163,7 @@ class SequencerSafetyTest implements EngineObserver {
 
     @Test
     void S3_aNewStateCountsFromTheWallClock() throws IOException {
-        assertThat(new CounterFloor(1_700_000_000_000L).start()).isEqualTo(1_700_000_000_000_000L);
+        assertThat(new WallClockTokenFloor(1_700_000_000_000L).start()).isEqualTo(1_700_000_000_000_000L);
     }
 
     @Test
@@ -173,16 +173,16 @@ class SequencerSafetyTest implements EngineObserver {
             single.apply(single.lastIndex() + 1, 0, command);
         }
         try (FileLog files = FileLog.open(data)) {
-            files.start(new LoggedState(halts::add));
-            Recovery.begin(files, single);
+            files.start(new ReplicatedEngineState(halts::add));
+            LogRecovery.writeInitialState(files, single);
         }
         MemoryLog cluster = new MemoryLog();
-        LoggedState state = new LoggedState(halts::add);
+        ReplicatedEngineState state = new ReplicatedEngineState(halts::add);
         cluster.start(state);
 
         try (ClusterDirectory directory = ClusterDirectory.open(data, "a")) {
             var unused = directory.log();
-            Recovery.begin(cluster, directory);
+            LogRecovery.writeInitialState(cluster, directory);
         }
 
         assertThat(Objects.requireNonNull(state.machine()).snapshot()).isEqualTo(single.snapshot());

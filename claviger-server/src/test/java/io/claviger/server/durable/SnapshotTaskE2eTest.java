@@ -32,10 +32,10 @@ class SnapshotTaskE2eTest {
     private final DefaultEventExecutor loop = new DefaultEventExecutor();
 
     private ReplicatedSequencer start(FileLog log) throws Exception {
-        return Recovery.start(
+        return LogRecovery.start(
                 loop,
                 loop::inEventLoop,
-                new EventLoopTime(loop),
+                new EventLoopTimeSource(loop),
                 log,
                 Duration.ofMinutes(10),
                 broken -> {},
@@ -58,7 +58,7 @@ class SnapshotTaskE2eTest {
                         .toCompletableFuture()
                         .join();
             }
-            SnapshotTask.start(log, 0, StateCopy::new);
+            SnapshotTask.start(log, 0, ReplayedState::new);
             while (snapshots() == 0) {
                 Thread.sleep(20);
             }

@@ -29,10 +29,10 @@ class StateDigestTest {
         return seed == null ? LongStream.range(0, Effort.times(20)) : LongStream.of(seed);
     }
 
-    private static StateCopy restarted(StateCopy state, long index) throws IOException {
+    private static ReplayedState restarted(ReplayedState state, long index) throws IOException {
         ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
         state.writeTo(snapshot);
-        StateCopy loaded = new StateCopy();
+        ReplayedState loaded = new ReplayedState();
         loaded.restore(index, ByteBuffer.wrap(snapshot.toByteArray()));
         return loaded;
     }
@@ -41,17 +41,17 @@ class StateDigestTest {
     @MethodSource("seeds")
     void replayRestartAndASnapshotOfAnotherNodeGiveTheSameDigest(long seed) throws IOException {
         Random random = new Random(seed);
-        StateCopy replaying = new StateCopy();
+        ReplayedState replaying = new ReplayedState();
         replaying.apply(1, MemoryLog.beginning(new LockMachine(1_000, 1)).get(0));
-        StateCopy restarting = restarted(replaying, 1);
-        StateCopy loading = restarted(replaying, 1);
+        ReplayedState restarting = restarted(replaying, 1);
+        ReplayedState loading = restarted(replaying, 1);
         for (int index = 2; index < ENTRIES; index++) {
             long sequence = index - (long) random.nextInt(2);
             Command command = OldLogsTest.command(
                     random,
                     session -> new Origin(session, 1, sequence, Math.max(0, sequence - 1 - random.nextInt(50))));
-            byte[] entry = LogEntry.stamped(LogEntry.of(List.of(CommandCodec.encode(command))), index * STEP_NANOS);
-            for (StateCopy node : List.of(replaying, restarting, loading)) {
+            byte[] entry = LogEntryCodec.stamped(LogEntryCodec.of(List.of(CommandCodec.encode(command))), index * STEP_NANOS);
+            for (ReplayedState node : List.of(replaying, restarting, loading)) {
                 node.apply(index, entry);
             }
             restarting = random.nextInt(10) == 0 ? restarted(restarting, index) : restarting;
@@ -67,7 +67,7 @@ class StateDigestTest {
     void theLogOfAReleaseHasItsDigest_unlessEntriesAreAppliedTwice(Path file) throws IOException {
         List<String> lines = Files.readAllLines(file);
         int last = lines.size() - 1;
-        StateCopy state = new StateCopy();
+        ReplayedState state = new ReplayedState();
         for (int index = 1; index <= last; index++) {
             state.apply(index, HexFormat.of().parseHex(lines.get(index)));
             state = restarted(state, index);

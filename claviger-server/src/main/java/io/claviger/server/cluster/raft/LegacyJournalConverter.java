@@ -14,7 +14,7 @@ import io.claviger.ServerAddress;
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.durable.StateCopy;
+import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.log.FileLog;
 import io.claviger.server.log.NodeUpgrade;
 import java.io.DataOutputStream;
@@ -61,7 +61,7 @@ final class LegacyJournalConverter implements NodeUpgrade.Translation {
     private long committed;
 
     /** The state after the entry that {@link #base} describes. */
-    private final StateCopy engine = new StateCopy();
+    private final ReplayedState engine = new ReplayedState();
 
     private final SnapshotMeta.Builder base = SnapshotMeta.newBuilder().setLastIncludedIndex(0);
 
@@ -160,7 +160,7 @@ final class LegacyJournalConverter implements NodeUpgrade.Translation {
         initialEntries.add(entry);
         boolean hasData = entry.getType() == EntryType.ENTRY_TYPE_DATA;
         if (engine.isEmpty()
-                && (!hasData || StateCopy.leavesBeginningOpen(entry.getData().array()))) {
+                && (!hasData || ReplayedState.isNonFinalInitialPart(entry.getData().array()))) {
             return;
         }
         // Each entry moves to the engine, so that the heap does not hold the initial state twice.

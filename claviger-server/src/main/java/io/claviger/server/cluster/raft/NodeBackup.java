@@ -3,8 +3,8 @@ package io.claviger.server.cluster.raft;
 import com.alipay.sofa.jraft.entity.LogId;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.Backup;
-import io.claviger.server.durable.NoHeapException;
-import io.claviger.server.durable.StateCopy;
+import io.claviger.server.durable.InsufficientHeapException;
+import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.log.DamagedLogException;
 import io.claviger.server.log.NodeFiles;
 import java.io.IOException;
@@ -43,8 +43,8 @@ public record NodeBackup(Backup backup, String node, long term, long entry) {
                 if (attempt == ATTEMPTS) {
                     throw damaged(directory, replaced.getFile() + " is missing", replaced);
                 }
-            } catch (NoHeapException tooLarge) {
-                throw tooLarge.ofCommand();
+            } catch (InsufficientHeapException tooLarge) {
+                throw tooLarge.asCommandFailure();
             } catch (DamagedLogException | CorruptDataException | IllegalStateException unreadable) {
                 throw damaged(directory, String.valueOf(unreadable.getMessage()), unreadable);
             }
@@ -58,7 +58,7 @@ public record NodeBackup(Backup backup, String node, long term, long entry) {
                 ? LegacyJournalConverter.read(files.log())
                 : OfflineRaftLog.read(files.log().resolve(LegacyJournalConverter.JRAFT_DIRECTORY));
         LogId last = log.replay();
-        StateCopy state = log.state();
+        ReplayedState state = log.state();
         if (state.isEmpty()) {
             // The node may have been a single server whose data the cluster has not taken over yet.
             files.readDataOfOneServer(state);

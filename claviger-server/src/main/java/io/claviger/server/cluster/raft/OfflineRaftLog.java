@@ -4,7 +4,7 @@ import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.LogId;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.server.durable.StateCopy;
+import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.log.LogView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,7 +20,7 @@ import java.util.Objects;
  * @param state the state after the entry {@code base}
  * @param entries the stored entries, committed or not. They may begin before {@code base}
  */
-record OfflineRaftLog(StateCopy state, LogId base, List<LogEntry> entries) {
+record OfflineRaftLog(ReplayedState state, LogId base, List<LogEntry> entries) {
     /**
      * Reads the files of JRaft, even while a node writes them. Changes no file.
      *
@@ -31,7 +31,7 @@ record OfflineRaftLog(StateCopy state, LogId base, List<LogEntry> entries) {
         return LogView.read(files.resolve("journal"), journal -> {
             // The entries first: a node deletes them only after it has stored the snapshot that replaces them.
             List<LogEntry> entries = entriesIn(journal);
-            StateCopy state = StateCopy.givingWay();
+            ReplayedState state = ReplayedState.withHeapGuard();
             LogId base = restoreNewest(files.resolve("snapshot"), state);
             try {
                 return new OfflineRaftLog(state, new OfflineRaftLog(state, base, entries).replay(), List.of());
@@ -42,7 +42,7 @@ record OfflineRaftLog(StateCopy state, LogId base, List<LogEntry> entries) {
     }
 
     /** Returns the id of the last entry in the snapshot. Reads the next one as long as the node replaces them. */
-    private static LogId restoreNewest(Path directory, StateCopy state) throws IOException {
+    private static LogId restoreNewest(Path directory, ReplayedState state) throws IOException {
         List<Path> snapshots = VerifiedSnapshot.allIn(directory);
         while (!snapshots.isEmpty()) {
             Path tried = snapshots.get(0);

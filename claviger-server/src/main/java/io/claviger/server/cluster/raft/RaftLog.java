@@ -13,7 +13,7 @@ import io.claviger.engine.CorruptDataException;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.cluster.port.PeerQueryDispatcher;
-import io.claviger.server.durable.LoggedState;
+import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.log.CallerLog;
 import io.claviger.server.log.DamagedLogException;
 import io.claviger.server.log.ExplainedException;
@@ -58,7 +58,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
 
     private final Path directory;
     private final Member self;
-    private final LoggedState replica;
+    private final ReplicatedEngineState replica;
     private final LeaderTracker leaderTracker;
     private final PendingEntries pending = new PendingEntries(this::onEntryRefused);
     private final ReadIndexBatcher reads = new ReadIndexBatcher(this::checkLead);
@@ -124,7 +124,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
             JournalFactory journalFactory,
             SnapshotStep.Listener steps,
             PeerTransport port,
-            LoggedState replica,
+            ReplicatedEngineState replica,
             ElectionListener electionListener)
             throws IOException {
         JRaftGlobalSettings.prepare();
@@ -358,7 +358,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
             observeSpace();
             node.adjust();
             members.update();
-            if (replica.hasBegun() && !digests.delaysSnapshots()) {
+            if (replica.hasInitialState() && !digests.delaysSnapshots()) {
                 snapshotter.requestIfDue(done -> digests.snapshot(raft()::snapshot, done), machine);
             }
             Optional<Member> better = leaderPolicy.successor(

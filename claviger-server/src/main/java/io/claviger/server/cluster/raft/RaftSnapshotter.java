@@ -9,7 +9,7 @@ import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.server.durable.StateCopy;
+import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.limits.RareMessage;
 import io.claviger.server.log.FileLog;
 import io.claviger.server.log.Writing;
@@ -91,7 +91,7 @@ final class RaftSnapshotter {
     }
 
     /** Replaces a state by that of a snapshot, and begins to count anew. <b>Blocks.</b> */
-    void load(SnapshotReader snapshot, StateCopy state) throws IOException {
+    void load(SnapshotReader snapshot, ReplayedState state) throws IOException {
         files.notifyStep(SnapshotStep.LOAD);
         ByteBuffer content = RaftSnapshotStorage.read(snapshot);
         newBytes.set(0);
@@ -224,7 +224,7 @@ final class RaftSnapshotter {
             Writing content;
             if (!hasState) {
                 files.notifyStep(SnapshotStep.REBUILD);
-                StateCopy copy = copyUpTo(new LogId(meta.getLastIncludedIndex(), meta.getLastIncludedTerm()));
+                ReplayedState copy = copyUpTo(new LogId(meta.getLastIncludedIndex(), meta.getLastIncludedTerm()));
                 if (copy.isEmpty()) {
                     return new Status(RaftError.EAGAIN, "the state has no beginning yet");
                 }
@@ -260,12 +260,12 @@ final class RaftSnapshotter {
         return new Status(RaftError.EAGAIN, "the snapshot was not stored");
     }
 
-    private StateCopy copyUpTo(LogId last) throws IOException, InterruptedException {
+    private ReplayedState copyUpTo(LogId last) throws IOException, InterruptedException {
         // If the term of the last entry is right, all entries before it are the committed ones.
         if (!storage.content().await(last, LOCAL_WRITE_TIMEOUT)) {
             throw new IOException("entry " + last.getIndex() + " is not on the disk yet");
         }
-        StateCopy copy = StateCopy.givingWay();
+        ReplayedState copy = ReplayedState.withHeapGuard();
         long index = 0;
         try (SnapshotReader previous = files.open()) {
             if (previous != null) {

@@ -9,7 +9,7 @@ import com.alipay.sofa.jraft.error.RaftException;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.server.durable.LoggedState;
+import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.log.ExplainedException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -23,7 +23,7 @@ final class RaftStateMachine extends StateMachineAdapter implements RaftSnapshot
     /** The name of the file of a snapshot that contains the engine. */
     static final String STATE_FILE = "state";
 
-    private final LoggedState replica;
+    private final ReplicatedEngineState replica;
     private final PendingEntries pending;
     private final RaftSnapshotter snapshotter;
     private final LeaderTracker leaderTracker;
@@ -38,7 +38,7 @@ final class RaftStateMachine extends StateMachineAdapter implements RaftSnapshot
      * @param failureHandler is notified when the log has failed, with the cause
      */
     RaftStateMachine(
-            LoggedState replica,
+            ReplicatedEngineState replica,
             PendingEntries pending,
             RaftSnapshotter snapshotter,
             LeaderTracker leaderTracker,

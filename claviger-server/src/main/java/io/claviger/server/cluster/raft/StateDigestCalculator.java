@@ -6,7 +6,7 @@ import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
-import io.claviger.server.durable.StateCopy;
+import io.claviger.server.durable.ReplayedState;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -146,7 +146,7 @@ final class StateDigestCalculator {
     }
 
     private String digest(BaseSnapshot base, long last) throws IOException {
-        StateCopy copy = StateCopy.givingWay();
+        ReplayedState copy = ReplayedState.withHeapGuard();
         if (base.state != null) {
             copy.restore(base.last.getIndex(), base.state);
         }

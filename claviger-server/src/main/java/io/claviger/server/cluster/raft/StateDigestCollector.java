@@ -9,7 +9,7 @@ import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.DigestComparison.MemberDigest;
-import io.claviger.server.durable.StateCopy;
+import io.claviger.server.durable.ReplayedState;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.util.Comparator;
@@ -145,11 +145,11 @@ final class StateDigestCollector {
     }
 
     private static UrlEncodedFields fields() {
-        return UrlEncodedFields.ofFormat(FORMAT).add(VERSION, StateCopy.DIGEST_VERSION);
+        return UrlEncodedFields.ofFormat(FORMAT).add(VERSION, ReplayedState.DIGEST_VERSION);
     }
 
     private static void requireSameVersion(UrlEncodedFields fields) throws IOException {
-        if (!fields.text(VERSION).equals(StateCopy.DIGEST_VERSION)) {
+        if (!fields.text(VERSION).equals(ReplayedState.DIGEST_VERSION)) {
             throw new IOException(OTHER_VERSION);
         }
     }

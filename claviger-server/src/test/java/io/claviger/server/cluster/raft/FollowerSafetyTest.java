@@ -14,7 +14,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.TestWait;
-import io.claviger.server.durable.StateCopy;
+import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.log.CallerLog;
 import io.claviger.server.log.RealSyncs;
 import java.io.ByteArrayOutputStream;
@@ -127,8 +127,8 @@ class FollowerSafetyTest {
         return LOG.subList(0, LOG.size() - lastEntries);
     }
 
-    private static StateCopy stateAfter(List<LogEntry> log) {
-        StateCopy state = new StateCopy();
+    private static ReplayedState stateAfter(List<LogEntry> log) {
+        ReplayedState state = new ReplayedState();
         log.stream()
                 .filter(entry -> entry.getType() == EntryType.ENTRY_TYPE_DATA)
                 .forEach(entry -> state.apply(entry.getId().getIndex(), JournalLogStorage.bytes(entry.getData())));

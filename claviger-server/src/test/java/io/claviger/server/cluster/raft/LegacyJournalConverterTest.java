@@ -12,7 +12,7 @@ import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.server.durable.StateCopy;
+import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.log.CallerLog;
 import io.claviger.server.log.NodeUpgrade;
 import java.io.ByteArrayOutputStream;
@@ -187,7 +187,7 @@ class LegacyJournalConverterTest {
     }
 
     private static Translated read(Path files) throws IOException {
-        StateCopy engine = new StateCopy();
+        ReplayedState engine = new ReplayedState();
         SnapshotMeta snapshot = SnapshotMeta.getDefaultInstance();
         LocalSnapshotStorage snapshots =
                 new LocalSnapshotStorage(files.resolve("snapshot").toString(), null, new RaftOptions());

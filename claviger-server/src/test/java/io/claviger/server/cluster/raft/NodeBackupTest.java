@@ -11,7 +11,7 @@ import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.durable.StateCopy;
+import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.log.CallerLog;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -136,7 +136,7 @@ class NodeBackupTest {
                     return entry;
                 })
                 .toList();
-        return new OfflineRaftLog(new StateCopy(), snapshot, entries).replay();
+        return new OfflineRaftLog(new ReplayedState(), snapshot, entries).replay();
     }
 
     @Test

@@ -6,8 +6,8 @@ import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import io.claviger.engine.Command;
 import io.claviger.engine.EngineObserver;
 import io.claviger.server.durable.Backup;
-import io.claviger.server.durable.LoggedState;
-import io.claviger.server.durable.Recovery;
+import io.claviger.server.durable.ReplicatedEngineState;
+import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.log.CallerLog;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.log.FileLog;
@@ -45,9 +45,9 @@ class RealSyncsTest {
     private static void serve(Path data) throws IOException {
         DefaultEventExecutor loop = new DefaultEventExecutor();
         try (FileLog log = FileLog.open(data)) {
-            LoggedState state = new LoggedState(failure -> {});
+            ReplicatedEngineState state = new ReplicatedEngineState(failure -> {});
             log.start(state);
-            Sequencer sequencer = Recovery.lead(loop, log, state, Duration.ofSeconds(5), EngineObserver.NONE);
+            Sequencer sequencer = LogRecovery.lead(loop, log, state, Duration.ofSeconds(5), EngineObserver.NONE);
             for (int i = 0; i < COMMANDS; i++) {
                 sequencer.submit(new Command.Tick()).toCompletableFuture().join();
             }

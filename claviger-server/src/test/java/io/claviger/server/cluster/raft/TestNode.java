@@ -7,8 +7,8 @@ import io.claviger.engine.Event;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerTransport;
-import io.claviger.server.durable.LoggedState;
-import io.claviger.server.durable.Recovery;
+import io.claviger.server.durable.ReplicatedEngineState;
+import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.log.FaultyDisk;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.testkit.internal.FreePorts;
@@ -43,7 +43,7 @@ final class TestNode implements RaftLog.ElectionListener {
 
     private final DefaultEventExecutor loop = new DefaultEventExecutor();
     private final ExecutorService turns = Executors.newSingleThreadExecutor();
-    private volatile LoggedState state = new LoggedState(failures::add);
+    private volatile ReplicatedEngineState state = new ReplicatedEngineState(failures::add);
     private volatile @Nullable RaftLog log;
     private volatile @Nullable Sequencer sequencer;
 
@@ -57,7 +57,7 @@ final class TestNode implements RaftLog.ElectionListener {
     }
 
     RaftLog open(Duration electionTimeout) throws IOException {
-        state = new LoggedState(failures::add);
+        state = new ReplicatedEngineState(failures::add);
         PeerTransport port = new PeerTransport(member, null, electionTimeout);
         RaftLog opened = new RaftLog(directory, disk::open, step -> steps.before(step), port, state, this);
         log = opened;
@@ -79,7 +79,7 @@ final class TestNode implements RaftLog.ElectionListener {
         turns.execute(() -> {
             try {
                 log().settle();
-                sequencer = Recovery.lead(loop, log(), state, Duration.ofSeconds(5), EngineObserver.NONE);
+                sequencer = LogRecovery.lead(loop, log(), state, Duration.ofSeconds(5), EngineObserver.NONE);
             } catch (IOException deposed) {
                 sequencer = null;
             }

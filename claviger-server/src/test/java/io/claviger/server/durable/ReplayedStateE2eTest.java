@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a copy of the state gives way when the heap runs short, in a JVM that ends at a lack of memory as a server does. */
 @Tag("full")
-class StateCopyE2eTest {
+class ReplayedStateE2eTest {
     private static final int VALUE_BYTES = 100_000;
 
     @TempDir
@@ -33,7 +33,7 @@ class StateCopyE2eTest {
     void aCopyThatDoesNotFitIsGivenUp(int records, String outcome) throws Exception {
         Path snapshot = folder.resolve("snapshot");
         try (OutputStream out = Files.newOutputStream(snapshot)) {
-            StateCopy.writeSnapshot(machineWith(records), out);
+            ReplayedState.writeSnapshot(machineWith(records), out);
         }
         Process copier = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -70,7 +70,7 @@ class StateCopyE2eTest {
 
         public static void main(String[] arguments) throws IOException {
             try (FileChannel file = FileChannel.open(Path.of(arguments[0]))) {
-                StateCopy copy = StateCopy.givingWay();
+                ReplayedState copy = ReplayedState.withHeapGuard();
                 copy.restore(1, file.map(FileChannel.MapMode.READ_ONLY, 0, file.size()));
                 copy.writeTo(OutputStream.nullOutputStream());
                 System.out.println("copied");

@@ -11,14 +11,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The wall clock in microseconds, as the number from which tokens and versions continue. A server cannot see that its
- * data is an old copy. But it grants less than a token a microsecond, so the clock is above every earlier token (S3, K1).
+ * The lower bound from which tokens and versions continue: the wall clock in microseconds. A server cannot see that its
+ * data is an old copy. But it grants less than one token per microsecond, so the clock is above every earlier token
+ * (S3, K1).
  */
-record CounterFloor(long wallMillis) {
+record WallClockTokenFloor(long wallMillis) {
     /** Clocks of different nodes may differ by this much without a warning. */
     private static final Duration TOLERANCE = Duration.ofMinutes(1);
 
-    private static final Logger log = LoggerFactory.getLogger(CounterFloor.class);
+    private static final Logger log = LoggerFactory.getLogger(WallClockTokenFloor.class);
 
     /**
      * Returns the number from which a new state counts.
@@ -32,7 +33,9 @@ record CounterFloor(long wallMillis) {
         return micros();
     }
 
-    /** Returns the first command of a server that begins to lead. Warns if the command will not prevent a repetition. */
+    /**
+     * Returns the first command of a server that begins to lead. Warns if the command will not prevent repeated tokens.
+     */
     Command raise(LockMachine machine) {
         long aheadMicros = Math.max(machine.lastIndex(), machine.lastToken()) - micros();
         if (micros() > EngineLimits.MAX_FLOOR) {

@@ -20,8 +20,8 @@ import java.util.function.Consumer;
  *
  * <p>All commands of an entry are applied at its machine time, which is written just before the entry goes to the disk.
  */
-final class LogEntry {
-    private static final int BEGINNING = 1;
+final class LogEntryCodec {
+    private static final int INITIAL_STATE = 1;
     private static final int COMMANDS = 2;
 
     /** The position of a part in its snapshot is a sum of these. A part in the middle has 0. */
@@ -30,21 +30,27 @@ final class LogEntry {
     private static final int LAST = 2;
     private static final int PART_AT = 2;
 
-    /** The length of one part of a snapshot; readers take any. Four fit into the smallest region of the collector. */
+    /**
+     * The length of one part of a snapshot; readers take any. Four fit into the smallest region of the garbage
+     * collector.
+     */
     static final int PART_BYTES = 240 * 1024;
 
     private static final int TIME_AT = 1;
     private static final int HEADER_BYTES = TIME_AT + Long.BYTES;
 
-    private LogEntry() {}
+    private LogEntryCodec() {}
 
-    /** Cuts the snapshot that is written to it into the first entries of a log. Only {@link #finish} passes the last one on. */
-    static final class Beginning extends OutputStream {
+    /**
+     * Splits the snapshot of the initial state into the first entries of a log. Only {@link #finish} appends the last
+     * one.
+     */
+    static final class InitialStateWriter extends OutputStream {
         private final Consumer<byte[]> log;
         private final ByteBuffer part = ByteBuffer.allocate(PART_BYTES);
         private int position = FIRST;
 
-        Beginning(Consumer<byte[]> log) {
+        InitialStateWriter(Consumer<byte[]> log) {
             this.log = log;
         }
 
@@ -57,22 +63,22 @@ final class LogEntry {
         public void write(byte[] bytes, int offset, int length) {
             for (int done = 0; done < length; ) {
                 if (!part.hasRemaining()) {
-                    passOn();
+                    flushPart();
                 }
-                int more = Math.min(length - done, part.remaining());
-                part.put(bytes, offset + done, more);
-                done += more;
+                int count = Math.min(length - done, part.remaining());
+                part.put(bytes, offset + done, count);
+                done += count;
             }
         }
 
         void finish() {
             position |= LAST;
-            passOn();
+            flushPart();
         }
 
-        private void passOn() {
+        private void flushPart() {
             log.accept(ByteBuffer.allocate(PART_AT + part.position())
-                    .put((byte) BEGINNING)
+                    .put((byte) INITIAL_STATE)
                     .put((byte) position)
                     .put(part.flip())
                     .array());
@@ -92,9 +98,9 @@ final class LogEntry {
         return out.array();
     }
 
-    /** Returns whether an entry is a part of the snapshot at the beginning of a log. */
-    static boolean isBeginning(byte[] entry) {
-        return entry.length >= PART_AT && entry[0] == BEGINNING;
+    /** Returns whether an entry is a part of the initial state, the snapshot with which a log begins. */
+    static boolean isInitialState(byte[] entry) {
+        return entry.length >= PART_AT && entry[0] == INITIAL_STATE;
     }
 
     static boolean isFirstPart(byte[] entry) {
@@ -105,7 +111,7 @@ final class LogEntry {
         return (entry[1] & LAST) != 0;
     }
 
-    /** Returns the part of the snapshot in an entry of the beginning. */
+    /** Returns the part of the snapshot in an entry of the initial state. */
     static ByteBuffer part(byte[] entry) {
         return ByteBuffer.wrap(entry, PART_AT, entry.length - PART_AT);
     }

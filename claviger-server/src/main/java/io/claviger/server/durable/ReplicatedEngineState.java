@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of the engine on a server with a log. While another server leads, or while this one starts, this class
- * applies the entries. While this server leads, its {@link ReplicatedSequencer} does, and answers the clients. Both
+ * applies the entries. While this server leads, its {@link ReplicatedSequencer} does, and replies to the clients. Both
  * use the same engine, one after the other.
  */
-public final class LoggedState extends StateCopy implements ReplicatedLog.Replica {
+public final class ReplicatedEngineState extends ReplayedState implements ReplicatedLog.Replica {
     private final Consumer<Throwable> halt;
     private final MemoryPlan memory;
     private volatile @Nullable ReplicatedSequencer leading;
@@ -32,11 +32,11 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
      *
      * @param halt ends the process. Called when the log or the engine has failed
      */
-    public LoggedState(Consumer<Throwable> halt) {
+    public ReplicatedEngineState(Consumer<Throwable> halt) {
         this(halt, MemoryPlan.OF_PROCESS);
     }
 
-    LoggedState(Consumer<Throwable> halt, MemoryPlan memory) {
+    ReplicatedEngineState(Consumer<Throwable> halt, MemoryPlan memory) {
         this.halt = halt;
         this.memory = memory;
     }
@@ -56,7 +56,7 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
     }
 
     /** From now on, the sequencer applies the entries, which are all its own. */
-    synchronized void leadBy(ReplicatedSequencer sequencer) {
+    synchronized void handOverTo(ReplicatedSequencer sequencer) {
         synchronized (diskLock) {
             leading = sequencer;
             sequencer.diskFull(diskFull);
@@ -98,15 +98,15 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
         }
     }
 
-    /** Returns whether the log has had a complete beginning. Never blocks. */
-    public boolean hasBegun() {
+    /** Returns whether the log has had a complete initial state. Never blocks. */
+    public boolean hasInitialState() {
         return hasHadState;
     }
 
     @Override
     public byte[] stamp(byte[] entry) {
         ReplicatedSequencer sequencer = leading;
-        return sequencer == null ? entry : LogEntry.stamped(entry, sequencer.stampNanos());
+        return sequencer == null ? entry : LogEntryCodec.stamped(entry, sequencer.stampNanos());
     }
 
     @Override
@@ -123,7 +123,7 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
             super.apply(index, entry);
             keepChanges();
         } else {
-            sequencer.confirmed(entry);
+            sequencer.onCommitted(entry);
         }
     }
 

@@ -19,11 +19,11 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /** Rebuilds the state of the engine from the log, for a server that starts, or for a snapshot. */
-public class StateCopy implements FileLog.Copy {
+public class ReplayedState implements FileLog.Copy {
     /** Only digests of the same version are comparable. It must change with the bytes of {@link LockMachine#snapshot}. */
     public static final String DIGEST_VERSION = "sha256-" + LockMachine.LEVEL;
 
-    /** The collector keeps much longer arrays in regions of their own, and wastes the rest of each. */
+    /** The garbage collector keeps much longer arrays in regions of their own, and wastes the rest of each. */
     private static final int PIECE_BYTES = 32 << 10;
 
     private final long hashSeed = new SecureRandom().nextLong();
@@ -31,35 +31,38 @@ public class StateCopy implements FileLog.Copy {
     /** Runs whenever the copy has grown a little, and may throw. */
     private final Runnable progress;
 
-    /** The first entries of the log, which contain a snapshot. The engine takes their place piece by piece. */
-    private final Queue<ByteBuffer> beginning = new ArrayDeque<>();
+    /**
+     * The first entries of the log, which contain a snapshot. They are freed piece by piece while the engine is
+     * restored from them.
+     */
+    private final Queue<ByteBuffer> initialParts = new ArrayDeque<>();
 
     private @Nullable LockMachine machine;
 
     /** Creates an empty copy that may use the whole heap. */
-    public StateCopy() {
+    public ReplayedState() {
         this(() -> {});
     }
 
-    private StateCopy(Runnable progress) {
+    private ReplayedState(Runnable progress) {
         this.progress = progress;
     }
 
     /**
-     * Returns an empty copy that gives way to the rest of the process: if the heap runs short, its methods throw a
-     * {@link NoHeapException}, and the caller must drop it.
+     * Returns an empty copy that leaves heap for the rest of the process: if the heap runs short, its methods throw a
+     * {@link InsufficientHeapException}, and the caller must drop it.
      */
-    public static StateCopy givingWay() {
-        return new StateCopy(new HeapReserve()::check);
+    public static ReplayedState withHeapGuard() {
+        return new ReplayedState(new HeapHeadroomGuard()::check);
     }
 
-    /** Returns whether the log has no complete beginning yet. */
+    /** Returns whether the log has no complete initial state yet. */
     @Override
     public boolean isEmpty() {
         return machine() == null;
     }
 
-    /** Returns the engine, or null if the log has no complete beginning yet. */
+    /** Returns the engine, or null if the log has no complete initial state yet. */
     @Nullable
     LockMachine machine() {
         return machine;
@@ -69,36 +72,36 @@ public class StateCopy implements FileLog.Copy {
     public void restore(long index, ByteBuffer snapshot) {
         // The heap may have no room for both states.
         machine = null;
-        beginning.clear();
+        initialParts.clear();
         machine = LockMachine.restore(snapshot, hashSeed, progress);
     }
 
-    /** Returns whether an entry is a part of the beginning of a log, but not its last one. */
-    public static boolean leavesBeginningOpen(byte[] entry) {
-        return LogEntry.isBeginning(entry) && !LogEntry.isLastPart(entry);
+    /** Returns whether an entry is a part of the initial state of a log, but not its last one. */
+    public static boolean isNonFinalInitialPart(byte[] entry) {
+        return LogEntryCodec.isInitialState(entry) && !LogEntryCodec.isLastPart(entry);
     }
 
     @Override
     public void apply(long index, byte[] entry) {
-        if (LogEntry.isBeginning(entry)) {
-            if (LogEntry.isFirstPart(entry)) {
-                // An earlier attempt to write the beginning may have been interrupted.
-                beginning.clear();
+        if (LogEntryCodec.isInitialState(entry)) {
+            if (LogEntryCodec.isFirstPart(entry)) {
+                // An earlier attempt to write the initial state may have been interrupted.
+                initialParts.clear();
             }
-            addToBeginning(LogEntry.part(entry));
-            if (LogEntry.isLastPart(entry)) {
-                machine = LockMachine.restore(beginning, hashSeed, progress);
+            addInitialPart(LogEntryCodec.part(entry));
+            if (LogEntryCodec.isLastPart(entry)) {
+                machine = LockMachine.restore(initialParts, hashSeed, progress);
             }
             return;
         }
-        LockMachine begun = machine;
-        if (begun == null) {
+        LockMachine initialized = machine;
+        if (initialized == null) {
             throw new IllegalStateException("log entry " + index + " stands before the beginning of the state");
         }
-        long nowNanos = LogEntry.nowNanos(entry);
-        for (Command command : LogEntry.commands(entry)) {
+        long nowNanos = LogEntryCodec.nowNanos(entry);
+        for (Command command : LogEntryCodec.commands(entry)) {
             progress.run();
-            begun.apply(begun.lastIndex() + 1, nowNanos, command);
+            initialized.apply(initialized.lastIndex() + 1, nowNanos, command);
         }
     }
 
@@ -157,12 +160,12 @@ public class StateCopy implements FileLog.Copy {
         }
     }
 
-    private void addToBeginning(ByteBuffer part) {
+    private void addInitialPart(ByteBuffer part) {
         while (part.hasRemaining()) {
             progress.run();
             byte[] piece = new byte[Math.min(PIECE_BYTES, part.remaining())];
             part.get(piece);
-            beginning.add(ByteBuffer.wrap(piece));
+            initialParts.add(ByteBuffer.wrap(piece));
         }
     }
 }

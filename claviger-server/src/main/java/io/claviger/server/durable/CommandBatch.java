@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Commands that go into one log entry, and the rejections that are answered between them. */
-final class Batch {
+/** The commands that go into one log entry, and the rejections that are sent between their replies. */
+final class CommandBatch {
     /**
      * When a batch has reached this size, the next command goes into a new entry. So even with the longest command an
      * entry stays within the limit of the log.
@@ -21,28 +21,31 @@ final class Batch {
      *
      * @param bytes the memory of this item
      */
-    record Item(
-            @Nullable Command command, @Nullable Refusal refusal, CompletableFuture<Event.Reply> reply, int bytes) {}
+    record PendingCommand(
+            @Nullable Command command, @Nullable PendingRejection pendingRejection, CompletableFuture<Event.Reply> reply, int bytes) {}
 
-    /** The rejection of a command. It holds only if no copy of the command has taken effect when its turn comes. */
-    record Refusal(Event.Rejected rejection, RetriedCommandId retry) {}
+    /**
+     * The rejection of a command. It is sent only if no copy of the command has taken effect before its position in the
+     * log.
+     */
+    record PendingRejection(Event.Rejected rejection, RetriedCommandId retry) {}
 
-    private final List<Item> items = new ArrayList<>();
-    private final List<byte[]> written = new ArrayList<>();
+    private final List<PendingCommand> items = new ArrayList<>();
+    private final List<byte[]> encodedCommands = new ArrayList<>();
     private int bytes;
 
     /** Adds a command with its encoded form. */
-    void add(Item item, byte[] form) {
+    void add(PendingCommand item, byte[] encoded) {
         items.add(item);
-        written.add(form);
-        bytes += form.length;
+        encodedCommands.add(encoded);
+        bytes += encoded.length;
     }
 
-    void refuse(Item item) {
+    void addRejected(PendingCommand item) {
         items.add(item);
     }
 
-    List<Item> items() {
+    List<PendingCommand> items() {
         return items;
     }
 
@@ -57,8 +60,8 @@ final class Batch {
 
     /** Returns the log entry, and deletes the encoded commands to free memory. Must be called only once. */
     byte[] takeEntry() {
-        byte[] entry = LogEntry.of(written);
-        written.clear();
+        byte[] entry = LogEntryCodec.of(encodedCommands);
+        encodedCommands.clear();
         return entry;
     }
 }

@@ -14,7 +14,7 @@ import java.util.List;
  * its own data. Before that, Java may spend many seconds on collections that free almost nothing. So the task also
  * gives up after a few of these.
  */
-final class HeapReserve {
+final class HeapHeadroomGuard {
 
     /** The reserve is allocated in pieces, so that its own allocation cannot exhaust the heap. */
     private static final int PIECES = 32;
@@ -31,7 +31,7 @@ final class HeapReserve {
      * Checks that the heap still has room for the reserve, which the first call allocates. The task must call this
      * method whenever it has allocated a little.
      *
-     * @throws NoHeapException if the heap was nearly full at some time since the first call
+     * @throws InsufficientHeapException if the heap was nearly full at some time since the first call
      */
     void check() {
         checkCollections();
@@ -46,7 +46,7 @@ final class HeapReserve {
         for (SoftReference<byte[]> piece : pieces) {
             // Reading a piece also keeps Java from freeing it as unused.
             if (piece.get() == null) {
-                throw new NoHeapException();
+                throw new InsufficientHeapException();
             }
         }
     }
@@ -59,7 +59,7 @@ final class HeapReserve {
         long freeBytes = runtime.maxMemory() - runtime.totalMemory() + runtime.freeMemory();
         poorCollections = freeBytes < (long) pieceBytes * PIECES / 2 ? poorCollections + 1 : 0;
         if (poorCollections >= MAX_POOR_COLLECTIONS) {
-            throw new NoHeapException();
+            throw new InsufficientHeapException();
         }
         untilCollection = new WeakReference<>(new Object());
     }

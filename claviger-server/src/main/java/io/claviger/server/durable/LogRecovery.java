@@ -25,14 +25,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Restores the state from a log, or writes the first state into an empty one, and starts a {@link ReplicatedSequencer}
- * on it.
+ * Restores the state from a log, or writes the initial state into an empty one, and starts a
+ * {@link ReplicatedSequencer} on it.
  */
-public final class Recovery {
+public final class LogRecovery {
     /** The length that the closed part of the log must reach before a snapshot replaces it: 64 MiB. */
     private static final long SNAPSHOT_LOG_BYTES = 64L << 20;
 
-    private Recovery() {}
+    private LogRecovery() {}
 
     /**
      * Reads the state from a data directory that no other server uses, and keeps the state there. <b>Blocks</b> until
@@ -41,8 +41,8 @@ public final class Recovery {
      * @param executor the thread on which commands are applied. The caller closes it
      * @param keptLease the lease that some grants get after the restart: grants without a lease whose client cannot
      *     reconnect, see {@link SessionKind#KEPT}
-     * @param halt ends the process. Called when the log or the engine has failed, after which no command can be
-     *     answered
+     * @param halt ends the process. Called when the log or the engine has failed, after which no command can get a
+     *     reply
      * @param observer sees the grants from now on
      * @throws IOException if the directory is in use, damaged, written by a newer version, or cannot be written
      */
@@ -56,11 +56,11 @@ public final class Recovery {
             throws IOException {
         FileLog log = FileLog.open(directory);
         try {
-            LoggedState state = new LoggedState(halt, memory);
+            ReplicatedEngineState state = new ReplicatedEngineState(halt, memory);
             log.start(state);
             log.upgradeFormat();
             ReplicatedSequencer started = lead(executor, log, state, keptLease, observer);
-            var unused = SnapshotTask.start(log, SNAPSHOT_LOG_BYTES, StateCopy::givingWay);
+            var unused = SnapshotTask.start(log, SNAPSHOT_LOG_BYTES, ReplayedState::withHeapGuard);
             return started;
         } catch (IOException | RuntimeException | Error failed) {
             log.close();
@@ -86,7 +86,7 @@ public final class Recovery {
             Consumer<Throwable> halt,
             EngineObserver observer)
             throws IOException {
-        LoggedState state = new LoggedState(halt);
+        ReplicatedEngineState state = new ReplicatedEngineState(halt);
         log.start(state);
         return lead(loop, isOnLoop, time, log, state, keptLease, observer);
     }
@@ -103,20 +103,20 @@ public final class Recovery {
             BooleanSupplier isOnLoop,
             TimeSource time,
             ReplicatedLog log,
-            LoggedState state,
+            ReplicatedEngineState state,
             Duration keptLease,
             EngineObserver observer)
             throws IOException {
         MemoryPlan memory = state.memory();
         if (state.machine() == null) {
-            begin(log, newMachine(time.wallMillis(), memory));
+            writeInitialState(log, newMachine(time.wallMillis(), memory));
         }
         LockMachine machine = Objects.requireNonNull(state.machine(), "the log has confirmed the state");
         machine.observe(observer);
         ReplicatedSequencer leading =
                 new ReplicatedSequencer(loop, isOnLoop, time, log, state.halt(), machine, memory.waitingForDisk());
-        Command raise = new CounterFloor(time.wallMillis()).raise(machine);
-        state.leadBy(leading);
+        Command raise = new WallClockTokenFloor(time.wallMillis()).raise(machine);
+        state.handOverTo(leading);
         // The log keeps the order of the commands, so nothing is granted before this one.
         var unused = leading.submit(raise);
         loop.execute(() -> leading.takeOver(memory.engineLimits(), keptLease));
@@ -125,49 +125,49 @@ public final class Recovery {
 
     /** Like the other method, on an event loop of Netty. */
     public static ReplicatedSequencer lead(
-            EventExecutor executor, ReplicatedLog log, LoggedState state, Duration keptLease, EngineObserver observer)
+            EventExecutor executor, ReplicatedLog log, ReplicatedEngineState state, Duration keptLease, EngineObserver observer)
             throws IOException {
-        return lead(executor, executor::inEventLoop, new EventLoopTime(executor), log, state, keptLease, observer);
+        return lead(executor, executor::inEventLoop, new EventLoopTimeSource(executor), log, state, keptLease, observer);
     }
 
     /**
-     * Writes the first state of a cluster into its log: the data of the single server that it was before, or an empty
+     * Writes the initial state of a cluster into its log: the data of the single server that it was before, or an empty
      * state. <b>Blocks</b> until this is durable.
      *
      * @throws IOException if the data cannot be read, or the log cannot be written
      */
-    public static void begin(ReplicatedLog log, ClusterDirectory directory) throws IOException {
+    public static void writeInitialState(ReplicatedLog log, ClusterDirectory directory) throws IOException {
         if (!directory.hasDataOfOneServer()) {
-            begin(log, newMachine(System.currentTimeMillis(), MemoryPlan.OF_PROCESS));
+            writeInitialState(log, newMachine(System.currentTimeMillis(), MemoryPlan.OF_PROCESS));
             return;
         }
-        // The log builds the state anew. The way through a file frees the heap of the former one first.
+        // The log builds the state anew. Copying it through a file frees the heap of the former state first.
         try (SeekableByteChannel file = directory.openScratchFile()) {
-            copyDataOfOneServer(directory, Channels.newOutputStream(file));
-            begin(log, Channels.newInputStream(file.position(0))::transferTo);
+            copySingleServerData(directory, Channels.newOutputStream(file));
+            writeInitialState(log, Channels.newInputStream(file.position(0))::transferTo);
         }
     }
 
-    private static void copyDataOfOneServer(ClusterDirectory directory, OutputStream out) throws IOException {
-        StateCopy before = new StateCopy();
+    private static void copySingleServerData(ClusterDirectory directory, OutputStream out) throws IOException {
+        ReplayedState before = new ReplayedState();
         directory.readDataOfOneServer(before);
         LockMachine machine = before.machine();
-        StateCopy.writeSnapshot(
+        ReplayedState.writeSnapshot(
                 machine == null ? newMachine(System.currentTimeMillis(), MemoryPlan.OF_PROCESS) : machine, out);
     }
 
     private static LockMachine newMachine(long wallMillis, MemoryPlan memory) throws IOException {
-        long start = new CounterFloor(wallMillis).start();
+        long start = new WallClockTokenFloor(wallMillis).start();
         return new LockMachine(start, new SecureRandom().nextLong(), memory.records(), memory.state());
     }
 
     /** Writes the first entries of a new log, which contain the state. <b>Blocks</b> until they are durable. */
-    static void begin(ReplicatedLog log, LockMachine machine) throws IOException {
-        begin(log, out -> StateCopy.writeSnapshot(machine, out));
+    static void writeInitialState(ReplicatedLog log, LockMachine machine) throws IOException {
+        writeInitialState(log, out -> ReplayedState.writeSnapshot(machine, out));
     }
 
-    private static void begin(ReplicatedLog log, FileLog.Snapshot state) throws IOException {
-        LogEntry.Beginning entries = new LogEntry.Beginning(
+    private static void writeInitialState(ReplicatedLog log, FileLog.Snapshot state) throws IOException {
+        LogEntryCodec.InitialStateWriter entries = new LogEntryCodec.InitialStateWriter(
                 entry -> log.append(entry).toCompletableFuture().join());
         try {
             state.writeTo(entries);

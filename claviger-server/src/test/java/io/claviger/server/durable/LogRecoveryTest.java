@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests from which numbers a server continues when it starts with a log. */
-class RecoveryTest {
+class LogRecoveryTest {
     private static final Origin CLIENT = Origin.unnumbered(1);
     private static final Duration YEAR = Duration.ofDays(365);
 
@@ -42,7 +42,7 @@ class RecoveryTest {
     private long keys;
 
     private ReplicatedSequencer start(MemoryLog log) throws IOException {
-        return Recovery.start(turns::add, () -> true, time, log, Duration.ZERO, halts::add, EngineObserver.NONE);
+        return LogRecovery.start(turns::add, () -> true, time, log, Duration.ZERO, halts::add, EngineObserver.NONE);
     }
 
     private ReplicatedSequencer startNew(MemoryLog log) throws IOException {
@@ -103,7 +103,7 @@ class RecoveryTest {
         long token = token(leader);
         long version = version(leader);
 
-        StateCopy follower = new StateCopy();
+        ReplayedState follower = new ReplayedState();
         log.durable.forEach(entry -> follower.apply(0, entry));
 
         LockMachine state = Objects.requireNonNull(follower.machine());
@@ -133,20 +133,20 @@ class RecoveryTest {
     @Test
     void aDirectoryOfFormat1GetsFormat2_soThatAnOlderVersionRefusesIt(@TempDir Path directory) throws IOException {
         try (FileLog log = FileLog.open(directory)) {
-            log.start(new LoggedState(halts::add));
-            Recovery.begin(log, new LockMachine(1_000, 1));
+            log.start(new ReplicatedEngineState(halts::add));
+            LogRecovery.writeInitialState(log, new LockMachine(1_000, 1));
         }
         Path properties = Files.writeString(directory.resolve("claviger.properties"), "format=1\n");
         EventExecutor loop = new DefaultEventExecutor();
         try {
-            Recovery.start(loop, directory, Duration.ZERO, halts::add, EngineObserver.NONE, MemoryPlan.OF_PROCESS)
+            LogRecovery.start(loop, directory, Duration.ZERO, halts::add, EngineObserver.NONE, MemoryPlan.OF_PROCESS)
                     .close();
         } finally {
             var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
         }
         assertThat(properties).content().contains("format=2\n");
         assertThat(Objects.requireNonNull(
-                                FileLog.copy(directory, StateCopy::new).machine())
+                                FileLog.copy(directory, ReplayedState::new).machine())
                         .lastToken())
                 .isGreaterThan(1_000);
     }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the memory of a durable server whose disk stalls. */
-class WaitingCommandsTest {
+class PendingCommandLimiterTest {
     private static final long HEAP = 64L << 20;
     private static final Origin CLIENT = Origin.unnumbered(1);
     private static final Event.Reply NO_STORAGE = new Event.Rejected(1, Rejection.NO_STORAGE);
@@ -35,9 +35,9 @@ class WaitingCommandsTest {
 
     @BeforeEach
     void stall() {
-        LoggedState state = new LoggedState(failure -> {});
+        ReplicatedEngineState state = new ReplicatedEngineState(failure -> {});
         log.start(state);
-        state.leadBy(sequencer);
+        state.handOverTo(sequencer);
         assertThat(submit(open(1))).isCompleted();
         log.fast = false;
     }

@@ -6,7 +6,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /** Reads the clocks of this machine, and runs timers on an event loop. */
-record EventLoopTime(EventExecutor loop) implements TimeSource {
+record EventLoopTimeSource(EventExecutor loop) implements TimeSource {
     @Override
     public long nanoTime() {
         return System.nanoTime();

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests what a server does with the sessions of an earlier server, in virtual time. */
-class FormerSessionsTest {
+class OrphanedSessionReaperTest {
     private final VirtualTime time = new VirtualTime();
     private final ArrayDeque<Runnable> turns = new ArrayDeque<>();
     private final MemoryLog log = new MemoryLog();
@@ -30,7 +30,7 @@ class FormerSessionsTest {
 
     private ReplicatedSequencer start() {
         try {
-            return Recovery.start(
+            return LogRecovery.start(
                     turns::add, () -> true, time, log, Duration.ofMinutes(10), broken -> {}, EngineObserver.NONE);
         } catch (IOException failed) {
             throw new AssertionError(failed);

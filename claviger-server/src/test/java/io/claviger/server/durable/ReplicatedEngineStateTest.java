@@ -22,12 +22,12 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a state keeps each confirmed change on its ways into and out of a snapshot. */
-class LoggedStateTest {
+class ReplicatedEngineStateTest {
     private static final Command OPEN =
             new Command.OpenSession(1, SessionKind.TIMED, 60_000_000_000L, new OwnerKey(1, 1), "client");
 
     private final MemoryLog log = new MemoryLog();
-    private final LoggedState state = new LoggedState(failure -> {
+    private final ReplicatedEngineState state = new ReplicatedEngineState(failure -> {
         throw new AssertionError(failure);
     });
 
@@ -46,7 +46,7 @@ class LoggedStateTest {
 
     private ReplicatedSequencer leadAndWrite() throws IOException {
         log.start(state);
-        ReplicatedSequencer leader = Recovery.lead(
+        ReplicatedSequencer leader = LogRecovery.lead(
                 Runnable::run, () -> true, new VirtualTime(), log, state, Duration.ofSeconds(10), EngineObserver.NONE);
         for (Command command : List.of(OPEN, put("confirmed", 1))) {
             assertThat(leader.submit(command)).isCompleted();
@@ -99,18 +99,18 @@ class LoggedStateTest {
     void S12_aStateFromASnapshotHasBegun_soThatNoEmptyOneReplacesIt() {
         state.restore(9, ByteBuffer.wrap(withRecord("a", 1).snapshot()));
 
-        assertThat(state.hasBegun()).isTrue();
+        assertThat(state.hasInitialState()).isTrue();
         assertThat(state.isEmpty()).isFalse();
     }
 
     @Test
     void S12_anInterruptedBeginningIsNoState_andTheNextOneReplacesIt() throws IOException {
-        List<byte[]> interrupted = MemoryLog.beginning(withRecord("first", LogEntry.PART_BYTES));
-        LockMachine second = withRecord("second", LogEntry.PART_BYTES);
-        assertThat(interrupted).map(StateCopy::leavesBeginningOpen).containsExactly(true, false);
+        List<byte[]> interrupted = MemoryLog.beginning(withRecord("first", LogEntryCodec.PART_BYTES));
+        LockMachine second = withRecord("second", LogEntryCodec.PART_BYTES);
+        assertThat(interrupted).map(ReplayedState::isNonFinalInitialPart).containsExactly(true, false);
 
         state.apply(1, interrupted.get(0));
-        assertThat(state.hasBegun()).isFalse();
+        assertThat(state.hasInitialState()).isFalse();
         assertThat(state.isEmpty()).isTrue();
         MemoryLog.beginning(second).forEach(entry -> state.apply(2, entry));
 

@@ -25,9 +25,9 @@ import java.util.stream.Stream;
  * {@link BoundSessionTimeouts#KEPT_AFTER_TAKEOVER} after a failover (S18), or at once after a restart. A session ends after its last grant. Nothing of this is stored, so
  * the next server starts from the beginning. Confined to the engine's thread.
  */
-final class FormerSessions {
+final class OrphanedSessionReaper {
     /** How often sessions without grants are ended: each second. */
-    private static final long SWEEP_NANOS = 1_000_000_000L;
+    private static final long SWEEP_INTERVAL_NANOS = 1_000_000_000L;
 
     private final Sequencer sequencer;
     private final LockMachine machine;
@@ -36,7 +36,7 @@ final class FormerSessions {
     private final Set<Long> sessions = new LinkedHashSet<>();
 
     /** @param isClosed returns whether the sequencer has stopped. Then another thread may use the engine */
-    FormerSessions(Sequencer sequencer, LockMachine machine, TimeSource time, BooleanSupplier isClosed) {
+    OrphanedSessionReaper(Sequencer sequencer, LockMachine machine, TimeSource time, BooleanSupplier isClosed) {
         this.sequencer = sequencer;
         this.machine = machine;
         this.time = time;
@@ -63,7 +63,7 @@ final class FormerSessions {
             }
         }
         if (isFailover) {
-            later(this::endGrantsWithoutLease, BoundSessionTimeouts.KEPT_AFTER_TAKEOVER.toNanos());
+            schedule(this::endGrantsWithoutLease, BoundSessionTimeouts.KEPT_AFTER_TAKEOVER.toNanos());
         } else {
             endGrantsWithoutLease();
         }
@@ -73,7 +73,7 @@ final class FormerSessions {
     private void endGrantsWithoutLease() {
         List<ClaimView> claims = claims();
         Set<Long> withoutLeases = new LinkedHashSet<>(sessions);
-        claims.stream().filter(FormerSessions::isLeased).forEach(claim -> withoutLeases.remove(claim.session()));
+        claims.stream().filter(OrphanedSessionReaper::isLeased).forEach(claim -> withoutLeases.remove(claim.session()));
         withoutLeases.forEach(this::end);
         for (ClaimView claim : claims) {
             if (!isLeased(claim) && sessions.contains(claim.session())) {
@@ -84,7 +84,7 @@ final class FormerSessions {
 
     private void sweep() {
         sessions.stream().filter(id -> machine.claimCount(id) == 0).toList().forEach(this::end);
-        later(this::sweep, SWEEP_NANOS);
+        schedule(this::sweep, SWEEP_INTERVAL_NANOS);
     }
 
     private void end(long session) {
@@ -92,7 +92,7 @@ final class FormerSessions {
         sequencer.submit(new Command.EndSession(Origin.unnumbered(session)));
     }
 
-    private void later(Runnable task, long delayNanos) {
+    private void schedule(Runnable task, long delayNanos) {
         if (!sessions.isEmpty()) {
             time.schedule(
                     () -> {
