@@ -9,7 +9,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.EngineLimits;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.History;
 import io.claviger.server.wire.NativeSessions;
 import io.claviger.server.wire.NativeStream;
@@ -102,7 +102,7 @@ final class VirtualNetwork implements ContractBackend {
 
     private NativeSessions sessions() {
         return new NativeSessions(
-                new Gate(server, new History()),
+                new AuthorizationGate(server, new History()),
                 ids::incrementAndGet,
                 OwnerKeyGenerator::next,
                 this::execute,

@@ -8,7 +8,7 @@ import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.admin.SessionLabelFormat;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.cluster.relay.RoutingClientPort;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.grpc.GrpcFront;
 import io.claviger.server.history.History;
 import io.claviger.server.http.HttpFront;
@@ -62,7 +62,7 @@ final class ProtocolListeners implements ClientFacingService {
     private final EventLoopGroup loops;
     private final EventExecutor machineLoop;
     private final Sequencer sequencer;
-    private final Gate gate;
+    private final AuthorizationGate gate;
     private final Consumer<AccessRules> rulesChanged;
     private final Runnable shutdown;
     private final ServerStatus status;
@@ -97,7 +97,7 @@ final class ProtocolListeners implements ClientFacingService {
                 && config.dataDirectory().isPresent()
                 && sequencer.outage().isEmpty();
         this.sequencer = measuresCommits ? new MeasuredSequencer(sequencer, history.metrics()) : sequencer;
-        this.gate = new Gate(this.sequencer, history, guard.memory());
+        this.gate = new AuthorizationGate(this.sequencer, history, guard.memory());
         this.rulesChanged = rules -> machineLoop.execute(gate::rulesChanged);
         this.shutdown = shutdown;
         this.machine = new MachineLoop(machineLoop);

@@ -13,7 +13,7 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
 import io.claviger.server.access.AccessRole;
-import io.claviger.server.gate.Need;
+import io.claviger.server.gate.Operation;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
 import java.util.List;
@@ -48,7 +48,7 @@ final class AccessCheckCommand extends AccessFileCommand {
 
     @Override
     int run(Path file) throws BadSecurityFileException {
-        Need operation = operationFor(valid(() -> Permission.role(role)));
+        Operation operation = operationFor(valid(() -> Permission.role(role)));
         LibraryLogSilencer.install();
         ReloadingAccessFile access = ReloadingAccessFile.open(file, true);
         AccessRules rules = access.rules();
@@ -61,7 +61,7 @@ final class AccessCheckCommand extends AccessFileCommand {
         for (Permission permission : identity.permissions()) {
             Identity reduced =
                     new Identity(identity.name(), identity.credentials(), List.of(permission), identity.limits());
-            if (operation.isMet(caller(access, reduced), name)) {
+            if (operation.isAllowed(caller(access, reduced), name)) {
                 print(
                         permission.line() == 0
                                 ? "allowed, because " + file + " has no entry for the shared password"
@@ -75,12 +75,12 @@ final class AccessCheckCommand extends AccessFileCommand {
         return NOTHING;
     }
 
-    private Need operationFor(AccessRole requested) {
+    private Operation operationFor(AccessRole requested) {
         return switch (requested) {
-            case LOCK -> Need.LOCK;
-            case READ -> JobAndPoolNames.ofItemLock(name).isPresent() ? Need.READ_HISTORY : Need.READ_RECORD;
-            case WRITE -> Need.WRITE_RECORD;
-            case ADMIN -> Need.UNLOCK;
+            case LOCK -> Operation.LOCK;
+            case READ -> JobAndPoolNames.ofItemLock(name).isPresent() ? Operation.READ_HISTORY : Operation.READ_RECORD;
+            case WRITE -> Operation.WRITE_RECORD;
+            case ADMIN -> Operation.UNLOCK;
         };
     }
 

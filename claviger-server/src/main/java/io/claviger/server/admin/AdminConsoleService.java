@@ -12,8 +12,8 @@ import io.claviger.internal.SessionIdFormat;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.access.Caller;
 import io.claviger.server.admin.PrometheusExporter.EngineCounts;
-import io.claviger.server.gate.Gate;
-import io.claviger.server.gate.Need;
+import io.claviger.server.gate.AuthorizationGate;
+import io.claviger.server.gate.Operation;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.HistoryEvent;
@@ -76,7 +76,7 @@ public final class AdminConsoleService {
     private static final int MAX_CLAIMS = 10;
     private static final int MAX_STARTS = 20;
 
-    private final Gate gate;
+    private final AuthorizationGate gate;
     private final Sequencer sequencer;
     private final SessionLabelFormat labelFormat;
     private final MachineLoop loop;
@@ -89,7 +89,7 @@ public final class AdminConsoleService {
     private volatile @Nullable PrometheusExporter metrics;
 
     /** Creates the console of a server. */
-    public AdminConsoleService(Gate gate, MachineLoop loop, ServerStatus server, SessionLabelFormat labelFormat) {
+    public AdminConsoleService(AuthorizationGate gate, MachineLoop loop, ServerStatus server, SessionLabelFormat labelFormat) {
         this.gate = gate;
         this.sequencer = gate.sequencer();
         this.labelFormat = labelFormat;
@@ -269,8 +269,8 @@ public final class AdminConsoleService {
 
     /** Returns one lock with its holders, its queue and its history. */
     public CompletionStage<Object> lock(Caller caller, String name) {
-        require(caller, Need.SEE_LOCK, name);
-        boolean withHistory = Need.READ_HISTORY.isMet(caller, name);
+        require(caller, Operation.SEE_LOCK, name);
+        boolean withHistory = Operation.READ_HISTORY.isAllowed(caller, name);
         List<HistoryEvent> events = withHistory ? server.history().newest(name, 0, MAX_CLAIMS) : List.of();
         OptionalLong usual = withHistory ? server.history().usualMillis(name) : OptionalLong.empty();
         return sequencer.query(machine -> {
@@ -286,7 +286,7 @@ public final class AdminConsoleService {
                             .toList(),
                     Views.EventView.all(labelFormat, events),
                     withHistory,
-                    Need.UNLOCK.isMet(caller, name));
+                    Operation.UNLOCK.isAllowed(caller, name));
         });
     }
 
@@ -297,7 +297,7 @@ public final class AdminConsoleService {
      * @param administrator the administrator who revokes it, for the history
      */
     public CompletionStage<Object> unlock(Caller caller, String name, long token, String administrator) {
-        require(caller, Need.UNLOCK, name);
+        require(caller, Operation.UNLOCK, name);
         loop.run(() -> server.history().unlocking(name, caller.label(administrator)));
         Command revoke = new Command.Revoke(name, Optional.empty(), token, token, Command.Urgency.WHEN_SAFE);
         return gate.submit(caller, revoke).thenApply(reply -> {
@@ -326,7 +326,7 @@ public final class AdminConsoleService {
      */
     public CompletionStage<Object> sessions(
             Caller caller, String text, boolean onlyWaiting, int page, Executor executor) {
-        require(caller, Need.SEE_SERVER, "list the sessions");
+        require(caller, Operation.SEE_SERVER, "list the sessions");
         OptionalLong id = SessionIdFormat.parse(text);
         Predicate<SessionView> requested =
                 matches(text, SessionView::label).or(session -> id.equals(OptionalLong.of(session.id())));
@@ -402,7 +402,7 @@ public final class AdminConsoleService {
      */
     public Object events(Caller caller, String lock, String text, boolean onlyProblems, long before) {
         if (!lock.isEmpty()) {
-            require(caller, Need.READ_HISTORY, lock);
+            require(caller, Operation.READ_HISTORY, lock);
         }
         Predicate<HistoryEvent> requested =
                 matches(text, event -> event.lock() + '\n' + event.client() + '\n' + event.detail());
@@ -423,7 +423,7 @@ public final class AdminConsoleService {
      * @param executor describes the server
      */
     public CompletionStage<Object> server(Caller caller, long ratesAfter, Executor executor) {
-        require(caller, Need.SEE_SERVER, "read the status of the server");
+        require(caller, Operation.SEE_SERVER, "read the status of the server");
         if (server.cluster().nodes().isEmpty()) {
             return CompletableFuture.completedFuture(server(ratesAfter));
         }
@@ -471,7 +471,7 @@ public final class AdminConsoleService {
      * @param executor writes the text
      */
     public CompletionStage<String> metrics(Caller caller, String contentType, Executor executor) {
-        require(caller, Need.SEE_SERVER, "read the metrics");
+        require(caller, Operation.SEE_SERVER, "read the metrics");
         CompletionStage<?> jobs =
                 jobMetrics.refresh(() -> scans.runWithoutSlot(JobMetricsCache.JobStats::read, JobMetricsCache.MAX_AGE));
         return sequencer
@@ -482,7 +482,7 @@ public final class AdminConsoleService {
 
     /** Returns the metrics of this node alone. Needs no leader. */
     public String nodeMetrics(Caller caller, Map<String, Instant> certificateExpiry) {
-        require(caller, Need.SEE_SERVER, "read the metrics");
+        require(caller, Operation.SEE_SERVER, "read the metrics");
         return server.cluster().nodeMetrics(certificateExpiry);
     }
 
@@ -515,8 +515,8 @@ public final class AdminConsoleService {
         return gate.confirmChange();
     }
 
-    private void require(Caller caller, Need operation, String name) {
-        if (!operation.isMet(caller, name)) {
+    private void require(Caller caller, Operation operation, String name) {
+        if (!operation.isAllowed(caller, name)) {
             throw new RequestDeniedException(gate.notAllowed(caller, operation, name));
         }
     }

@@ -8,7 +8,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** A queue in which the identities take turns, so that none delays the others with many elements (A6). Has no duplicates. */
+/**
+ * A queue that serves the identities round-robin, so that none delays the others with many elements (A6). Has no
+ * duplicates.
+ */
 final class FairQueue<E> {
     private final Function<E, String> identityOf;
     private final Map<String, Set<E>> byIdentity = new LinkedHashMap<>();
@@ -21,7 +24,7 @@ final class FairQueue<E> {
         return byIdentity.isEmpty();
     }
 
-    /** Adds an element, unless it has a place already. */
+    /** Adds an element, unless it is already queued. */
     void add(E element) {
         byIdentity
                 .computeIfAbsent(identityOf.apply(element), identity -> new LinkedHashSet<>())

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /**
  * The records that an identity may write, including those of its jobs and pools. No record matches twice.
  *
- * @param prefixes the starts of keys
+ * @param prefixes the prefixes of keys
  * @param keys whole keys
  */
 record WritableRecords(List<String> prefixes, List<String> keys) {
@@ -35,7 +35,7 @@ record WritableRecords(List<String> prefixes, List<String> keys) {
                 (isPrefix ? prefixes : keys).add(JobAndPoolNames.poolRecord(name));
             }
         }
-        List<String> shortest = NestedPrefixes.outermost(prefixes.stream());
+        List<String> shortest = NestedIdentityPrefixes.outermost(prefixes.stream());
         return new WritableRecords(
                 shortest, keys.stream().filter(key -> !covers(shortest, key)).toList());
     }

@@ -1,6 +1,6 @@
 /**
  * Checks the permissions and limits of identities. Every front reaches the engine through one
- * {@link io.claviger.server.gate.Gate}. Internal; may change in any release.
+ * {@link io.claviger.server.gate.AuthorizationGate}. Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.server.gate;

@@ -74,7 +74,7 @@ final class LdlmConnections extends ServerTransportFilter implements ServerInter
         LdlmSession session =
                 Objects.requireNonNull(call.getAttributes().get(OF_CONNECTION)).session(caller);
         if (!session.accepts(caller)) {
-            String denial = sessions.gate().foreignSession(caller).denial();
+            String denial = sessions.gate().denyOtherSession(caller).denial();
             call.close(Status.PERMISSION_DENIED.withDescription(denial), new Metadata());
             return new ServerCall.Listener<>() {};
         }

@@ -5,7 +5,7 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.cluster.relay.RoutingClientPort;
 import io.claviger.server.cluster.relay.LeaderRoute;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.http.admin.AdminApi;
 import io.claviger.server.http.ldlm.RestApi;
 import io.claviger.server.http.ldlm.RestSessions;
@@ -64,7 +64,7 @@ public final class HttpFront implements Front {
 
     private final ServerConfig config;
     private final Guard guard;
-    private final Gate gate;
+    private final AuthorizationGate gate;
     private final Optional<AdminConsoleService> console;
     private final LdlmSessions ldlm;
     private final RestSessions sessions;
@@ -90,7 +90,7 @@ public final class HttpFront implements Front {
     public HttpFront(
             ServerConfig config,
             Guard guard,
-            Gate gate,
+            AuthorizationGate gate,
             EventExecutor machineLoop,
             LdlmSessions ldlm,
             Optional<AdminConsoleService> console) {

@@ -15,8 +15,8 @@ import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.AccessRole;
-import io.claviger.server.gate.Gate;
-import io.claviger.server.gate.Need;
+import io.claviger.server.gate.AuthorizationGate;
+import io.claviger.server.gate.Operation;
 import io.claviger.server.sequencer.Acquisition;
 import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.Sequencer;
@@ -43,7 +43,7 @@ public final class LdlmSession {
     private static final OwnerKey NO_KEY = new OwnerKey(0, 0);
 
     private final LdlmSessions all;
-    private volatile Gate.Pass pass;
+    private volatile AuthorizationGate.CommandSubmitter pass;
     private final String label;
     private final String address;
     private final Runnable disconnect;
@@ -86,7 +86,7 @@ public final class LdlmSession {
         NOT_ALLOWED
     }
 
-    LdlmSession(LdlmSessions all, Gate.Pass pass, String label, String address, Runnable disconnect) {
+    LdlmSession(LdlmSessions all, AuthorizationGate.CommandSubmitter pass, String label, String address, Runnable disconnect) {
         this.all = all;
         this.pass = pass;
         this.label = label;
@@ -102,7 +102,7 @@ public final class LdlmSession {
     public boolean accepts(Caller caller) {
         Caller owner = pass.caller();
         if (owner.isSameAs(caller) && !owner.isValid()) {
-            pass = all.gate().passFor(caller);
+            pass = all.gate().submitterFor(caller);
         }
         return owner.isSameAs(caller);
     }
@@ -313,7 +313,7 @@ public final class LdlmSession {
                         all.sequencer().query(machine -> match(machine, name, key)),
                         found -> {
                             if (found == Match.NOT_ALLOWED) {
-                                reply.denied(all.gate().notAllowed(pass.caller(), Need.LOCK, name));
+                                reply.denied(all.gate().notAllowed(pass.caller(), Operation.LOCK, name));
                             } else {
                                 then.as(found, key.orElse(NO_KEY));
                             }

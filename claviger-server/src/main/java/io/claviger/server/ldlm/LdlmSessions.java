@@ -6,7 +6,7 @@ import io.claviger.engine.SessionKind;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.AccessRole;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.sequencer.Acquisition;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
@@ -33,7 +33,7 @@ public final class LdlmSessions {
     private static final long VARIANT_MASK = 0xc000_0000_0000_0000L;
     private static final long VARIANT = 0x8000_0000_0000_0000L;
 
-    private final Gate gate;
+    private final AuthorizationGate gate;
     private final Sequencer sequencer;
     private final MachineLoop loop;
     private final LongSupplier ids;
@@ -54,7 +54,7 @@ public final class LdlmSessions {
      * @param ids generates session ids; each id is used once
      * @param secrets generates random keys; called on the engine's thread only
      */
-    public LdlmSessions(Gate gate, MachineLoop loop, LongSupplier ids, Supplier<OwnerKey> secrets, LdlmConfig config) {
+    public LdlmSessions(AuthorizationGate gate, MachineLoop loop, LongSupplier ids, Supplier<OwnerKey> secrets, LdlmConfig config) {
         this.gate = gate;
         this.sequencer = gate.sequencer();
         this.loop = loop;
@@ -73,7 +73,7 @@ public final class LdlmSessions {
      *     is unknown
      */
     public LdlmSession newSession(Caller caller, String label, String address, Runnable disconnect) {
-        return new LdlmSession(this, gate.passFor(caller), label, address, disconnect);
+        return new LdlmSession(this, gate.submitterFor(caller), label, address, disconnect);
     }
 
     /** Creates a session like the other method, for a server without an access file. */
@@ -82,7 +82,7 @@ public final class LdlmSessions {
     }
 
     /** Returns the gate of the server. Thread-safe. */
-    public Gate gate() {
+    public AuthorizationGate gate() {
         return gate;
     }
 

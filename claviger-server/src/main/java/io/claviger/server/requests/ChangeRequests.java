@@ -1,8 +1,8 @@
 package io.claviger.server.requests;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.gate.Gate;
-import io.claviger.server.gate.Watches;
+import io.claviger.server.gate.AuthorizationGate;
+import io.claviger.server.gate.WatchRegistry;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.Request;
 import java.util.concurrent.CompletableFuture;
@@ -14,12 +14,12 @@ public final class ChangeRequests {
     /** How long an answer may wait for its turn beyond the wait of its call. Clients give a call 4 s. */
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private final Gate gate;
+    private final AuthorizationGate gate;
     private final MachineLoop loop;
     private final Patience patience = new Patience(System::nanoTime);
 
     /** Creates the calls of a server. */
-    public ChangeRequests(Gate gate, MachineLoop loop) {
+    public ChangeRequests(AuthorizationGate gate, MachineLoop loop) {
         this.gate = gate;
         this.loop = loop;
     }
@@ -36,7 +36,7 @@ public final class ChangeRequests {
     }
 
     /** One call. It must be closed when its answer has been sent, or cannot be. */
-    public final class Poll implements Watches.Owner {
+    public final class Poll implements WatchRegistry.WatchOwner {
         private final CompletableFuture<Outcome> result = new CompletableFuture<>();
         private final CompletableFuture<Boolean> opened = new CompletableFuture<>();
         private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -71,7 +71,7 @@ public final class ChangeRequests {
         }
 
         private void start(Request.Watch request) {
-            Watches.Watcher watcher = gate.watches().open(this, request);
+            WatchRegistry.Watcher watcher = gate.watches().open(this, request);
             var unused = closed.thenRun(() -> loop.run(watcher::close));
             unused = patience.limit(opened, false).thenAccept(inTime -> {
                 if (!inTime) {
@@ -80,7 +80,7 @@ public final class ChangeRequests {
             });
         }
 
-        private void answer(Watches.Watcher watcher) {
+        private void answer(WatchRegistry.Watcher watcher) {
             if (result.isDone()) {
                 return;
             }
@@ -93,7 +93,7 @@ public final class ChangeRequests {
             }
         }
 
-        private void beginWait(Watches.Watcher watcher) {
+        private void beginWait(WatchRegistry.Watcher watcher) {
             if (!isDue && !wait.admission().getAsBoolean()) {
                 result.complete(Outcome.Plain.TOO_MANY_WAITING);
                 return;
@@ -102,7 +102,7 @@ public final class ChangeRequests {
             var unused = abandoned.thenRun(() -> loop.run(() -> endWait(watcher, 0)));
         }
 
-        private void endWait(Watches.Watcher watcher, long turnNanos) {
+        private void endWait(WatchRegistry.Watcher watcher, long turnNanos) {
             isDue = true;
             answer(watcher);
             if (!result.isDone()) {
@@ -126,7 +126,7 @@ public final class ChangeRequests {
         }
 
         @Override
-        public void wake(Watches.Watcher watcher) {
+        public void wake(WatchRegistry.Watcher watcher) {
             later(() -> answer(watcher));
         }
 
@@ -136,7 +136,7 @@ public final class ChangeRequests {
         }
 
         @Override
-        public boolean sharesAnswers() {
+        public boolean sharesResponses() {
             return true;
         }
 

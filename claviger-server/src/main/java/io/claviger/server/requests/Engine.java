@@ -6,8 +6,8 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.gate.Gate;
-import io.claviger.server.gate.Need;
+import io.claviger.server.gate.AuthorizationGate;
+import io.claviger.server.gate.Operation;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.ProtocolTexts;
@@ -20,11 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The engine as one requester uses it. Used on the engine's thread, where all its stages complete too. */
-record Engine(Gate gate, Gate.Pass pass, Requester requester, MachineLoop loop) {
+record Engine(AuthorizationGate gate, AuthorizationGate.CommandSubmitter pass, Requester requester, MachineLoop loop) {
     private static final Logger log = LoggerFactory.getLogger(Engine.class);
 
-    Engine(Gate gate, Requester requester, MachineLoop loop) {
-        this(gate, gate.passFor(requester.caller()), requester, loop);
+    Engine(AuthorizationGate gate, Requester requester, MachineLoop loop) {
+        this(gate, gate.submitterFor(requester.caller()), requester, loop);
     }
 
     /** Returns the command that opens a session. With an empty label, the session gets the default. */
@@ -64,8 +64,8 @@ record Engine(Gate gate, Gate.Pass pass, Requester requester, MachineLoop loop) 
     }
 
     /** Returns and records the refusal if the requester lacks a role (S14). */
-    Optional<Outcome> refusal(Need need, String name) {
-        return need.isMet(requester.caller(), name)
+    Optional<Outcome> refusal(Operation need, String name) {
+        return need.isAllowed(requester.caller(), name)
                 ? Optional.empty()
                 : Optional.of(new Outcome.Refused(gate.notAllowed(requester.caller(), need, name)));
     }

@@ -3,7 +3,7 @@ package io.claviger.server.requests;
 import io.claviger.engine.Event;
 import io.claviger.engine.LossReason;
 import io.claviger.engine.OwnerKey;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.requests.Outcome.Plain;
 import io.claviger.server.sequencer.MachineLoop;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class LockRequests {
     private static final CompletionStage<Outcome> UNANSWERED = CompletableFuture.completedStage(Plain.UNANSWERED);
 
-    private final Gate gate;
+    private final AuthorizationGate gate;
     private final MachineLoop loop;
     private final Patience patience = new Patience(System::nanoTime);
 
@@ -45,7 +45,7 @@ public final class LockRequests {
     private boolean closed;
 
     /** Creates the requests of a server. */
-    public LockRequests(Gate gate, MachineLoop loop, MemoryPlan memory) {
+    public LockRequests(AuthorizationGate gate, MachineLoop loop, MemoryPlan memory) {
         this.ended = new EndedRequests(System::nanoTime, memory.endedRequests());
         this.gate = gate;
         this.loop = loop;
@@ -252,7 +252,7 @@ public final class LockRequests {
         }
 
         /** Subscribes anew for each call, which may come with a newer password. */
-        private void watch(long session, Gate.Pass pass) {
+        private void watch(long session, AuthorizationGate.CommandSubmitter pass) {
             missed = null;
             if (watched != session) {
                 unwatch();

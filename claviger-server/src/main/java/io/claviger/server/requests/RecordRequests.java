@@ -7,8 +7,8 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.gate.Gate;
-import io.claviger.server.gate.Need;
+import io.claviger.server.gate.AuthorizationGate;
+import io.claviger.server.gate.Operation;
 import io.claviger.server.requests.Outcome.Plain;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.OwnerKeys;
@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 /** Reads and writes records for clients without a session. Thread-safe; the results never fail. */
 public final class RecordRequests {
 
-    private final Gate gate;
+    private final AuthorizationGate gate;
     private final MachineLoop loop;
     private final Patience patience = new Patience(System::nanoTime);
 
@@ -31,7 +31,7 @@ public final class RecordRequests {
     private final OwnerKeys secrets = new OwnerKeys();
 
     /** Creates the calls of a server. */
-    public RecordRequests(Gate gate, MachineLoop loop) {
+    public RecordRequests(AuthorizationGate gate, MachineLoop loop) {
         this.gate = gate;
         this.loop = loop;
     }
@@ -40,7 +40,7 @@ public final class RecordRequests {
     public CompletableFuture<Outcome> read(Requester from, String key) {
         return call(
                 from,
-                engine -> engine.refusal(Need.READ_RECORD, key)
+                engine -> engine.refusal(Operation.READ_RECORD, key)
                         .map(CompletableFuture::completedStage)
                         .orElseGet(() -> engine.query(machine -> machine.record(key)
                                 .filter(record -> record.leftNanos() > 0)
@@ -100,7 +100,7 @@ public final class RecordRequests {
         }
         return engine.query(machine -> machine.hasSession(session)
                         ? Optional.<Event.Rejected>empty()
-                        : engine.pass().refusal(write.command(Origin.unnumbered(session)), machine))
+                        : engine.pass().denial(write.command(Origin.unnumbered(session)), machine))
                 .thenCompose(refusal -> refusal.isEmpty()
                         ? step.get()
                         : CompletableFuture.completedStage(new Outcome.Refused(refusal.get())));

@@ -11,7 +11,7 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.gate.Need;
+import io.claviger.server.gate.Operation;
 import io.claviger.server.requests.Outcome.Plain;
 import io.claviger.spi.Validity;
 import java.util.Optional;
@@ -226,7 +226,7 @@ final class RequestSteps {
 
         /** Only a holder goes on without the role (A4). A waiter that has lost it leaves the queue (A3). */
         private CompletionStage<Outcome> ifAllowed(RequestState state, Supplier<CompletionStage<Outcome>> step) {
-            Optional<Outcome> refusal = engine.refusal(Need.LOCK, terms.name());
+            Optional<Outcome> refusal = engine.refusal(Operation.LOCK, terms.name());
             if (refusal.isEmpty()) {
                 return step.get();
             }

@@ -6,7 +6,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LossReason;
 import io.claviger.engine.OwnerKey;
-import io.claviger.server.gate.Need;
+import io.claviger.server.gate.Operation;
 import io.claviger.server.net.LogText;
 import io.claviger.server.text.Request.Form;
 import java.nio.charset.StandardCharsets;
@@ -222,7 +222,7 @@ final class SessionMode implements LineHandler {
     }
 
     private void stats(byte[] id) throws Refusal {
-        if (!connection.may(Need.SEE_SERVER, TextStats.ACTION)) {
+        if (!connection.may(Operation.SEE_SERVER, TextStats.ACTION)) {
             throw new Refusal(Reasons.NOT_ALLOWED);
         }
         pendingStats++;

@@ -5,7 +5,7 @@ import static io.claviger.server.text.LineWriter.ascii;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
-import io.claviger.server.gate.Need;
+import io.claviger.server.gate.Operation;
 import io.claviger.server.net.LogText;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.text.Request.Form;
@@ -328,7 +328,7 @@ final class SingleLockHandler implements LineHandler {
     }
 
     private void stats() {
-        if (!connection.may(Need.SEE_SERVER, TextStats.ACTION)) {
+        if (!connection.may(Operation.SEE_SERVER, TextStats.ACTION)) {
             finish(NOT_ALLOWED);
             return;
         }
@@ -346,7 +346,7 @@ final class SingleLockHandler implements LineHandler {
     }
 
     private void shutdown() {
-        if (!connection.may(Need.CHANGE_SERVER, "stop the server")) {
+        if (!connection.may(Operation.CHANGE_SERVER, "stop the server")) {
             finish(NOT_ALLOWED);
             return;
         }

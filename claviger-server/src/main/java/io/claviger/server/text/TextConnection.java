@@ -3,7 +3,7 @@ package io.claviger.server.text;
 import static io.claviger.server.text.LineWriter.ascii;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.gate.Need;
+import io.claviger.server.gate.Operation;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.Places.Place;
 import io.claviger.server.limits.Refusals;
@@ -103,8 +103,8 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Returns whether the client may do something with the whole server. Records a refusal. */
-    boolean may(Need need, String action) {
-        return front.gate().refusal(caller, need, action).isEmpty();
+    boolean may(Operation need, String action) {
+        return front.gate().denial(caller, need, action).isEmpty();
     }
 
     void become(LineHandler next) {

@@ -3,7 +3,7 @@ package io.claviger.server.text;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.Places.Place;
 import io.claviger.server.limits.Refusals;
@@ -45,7 +45,7 @@ public final class TextFront implements Front {
 
     private final ServerConfig config;
     private final Guard guard;
-    private final Gate gate;
+    private final AuthorizationGate gate;
     private final Sequencer sequencer;
     private final Runnable shutdown;
     private final @Nullable NativeSessions natives;
@@ -70,7 +70,7 @@ public final class TextFront implements Front {
     public TextFront(
             ServerConfig config,
             Guard guard,
-            Gate gate,
+            AuthorizationGate gate,
             SessionIds sessions,
             Runnable shutdown,
             @Nullable NativeSessions natives,
@@ -148,7 +148,7 @@ public final class TextFront implements Front {
         return guard.password();
     }
 
-    Gate gate() {
+    AuthorizationGate gate() {
         return gate;
     }
 

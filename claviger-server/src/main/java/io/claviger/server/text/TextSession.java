@@ -6,7 +6,7 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.limits.Network;
 import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.Sequencer;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class TextSession {
     private final TextConnection connection;
     private final Sequencer sequencer;
-    private final Gate.Pass pass;
+    private final AuthorizationGate.CommandSubmitter pass;
     private final Origin origin;
 
     /** Answers that wait for the replies to earlier commands, each with the number of these commands. */
@@ -60,7 +60,7 @@ final class TextSession {
         this.connection = connection;
         this.sequencer = connection.front().sequencer();
         this.origin = Origin.unnumbered(id);
-        this.pass = connection.front().gate().passFor(connection.caller());
+        this.pass = connection.front().gate().submitterFor(connection.caller());
         pass.subscribe(
                 id,
                 notice -> onLoop(() -> {

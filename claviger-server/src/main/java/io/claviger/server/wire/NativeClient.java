@@ -5,8 +5,8 @@ import io.claviger.engine.Event;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.AccessRole;
-import io.claviger.server.gate.Gate;
-import io.claviger.server.gate.Need;
+import io.claviger.server.gate.AuthorizationGate;
+import io.claviger.server.gate.Operation;
 import io.claviger.server.history.History;
 import io.claviger.server.net.LogText;
 import io.claviger.wire.Request;
@@ -29,7 +29,7 @@ final class NativeClient {
             new Response.ServerState("", 0, "", 0, 0, 0, 0, 0, 0, List.of(), 0, 0, List.of());
 
     private final NativeSessions sessions;
-    private final Gate.Pass pass;
+    private final AuthorizationGate.CommandSubmitter pass;
     private final Caller caller;
     private final boolean sameUser;
 
@@ -39,19 +39,19 @@ final class NativeClient {
     /** @param sameUser whether the client is a process of the server's user or of root, on the same machine */
     NativeClient(NativeSessions sessions, Caller caller, Request.Opening opening, boolean sameUser) {
         this.sessions = sessions;
-        this.pass = sessions.gate().passFor(caller);
+        this.pass = sessions.gate().submitterFor(caller);
         this.caller = caller;
         this.sameUser = sameUser;
         this.administrator =
                 opening instanceof Request.Administer administer ? History.cut(caller.label(administer.label())) : "";
     }
 
-    Gate.Pass pass() {
+    AuthorizationGate.CommandSubmitter pass() {
         return pass;
     }
 
     CompletionStage<Event.Reply> submit(Command command) {
-        if (command instanceof Command.Revoke revoke && Need.UNLOCK.isMet(caller, revoke.name())) {
+        if (command instanceof Command.Revoke revoke && Operation.UNLOCK.isAllowed(caller, revoke.name())) {
             sessions.status().history().unlocking(revoke.name(), administrator);
         }
         return pass.submit(command);
@@ -139,23 +139,23 @@ final class NativeClient {
     private Optional<Response> refusal(Request question) {
         long number = question.sequence();
         if (question instanceof Request.FindHolders find) {
-            return refusal(Need.SEE_LOCK, find.name(), new Response.Holders(number, List.of()));
+            return refusal(Operation.SEE_LOCK, find.name(), new Response.Holders(number, List.of()));
         } else if (question instanceof Request.ReadRecord read) {
-            return refusal(Need.READ_RECORD, read.key(), new Response.Records(number, List.of(), false));
+            return refusal(Operation.READ_RECORD, read.key(), new Response.Records(number, List.of(), false));
         } else if (question instanceof Request.ReadLock read) {
-            return refusal(Need.SEE_LOCK, read.name(), new Response.Locks(number, List.of(), false, List.of()));
+            return refusal(Operation.SEE_LOCK, read.name(), new Response.Locks(number, List.of(), false, List.of()));
         } else if (question instanceof Request.ReadHistory read) {
             return read.name().isEmpty()
                     ? Optional.empty()
-                    : refusal(Need.READ_HISTORY, read.name(), new Response.History(number, List.of(), false));
+                    : refusal(Operation.READ_HISTORY, read.name(), new Response.History(number, List.of(), false));
         } else if (question instanceof Request.ListSessions) {
-            return refusal(Need.SEE_SERVER, "list the sessions", new Response.Sessions(number, List.of(), false));
+            return refusal(Operation.SEE_SERVER, "list the sessions", new Response.Sessions(number, List.of(), false));
         } else if (question instanceof Request.CompareStates) {
-            return refusal(Need.SEE_SERVER, "compare the nodes", new Response.Comparison(number, 0, List.of(), ""));
+            return refusal(Operation.SEE_SERVER, "compare the nodes", new Response.Comparison(number, 0, List.of(), ""));
         } else if (question instanceof Request.ManageNodes manage) {
             Optional<String> denial = isChange(manage)
-                    ? sessions.gate().refusal(caller, Need.CHANGE_SERVER, "change the cluster")
-                    : sessions.gate().refusal(caller, Need.SEE_SERVER, "list the nodes");
+                    ? sessions.gate().denial(caller, Operation.CHANGE_SERVER, "change the cluster")
+                    : sessions.gate().denial(caller, Operation.SEE_SERVER, "list the nodes");
             return denial.map(why -> new Response.Denied(new Response.Nodes(number, List.of(), why), why));
         } else if (question instanceof Request.Verify
                 || question instanceof Request.ListRecords
@@ -163,10 +163,10 @@ final class NativeClient {
             // These answers contain only the client's own grants, or the names that it may see.
             return Optional.empty();
         }
-        return refusal(Need.SEE_SERVER, "read the status of the server", new Response.Status(number, NO_STATE));
+        return refusal(Operation.SEE_SERVER, "read the status of the server", new Response.Status(number, NO_STATE));
     }
 
-    private Optional<Response> refusal(Need need, String name, Response empty) {
-        return sessions.gate().refusal(caller, need, name).map(denial -> new Response.Denied(empty, denial));
+    private Optional<Response> refusal(Operation need, String name, Response empty) {
+        return sessions.gate().denial(caller, need, name).map(denial -> new Response.Denied(empty, denial));
     }
 }

@@ -2,7 +2,7 @@ package io.claviger.server.wire;
 
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.admin.ServerStatus;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread, on which the sequencer delivers notices. The streams are used on that thread too.
  */
 public final class NativeSessions {
-    private final Gate gate;
+    private final AuthorizationGate gate;
     private final LongSupplier ids;
     private final Supplier<OwnerKey> secrets;
     private final Executor turns;
@@ -35,7 +35,7 @@ public final class NativeSessions {
 
     /** Creates the sessions of a server whose thread has no sockets, so that it needs only one kind of turn. */
     public NativeSessions(
-            Gate gate, LongSupplier ids, Supplier<OwnerKey> secrets, Executor turns, ServerStatus status) {
+            AuthorizationGate gate, LongSupplier ids, Supplier<OwnerKey> secrets, Executor turns, ServerStatus status) {
         this(gate, ids, secrets, turns, turns, status);
     }
 
@@ -50,7 +50,7 @@ public final class NativeSessions {
      * @param status the information for administrators that the engine does not have
      */
     public NativeSessions(
-            Gate gate,
+            AuthorizationGate gate,
             LongSupplier ids,
             Supplier<OwnerKey> secrets,
             Executor turns,
@@ -64,7 +64,7 @@ public final class NativeSessions {
         this.status = status;
     }
 
-    Gate gate() {
+    AuthorizationGate gate() {
         return gate;
     }
 
@@ -114,7 +114,7 @@ public final class NativeSessions {
 
     /** Passes the notices of a session to a stream. Returns the stream that got them before; null if there was none. */
     @Nullable
-    NativeStream attach(long session, Gate.Pass pass, NativeStream stream) {
+    NativeStream attach(long session, AuthorizationGate.CommandSubmitter pass, NativeStream stream) {
         NativeStream older = bySession.put(session, stream);
         pass.subscribe(session, stream::notice);
         return older;

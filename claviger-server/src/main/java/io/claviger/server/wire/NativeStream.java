@@ -299,7 +299,7 @@ public final class NativeStream {
                         }
                         applied.answered(frame);
                         begun(new Response.Accepted(Protocol.LEVEL));
-                        client().pass().continued(session);
+                        client().pass().resumed(session);
                     }
                 },
                 this::failed);

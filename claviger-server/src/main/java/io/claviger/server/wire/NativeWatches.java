@@ -1,7 +1,7 @@
 package io.claviger.server.wire;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.gate.Watches;
+import io.claviger.server.gate.WatchRegistry;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.HashMap;
@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** The watches of one connection. An answer is made only when the connection has room for it, so none waits in a queue (W4). */
-final class NativeWatches implements Watches.Owner {
+final class NativeWatches implements WatchRegistry.WatchOwner {
     private static final int MAX_WATCHES = 1_000;
 
     /** After this many watches, searched commands and changes, other tasks of the engine's thread have their turn. */
@@ -20,9 +20,9 @@ final class NativeWatches implements Watches.Owner {
     private final NativeSessions sessions;
     private final Caller caller;
     private final Target target;
-    private final Map<Long, Watches.Watcher> byId = new HashMap<>();
-    private final Set<Watches.Watcher> woken = new LinkedHashSet<>();
-    private final Set<Watches.Watcher> sending = new LinkedHashSet<>();
+    private final Map<Long, WatchRegistry.Watcher> byId = new HashMap<>();
+    private final Set<WatchRegistry.Watcher> woken = new LinkedHashSet<>();
+    private final Set<WatchRegistry.Watcher> sending = new LinkedHashSet<>();
     private boolean scheduled;
 
     /** The connection. */
@@ -45,7 +45,7 @@ final class NativeWatches implements Watches.Owner {
         if (request instanceof Request.Unwatch unwatch) {
             close(unwatch.watch());
         } else if (request instanceof Request.Watch watch) {
-            Watches.Watcher known = byId.get(watch.watch());
+            WatchRegistry.Watcher known = byId.get(watch.watch());
             if (known == null || !known.continueWith(watch)) {
                 close(watch.watch());
                 open(watch);
@@ -75,7 +75,7 @@ final class NativeWatches implements Watches.Owner {
     }
 
     @Override
-    public void wake(Watches.Watcher watcher) {
+    public void wake(WatchRegistry.Watcher watcher) {
         woken.add(watcher);
         resume();
     }
@@ -83,7 +83,7 @@ final class NativeWatches implements Watches.Owner {
     /** Must be called after the connection has passed its responses on, and when it has room again. */
     void flushed() {
         if (target.hasRoom()) {
-            sending.forEach(Watches.Watcher::sent);
+            sending.forEach(WatchRegistry.Watcher::sent);
             sending.clear();
         }
         resume();
@@ -101,7 +101,7 @@ final class NativeWatches implements Watches.Owner {
         scheduled = false;
         long work = 0;
         while (work++ < WORK_PER_TURN && !woken.isEmpty() && target.hasRoom()) {
-            Watches.Watcher watcher = woken.iterator().next();
+            WatchRegistry.Watcher watcher = woken.iterator().next();
             woken.remove(watcher);
             if (watcher.isInterrupted()) {
                 target.interrupt();
@@ -126,7 +126,7 @@ final class NativeWatches implements Watches.Owner {
     }
 
     private void close(long id) {
-        Watches.Watcher watcher = byId.remove(id);
+        WatchRegistry.Watcher watcher = byId.remove(id);
         if (watcher != null) {
             watcher.close();
             woken.remove(watcher);

@@ -170,12 +170,12 @@ class SecrecyTest {
                     admin.apply(revoke("hr")))) {
                 denials.add(((Event.Rejected) reply).denial());
             }
-            for (Response answer : List.of(
+            for (Response response : List.of(
                     guest.ask(n -> new Request.FindHolders(n, "hr")),
                     guest.ask(n -> new Request.ReadRecord(n, "hr", true)),
                     admin.ask(n -> new Request.ReadLock(n, "hr", 1)),
                     admin.ask(n -> new Request.ReadHistory(n, "hr", 0, 1)))) {
-                denials.add(((Response.Denied) answer).denial() + ((Response.Denied) answer).empty());
+                denials.add(((Response.Denied) response).denial() + ((Response.Denied) response).empty());
             }
             return denials;
         }

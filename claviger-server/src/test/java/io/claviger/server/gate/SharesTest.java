@@ -179,14 +179,14 @@ class SharesTest {
     void A6_anIdentityWithTooManyConnectionsIsToldSo() throws IOException {
         List<TestConnection> leaked = new ArrayList<>();
         try (AccessServer server = start(false)) {
-            Response answer;
+            Response response;
             do {
                 TestConnection next = new TestConnection(server.text());
                 leaked.add(next);
                 next.send(new Request.Open(password("billing"), 0, ""));
-                answer = next.next();
-            } while (answer instanceof Response.Opened);
-            assertThat(answer).isEqualTo(new Response.Closed(false, Refusals.OF_IDENTITY));
+                response = next.next();
+            } while (response instanceof Response.Opened);
+            assertThat(response).isEqualTo(new Response.Closed(false, Refusals.OF_IDENTITY));
             try (Socket text =
                     new Socket(server.text().getAddress(), server.text().getPort())) {
                 text.getOutputStream()

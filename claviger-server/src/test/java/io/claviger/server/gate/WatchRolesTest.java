@@ -52,11 +52,11 @@ class WatchRolesTest {
                         directory, identity("team", "jobs/*=lock", "pool=lock", "config/*=write", "flag=read"));
                 TestConnection team = server.open("team")) {
             CASES.lines().map(line -> line.split(" +", -1)).forEach(row -> {
-                Response answer = watch(team, row[0].equals("locks"), row[1].replace("*", ""));
-                Coverage told = answer instanceof Response.Changes changes
-                        ? changes.partial() ? Coverage.PART : Coverage.WHOLE
-                        : Coverage.NONE;
-                assertThat(told).as("%s %s: %s", row[0], row[1], answer).hasToString(row[2]);
+                Response response = watch(team, row[0].equals("locks"), row[1].replace("*", ""));
+                WatchVisibility told = response instanceof Response.Changes changes
+                        ? changes.partial() ? WatchVisibility.PART : WatchVisibility.WHOLE
+                        : WatchVisibility.NONE;
+                assertThat(told).as("%s %s: %s", row[0], row[1], response).hasToString(row[2]);
             });
 
             Response.Changes first = (Response.Changes) watch(team, false, "config/");

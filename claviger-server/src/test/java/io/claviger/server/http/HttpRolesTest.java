@@ -9,7 +9,7 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.admin.SessionLabelFormat;
 import io.claviger.server.admin.ServerStatus;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.History;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.security.Guard;
@@ -32,7 +32,7 @@ class HttpRolesTest {
     @Test
     void S14_eachRouteHasARow() {
         History history = new History();
-        Gate gate = new Gate(new OutageSequencer(() -> "unused"), history);
+        AuthorizationGate gate = new AuthorizationGate(new OutageSequencer(() -> "unused"), history);
         MachineLoop loop = new MachineLoop(ImmediateEventExecutor.INSTANCE);
         ServerStatus status = new ServerStatus("", "", 0, List.of(), history, ClusterControl.NONE);
         HttpFront front = new HttpFront(

@@ -3,7 +3,7 @@ package io.claviger.server.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.ServerConfig;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.History;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
@@ -29,7 +29,7 @@ class PiecesMemoryTest {
     private final TextFront front = new TextFront(
             ServerConfig.builder().build(),
             Guard.none(),
-            new Gate(sequencer, new History()),
+            new AuthorizationGate(sequencer, new History()),
             new SessionIds(),
             () -> {},
             null,

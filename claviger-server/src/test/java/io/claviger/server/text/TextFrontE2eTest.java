@@ -8,7 +8,7 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.History;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
@@ -43,7 +43,7 @@ class TextFrontE2eTest {
     private final TextFront front = new TextFront(
             ServerConfig.builder().build(),
             Guard.none(),
-            new Gate(sequencer, new History()),
+            new AuthorizationGate(sequencer, new History()),
             new SessionIds(),
             () -> {},
             null,

@@ -18,7 +18,7 @@ import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.History;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -56,7 +56,7 @@ class LongSearchesTest {
         }
         Queue<Runnable> afterOthers = new ArrayDeque<>();
         NativeSessions sessions = new NativeSessions(
-                new Gate(sequencer, new History()),
+                new AuthorizationGate(sequencer, new History()),
                 () -> 2,
                 () -> new OwnerKey(2, 2),
                 sequencer::later,

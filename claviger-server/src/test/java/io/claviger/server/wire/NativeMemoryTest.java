@@ -12,7 +12,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.History;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.Places;
@@ -68,7 +68,7 @@ class NativeMemoryTest {
 
     private NativeSessions sessions(Sequencer through) {
         return new NativeSessions(
-                new Gate(through, new History()),
+                new AuthorizationGate(through, new History()),
                 counter::incrementAndGet,
                 () -> new OwnerKey(-1, counter.incrementAndGet()),
                 channel.eventLoop(),

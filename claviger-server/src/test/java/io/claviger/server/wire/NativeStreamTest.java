@@ -19,7 +19,7 @@ import io.claviger.engine.Rejection;
 import io.claviger.server.InlineSequencer;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
-import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.History;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Request;
@@ -40,7 +40,7 @@ class NativeStreamTest {
     private final AtomicLong counter = new AtomicLong();
     private final History history = new History();
     private final NativeSessions sessions = new NativeSessions(
-            new Gate(sequencer, new History()),
+            new AuthorizationGate(sequencer, new History()),
             counter::incrementAndGet,
             () -> new OwnerKey(-1, counter.incrementAndGet()),
             sequencer::later,
@@ -287,7 +287,7 @@ class NativeStreamTest {
         ServerStatus status = new ServerStatus("1", "replicated", 0, List.of(), history, cluster);
         FakeClient admin = new FakeClient(
                 new NativeSessions(
-                        new Gate(sequencer, new History()),
+                        new AuthorizationGate(sequencer, new History()),
                         counter::incrementAndGet,
                         () -> key(1),
                         sequencer::later,

@@ -147,7 +147,7 @@ public final class RestSessions {
             return null;
         }
         if (!session.ldlm().accepts(caller)) {
-            throw new RequestDeniedException(ldlm.gate().foreignSession(caller));
+            throw new RequestDeniedException(ldlm.gate().denyOtherSession(caller));
         }
         return session;
     }

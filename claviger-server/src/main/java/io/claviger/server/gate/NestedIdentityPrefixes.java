@@ -13,10 +13,10 @@ import java.util.stream.Stream;
  *
  * @param sorted the prefixes, of which none begins with another
  */
-record NestedPrefixes(List<String> sorted) {
-    static NestedPrefixes of(Identity identity, List<Identity> all, Function<Identity, List<String>> prefixes) {
+record NestedIdentityPrefixes(List<String> sorted) {
+    static NestedIdentityPrefixes of(Identity identity, List<Identity> all, Function<Identity, List<String>> prefixes) {
         List<String> own = prefixes.apply(identity);
-        return new NestedPrefixes(outermost(all.stream()
+        return new NestedIdentityPrefixes(outermost(all.stream()
                 .flatMap(other -> prefixes.apply(other).stream())
                 .filter(prefix -> !own.contains(prefix) && own.stream().anyMatch(prefix::startsWith))));
     }
@@ -33,7 +33,7 @@ record NestedPrefixes(List<String> sorted) {
     }
 
     /** Returns the prefix with which a name begins; empty if there is none. */
-    String around(String name) {
+    String prefixOf(String name) {
         int found = Collections.binarySearch(sorted, name);
         int at = found >= 0 ? found : -found - 2;
         return at >= 0 && name.startsWith(sorted.get(at)) ? sorted.get(at) : "";

@@ -13,15 +13,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one identity from using up those limits of the engine that have no share for each address (A6). {@link Quota}
+ * Keeps one identity from using up those limits of the engine that have no share for each address (A6). {@link IdentityQuota}
  * guards it.
  */
-final class Share {
+final class FairShareLimiter {
     /**
-     * The records of jobs and pools need only this part of the reserve, so jobs still start when other writes are refused. With
-     * less, a small server would report its records as full, and would not be ready.
+     * The records of jobs and pools need only the reserve divided by this number, so jobs still start when other writes
+     * are refused. With less, a small server would report its records as full, and would not be ready.
      */
-    private static final int PART_FOR_JOBS = 3;
+    private static final int JOB_RESERVE_DIVISOR = 3;
 
     /** The approximate memory of a session that keeps the reply to a write. */
     private static final long WRITE_BYTES = 800;
@@ -32,10 +32,10 @@ final class Share {
     /** The growth by accepted commands that still wait for the disk. */
     private RecordUsage pending = RecordUsage.NONE;
 
-    private @Nullable OwnData data;
+    private @Nullable IdentityUsageCalculator usage;
 
     /** Returns whether a command can be refused here. */
-    static boolean concerns(Command command) {
+    static boolean appliesTo(Command command) {
         return command instanceof Command.Acquire acquire
                 ? acquire.minimumNanos() != 0
                 : command instanceof Command.PutRecord
@@ -49,7 +49,7 @@ final class Share {
             long before = holdings.recordBytes(put.key());
             return new RecordUsage(before == 0 ? 1 : 0, Math.max(0, ClientHoldingsView.recordBytes(put) - before));
         }
-        return concerns(command) ? new RecordUsage(0, CommandBytes.of(command)) : RecordUsage.NONE;
+        return appliesTo(command) ? new RecordUsage(0, CommandBytes.of(command)) : RecordUsage.NONE;
     }
 
     void begin(RecordUsage growth) {
@@ -60,7 +60,7 @@ final class Share {
         pending = pending.minus(growth);
     }
 
-    /** Returns the refusal of a command as a sentence; null if the command leaves enough to the others. */
+    /** Returns the denial of a command as a message; null if the command leaves enough to the others. */
     @Nullable
     String denial(Caller caller, Command command, RecordUsage growth, ClientHoldingsView holdings) {
         if (growth.bytes() == 0) {
@@ -68,11 +68,11 @@ final class Share {
         }
         RecordUsage more = pending.plus(growth);
         if (command instanceof Command.OpenSession open) {
-            return ofSession(caller, open, more.bytes(), holdings);
+            return checkSession(caller, open, more.bytes(), holdings);
         }
         long inSessions = holdings.bytes(holdings.addressOf(command.origin().session()));
         if (command instanceof Command.PutRecord put) {
-            return ofWrite(caller, put.key(), growth, inSessions, holdings);
+            return checkWrite(caller, put.key(), growth, inSessions, holdings);
         }
         // The grants of a session can all outlast it at once. A hand-off moves only one.
         boolean fits = command instanceof Command.HandOff handOff
@@ -80,45 +80,45 @@ final class Share {
                 : mayOutlastSession(caller, ((Command.Acquire) command).name(), inSessions + more.bytes(), holdings);
         return fits
                 ? null
-                : sentence(
+                : message(
                         caller,
                         "memory for hand-offs and minimum hold times",
                         "Wait until some end, or raise the heap with -Xmx");
     }
 
-    private @Nullable String ofWrite(Caller caller, String key, RecordUsage growth, long inSessions, ClientHoldingsView holdings) {
+    private @Nullable String checkWrite(Caller caller, String key, RecordUsage growth, long inSessions, ClientHoldingsView holdings) {
         RecordUsage room = holdings.freeRecords();
         if (growth.count() > room.count() || growth.bytes() > Math.min(room.bytes(), holdings.freeBytes())) {
-            // The server is full for all identities, and says so itself.
+            // The server is full for all identities, and the engine reports that itself.
             return null;
         }
-        int part = JobAndPoolNames.ownerOfRecord(key).isPresent() ? PART_FOR_JOBS : 1;
+        int divisor = JobAndPoolNames.ownerOfRecord(key).isPresent() ? JOB_RESERVE_DIVISOR : 1;
         RecordUsage more = pending.plus(growth);
         RecordUsage free = room.minus(more);
         long freeBytes = holdings.freeBytes() - holdings.bytesWithoutSession() - more.bytes();
-        Predicate<RecordUsage> fits = own -> FairShareReserve.isLeft(own.count() / part, free.count())
-                && FairShareReserve.isLeft(own.bytes() / part, free.bytes())
-                && FairShareReserve.isLeft((own.bytes() + inSessions) / part, freeBytes);
+        Predicate<RecordUsage> fits = own -> FairShareReserve.isLeft(own.count() / divisor, free.count())
+                && FairShareReserve.isLeft(own.bytes() / divisor, free.bytes())
+                && FairShareReserve.isLeft((own.bytes() + inSessions) / divisor, freeBytes);
         return fits.test(holdings.records().plus(more))
-                        || fits.test(data(caller).records(key, holdings).plus(more))
+                        || fits.test(usage(caller).records(key, holdings).plus(more))
                 ? null
-                : sentence(caller, "memory for records", "Delete some, or raise the heap with -Xmx");
+                : message(caller, "memory for records", "Delete some, or raise the heap with -Xmx");
     }
 
-    private static @Nullable String ofSession(Caller caller, Command.OpenSession open, long more, ClientHoldingsView holdings) {
+    private static @Nullable String checkSession(Caller caller, Command.OpenSession open, long more, ClientHoldingsView holdings) {
         long writes = holdings.writes(open.address());
         long sessions = holdings.sessions(open.address());
         if (!AuxiliarySessionMarker.isWriteSession(open.session(), open.secret(), open.ttlNanos())) {
             return FairShareReserve.isLeft(sessions, holdings.freeSessions())
                     ? null
-                    : sentence(caller, "sessions", "Close a client");
+                    : message(caller, "sessions", "Close a client");
         }
         // Writes also leave a reserve in the identity's own share, for its locks.
         long freeBytes = (holdings.freeBytes() - holdings.bytes(open.address())) / 2 - more;
         return FairShareReserve.isLeft(writes * WRITE_BYTES, freeBytes)
                         && FairShareReserve.isLeft(sessions + writes, holdings.freeSessions())
                 ? null
-                : sentence(
+                : message(
                         caller,
                         "memory for writes with an Idempotency-Key, which it keeps for 60 s",
                         "Write less often, or raise the heap with -Xmx");
@@ -131,17 +131,17 @@ final class Share {
     private boolean mayOutlastSession(Caller caller, @Nullable String name, long more, ClientHoldingsView holdings) {
         long all = holdings.bytesWithoutSession();
         long room = (Math.min(holdings.freeBytes(), MAX_FREE_BYTES) - all - 3 * more) / 2;
-        return name == null || all <= room || data(caller).bytesWithoutSession(name, holdings) <= room;
+        return name == null || all <= room || usage(caller).bytesWithoutSession(name, holdings) <= room;
     }
 
-    private OwnData data(Caller caller) {
-        if (data == null || !data.isCurrent()) {
-            data = new OwnData(caller);
+    private IdentityUsageCalculator usage(Caller caller) {
+        if (usage == null || !usage.isCurrent()) {
+            usage = new IdentityUsageCalculator(caller);
         }
-        return data;
+        return usage;
     }
 
-    private static String sentence(Caller caller, String resource, String remedy) {
+    private static String message(Caller caller, String resource, String remedy) {
         return caller.name() + " has used up its share of the server's " + resource + ". " + remedy;
     }
 }

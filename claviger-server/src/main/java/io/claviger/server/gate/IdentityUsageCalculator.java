@@ -12,30 +12,31 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds what belongs to an identity among the data that the engine keeps without an owner: records, and grants without a
- * session. It goes by their names, in one version of the access file. Confined to the engine's thread.
+ * Calculates how much an identity uses of the data that the engine keeps without an owner: records, and grants without
+ * a session. It attributes them by their names, according to one version of the access file. Confined to the engine's
+ * thread.
  */
-final class OwnData {
+final class IdentityUsageCalculator {
     /** The grants are read again when one in this many may have changed, so a call takes constant time on average. */
-    private static final int PART_FOR_SCAN = 64;
+    private static final int RESCAN_DIVISOR = 64;
 
     private final Caller caller;
     private final List<Identity> version;
     private final WritableRecords writable;
-    private final NestedPrefixes nestedRecords;
-    private final NestedPrefixes nestedLocks;
+    private final NestedIdentityPrefixes nestedRecords;
+    private final NestedIdentityPrefixes nestedLocks;
     private final Map<String, Long> grantBytes = new HashMap<>();
     private long scannedBytes;
     private int callsUntilScan;
 
-    OwnData(Caller caller) {
+    IdentityUsageCalculator(Caller caller) {
         this.caller = caller;
         this.version = caller.allIdentities();
         Identity identity = caller.identity();
         this.writable = WritableRecords.of(identity);
-        this.nestedRecords = NestedPrefixes.of(
+        this.nestedRecords = NestedIdentityPrefixes.of(
                 identity, version, each -> WritableRecords.of(each).prefixes());
-        this.nestedLocks = NestedPrefixes.of(
+        this.nestedLocks = NestedIdentityPrefixes.of(
                 identity,
                 version,
                 each -> each.permissions().stream()
@@ -63,22 +64,22 @@ final class OwnData {
     /** Returns the approximate memory of the grants without a session that count against another one on a name. */
     long bytesWithoutSession(String name, ClientHoldingsView holdings) {
         long all = holdings.bytesWithoutSession();
-        if (--callsUntilScan < 0 || Math.abs(all - scannedBytes) > all / PART_FOR_SCAN) {
+        if (--callsUntilScan < 0 || Math.abs(all - scannedBytes) > all / RESCAN_DIVISOR) {
             grantBytes.clear();
             holdings.forEachWithoutSession((each, bytes) -> {
                 if (caller.may(AccessRole.LOCK, each)) {
-                    grantBytes.merge(nestedAround(each), bytes, Long::sum);
+                    grantBytes.merge(nestedPrefixOf(each), bytes, Long::sum);
                 }
             });
             scannedBytes = all;
-            callsUntilScan = holdings.grantsWithoutSession() / PART_FOR_SCAN;
+            callsUntilScan = holdings.grantsWithoutSession() / RESCAN_DIVISOR;
         }
-        String nested = nestedAround(name);
+        String nested = nestedPrefixOf(name);
         return grantBytes.getOrDefault("", 0L) + (nested.isEmpty() ? 0 : grantBytes.getOrDefault(nested, 0L));
     }
 
-    private String nestedAround(String lock) {
-        return nestedLocks.around(
+    private String nestedPrefixOf(String lock) {
+        return nestedLocks.prefixOf(
                 JobAndPoolNames.ofItemLock(lock).map(JobAndPoolNames.ParsedName::name).orElse(lock));
     }
 }

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** The part of a watch's names that a caller may see. It depends only on the roles, never on the state (A1). */
-enum Coverage {
+enum WatchVisibility {
     NONE,
     PART,
     WHOLE;
 
-    static Coverage of(Caller caller, WatchSelection selection) {
-        Need need = Need.toSee(selection);
+    static WatchVisibility of(Caller caller, WatchSelection selection) {
+        Operation operation = Operation.toSee(selection);
         String start = selection.name();
         if (!selection.isPrefix()) {
-            return need.isMet(caller, start) ? WHOLE : NONE;
+            return operation.isAllowed(caller, start) ? WHOLE : NONE;
         }
         if (caller.identity().mayAllUnder(AccessRole.READ, start)
                 || (selection.watchesLocks() && caller.identity().mayAllUnder(AccessRole.LOCK, start))) {
@@ -27,14 +27,14 @@ enum Coverage {
         List<Permission> permissions = caller.identity().permissions();
         boolean overlaps = Stream.concat(
                         Stream.of(start, start + "x", start + "x/x"),
-                        permissions.stream().flatMap(Coverage::examples))
-                .anyMatch(name -> name.startsWith(start) && need.isMet(caller, name));
+                        permissions.stream().flatMap(WatchVisibility::examples))
+                .anyMatch(name -> name.startsWith(start) && operation.isAllowed(caller, name));
         return overlaps ? PART : NONE;
     }
 
     /**
-     * Returns a name of each form that a permission can make visible. If a prefix overlaps such a form, either it begins the
-     * example, or its own continuation has that form.
+     * Returns an example name of each form that a permission can make visible. If a prefix overlaps such a form, either
+     * the example begins with it, or a name that extends it has that form.
      */
     private static Stream<String> examples(Permission permission) {
         String name = permission.isPrefix() ? permission.stem() + "x" : permission.stem();

@@ -10,18 +10,20 @@ import io.claviger.server.access.AccessRole;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which roles a command needs. Each check returns the refusal as a sentence, or null if the caller may go on. */
-final class Permissions {
-    private Permissions() {}
+/**
+ * Decides which roles a command needs. Each check returns the denial as a message, or null if the command is allowed.
+ */
+final class CommandPermissionChecker {
+    private CommandPermissionChecker() {}
 
     static @Nullable String denial(Caller caller, Command command, ClientHoldingsView holdings) {
         long session = command.origin().session();
         if (command instanceof Command.Acquire acquire) {
-            return denial(caller, Need.LOCK, acquire.name());
+            return denial(caller, Operation.LOCK, acquire.name());
         } else if (command instanceof Command.Release release) {
-            return unlessOwn(caller, session, release.key(), holdings);
+            return checkUnlessOwn(caller, session, release.key(), holdings);
         } else if (command instanceof Command.Renew renew) {
-            return unlessOwn(caller, session, renew.key(), holdings);
+            return checkUnlessOwn(caller, session, renew.key(), holdings);
         } else if (command instanceof Command.RenewSession
                 || command instanceof Command.EndSession
                 || command instanceof Command.Withdraw
@@ -30,33 +32,33 @@ final class Permissions {
             // These concern only the caller's own session, for which there is no role.
             return null;
         } else if (command instanceof Command.PutRecord put) {
-            return ofWrite(caller, session, put.key(), put.guard(), holdings);
+            return checkWrite(caller, session, put.key(), put.guard(), holdings);
         } else if (command instanceof Command.DeleteRecord delete) {
-            return ofWrite(caller, session, delete.key(), delete.guard(), holdings);
+            return checkWrite(caller, session, delete.key(), delete.guard(), holdings);
         } else if (command instanceof Command.HandOff handOff) {
-            return ofKey(caller, handOff.key(), holdings);
+            return checkKey(caller, handOff.key(), holdings);
         } else if (command instanceof Command.Adopt adopt) {
-            return ofKey(caller, adopt.ticket(), holdings);
+            return checkKey(caller, adopt.ticket(), holdings);
         } else if (command instanceof Command.Revoke revoke) {
-            return denial(caller, Need.UNLOCK, revoke.name());
+            return denial(caller, Operation.UNLOCK, revoke.name());
         } else if (command instanceof Command.AttachSession attach) {
             String address = holdings.addressOf(attach.session());
-            return !Caller.isOfIdentity(address) || address.equals(caller.address()) ? null : foreignSession(caller);
+            return !Caller.isOfIdentity(address) || address.equals(caller.address()) ? null : otherSessionDenial(caller);
         }
         return caller.name() + " may not send the command " + command.getClass().getSimpleName();
     }
 
-    static String foreignSession(Caller caller) {
+    static String otherSessionDenial(Caller caller) {
         return caller.name() + " may not use the session of another identity. Open a new session or connection";
     }
 
-    private static @Nullable String denial(Caller caller, Need need, String name) {
-        return need.isMet(caller, name) ? null : need.denial(caller, name);
+    private static @Nullable String denial(Caller caller, Operation operation, String name) {
+        return operation.isAllowed(caller, name) ? null : operation.denial(caller, name);
     }
 
     /** A holder needs no role to renew or release its grant (A4). */
-    private static @Nullable String unlessOwn(Caller caller, long session, OwnerKey key, ClientHoldingsView holdings) {
-        return isOwn(caller, session, holdings.sessionOf(key), holdings) ? null : ofKey(caller, key, holdings);
+    private static @Nullable String checkUnlessOwn(Caller caller, long session, OwnerKey key, ClientHoldingsView holdings) {
+        return isOwn(caller, session, holdings.sessionOf(key), holdings) ? null : checkKey(caller, key, holdings);
     }
 
     /** Returns whether the session of a grant is the caller's, or another one of its identity. */
@@ -66,33 +68,33 @@ final class Permissions {
                         || (!caller.address().isEmpty() && caller.address().equals(holdings.addressOf(holder))));
     }
 
-    /** Checks a command that has only a key. The engine answers for a key that is not in use. */
-    private static @Nullable String ofKey(Caller caller, OwnerKey key, ClientHoldingsView holdings) {
+    /** Checks a command that has only a key. A key that is not in use is left to the engine. */
+    private static @Nullable String checkKey(Caller caller, OwnerKey key, ClientHoldingsView holdings) {
         String name = holdings.nameOf(key);
         if (name == null || caller.may(AccessRole.LOCK, name)) {
             return null;
         }
         return caller.maySeeLock(name)
-                ? Need.LOCK.denial(caller, name)
-                : Need.sentence(caller, "lock the name of this grant", AccessRole.LOCK.word());
+                ? Operation.LOCK.denial(caller, name)
+                : Operation.message(caller, "lock the name of this grant", AccessRole.LOCK.word());
     }
 
-    private static @Nullable String ofWrite(
+    private static @Nullable String checkWrite(
             Caller caller, long session, String key, Optional<RecordWriteGuard> guard, ClientHoldingsView holdings) {
-        if (isUnderItsOwner(key, guard)) {
+        if (isGuardedByOwner(key, guard)) {
             // A job records its result under its grant, even if it has lost the role meanwhile (A4).
             return isOwn(caller, session, holdings.sessionOf(guard.get()), holdings)
                     ? null
-                    : denial(caller, Need.LOCK, guard.get().name());
+                    : denial(caller, Operation.LOCK, guard.get().name());
         }
-        String denial = denial(caller, Need.WRITE_RECORD, key);
+        String denial = denial(caller, Operation.WRITE_RECORD, key);
         return denial != null || guard.isEmpty()
                 ? denial
-                : denial(caller, Need.LOCK, guard.get().name());
+                : denial(caller, Operation.LOCK, guard.get().name());
     }
 
     /** Returns whether a record belongs to the job or the pool whose lock guards the write. */
-    static boolean isUnderItsOwner(String key, Optional<RecordWriteGuard> guard) {
+    static boolean isGuardedByOwner(String key, Optional<RecordWriteGuard> guard) {
         return guard.isPresent()
                 && JobAndPoolNames.ownerOfRecord(key)
                         .filter(guard.get().name()::equals)

@@ -14,28 +14,33 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one identity within its limits (A5) and its {@link Share}. The engine knows what the identity has. This class adds
+ * Keeps one identity within its limits (A5) and its {@link FairShareLimiter}. The engine knows what the identity has. This class adds
  * the commands that were accepted and still wait for the disk. Thread-safe.
  */
-final class Quota {
-    /** The longest record of a job that has ended: its result, which encoding may triple, and its other fields. */
+final class IdentityQuota {
+    /**
+     * The maximum size of the record of a job that has ended: its result, which encoding may triple, and its other
+     * fields.
+     */
     private static final long MAX_REPORT_BYTES = 3L * Once.MAX_RESULT_BYTES + 16 * 1024;
 
     private long sessions;
     private long claims;
     private long recordBytes;
 
-    /** The grants whose release waits for the disk. A request that follows a release may take its place. */
+    /**
+     * The grants whose release waits for the disk. A request that follows a release may use the capacity that it frees.
+     */
     private final Set<OwnerKey> released = new HashSet<>();
 
     private @Nullable Identity entry;
     private @Nullable WritableRecords writable;
 
-    private final Share share = new Share();
+    private final FairShareLimiter share = new FairShareLimiter();
     private final Runnable shareIsFull;
 
     /** @param shareIsFull runs when the share refuses a command */
-    Quota(Runnable shareIsFull) {
+    IdentityQuota(Runnable shareIsFull) {
         this.shareIsFull = shareIsFull;
     }
 
@@ -47,11 +52,11 @@ final class Quota {
         private RecordUsage growth = RecordUsage.NONE;
         private @Nullable OwnerKey release;
 
-        /** Reserves what a command needs. Returns the refusal as a sentence; null if the command is within the limits. */
+        /** Reserves what a command needs. Returns the denial as a message; null if the command is within the limits. */
         @Nullable
-        String take(Caller caller, Command command, ClientHoldingsView holdings) {
-            synchronized (Quota.this) {
-                RecordUsage added = Share.growth(command, holdings);
+        String reserve(Caller caller, Command command, ClientHoldingsView holdings) {
+            synchronized (IdentityQuota.this) {
+                RecordUsage added = FairShareLimiter.growth(command, holdings);
                 String beyondShare = share.denial(caller, command, added, holdings);
                 if (beyondShare != null
                         && !(command instanceof Command.PutRecord report && isReport(report, holdings))) {
@@ -80,7 +85,7 @@ final class Quota {
                     }
                     bytes = Math.max(0, more);
                 } else if (command instanceof Command.Release end
-                        && Permissions.isOwn(caller, end.origin().session(), holdings.sessionOf(end.key()), holdings)
+                        && CommandPermissionChecker.isOwn(caller, end.origin().session(), holdings.sessionOf(end.key()), holdings)
                         && holdings.endsWithRelease(end.key())
                         && released.add(end.key())) {
                     release = end.key();
@@ -94,7 +99,7 @@ final class Quota {
 
         /** Ends the reservation, because the engine knows the result now. */
         void end() {
-            synchronized (Quota.this) {
+            synchronized (IdentityQuota.this) {
                 count(-1);
                 share.end(growth);
                 if (release != null) {
@@ -103,17 +108,17 @@ final class Quota {
             }
         }
 
-        private void count(int times) {
-            sessions += (long) times * session;
-            claims += (long) times * claim;
-            recordBytes += times * bytes;
+        private void count(int delta) {
+            sessions += (long) delta * session;
+            claims += (long) delta * claim;
+            recordBytes += delta * bytes;
         }
     }
 
     private long sessionsOf(Caller caller, ClientHoldingsView holdings) {
         return sessions
                 + (caller.address().isEmpty()
-                        ? holdings.sessions(Quota::isShared)
+                        ? holdings.sessions(IdentityQuota::isShared)
                         : holdings.sessions(caller.address()));
     }
 
@@ -121,10 +126,13 @@ final class Quota {
         return !Caller.isOfIdentity(address);
     }
 
-    /** A grant without a session counts for each identity that may lock its name. Otherwise hand-offs would escape. */
+    /**
+     * A grant without a session counts for each identity that may lock its name. Otherwise hand-offs would bypass the
+     * limit.
+     */
     private boolean isAtClaimLimit(Caller caller, Command command, ClientHoldingsView holdings, long limit) {
         long inSessions =
-                caller.address().isEmpty() ? holdings.claims(Quota::isShared) : holdings.claims(caller.address());
+                caller.address().isEmpty() ? holdings.claims(IdentityQuota::isShared) : holdings.claims(caller.address());
         // An adoption only moves a grant that is counted already.
         long used = inSessions + claims - released.size() - (command instanceof Command.Adopt ? 1 : 0);
         return used + holdings.grantsWithoutSession() >= limit
@@ -133,7 +141,7 @@ final class Quota {
 
     /** A job that has begun may always record its end. Otherwise it would run again. */
     private static boolean isReport(Command.PutRecord put, ClientHoldingsView holdings) {
-        return Permissions.isUnderItsOwner(put.key(), put.guard())
+        return CommandPermissionChecker.isGuardedByOwner(put.key(), put.guard())
                 && holdings.recordBytes(put.key()) > 0
                 && put.value().length() <= MAX_REPORT_BYTES;
     }

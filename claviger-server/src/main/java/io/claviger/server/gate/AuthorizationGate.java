@@ -27,16 +27,16 @@ import org.jspecify.annotations.Nullable;
  * Passes the commands of all fronts to the sequencer, if their callers have the roles and are within their limits (S14).
  * The check comes before the log, so a replay never depends on the access file. Thread-safe; never blocks.
  *
- * <p>A front checks a query with {@link #refusal}, and filters a listing with the methods of {@link Caller}.
+ * <p>A front checks a query with {@link #denial}, and filters a listing with the methods of {@link Caller}.
  */
-public final class Gate {
-    /** How long a refusal at the share of an identity is reported as a shortage. */
+public final class AuthorizationGate {
+    /** How long a shortage is reported after an identity has exceeded its share. */
     private static final long SHORTAGE_NANOS = 60_000_000_000L;
 
     private final Sequencer sequencer;
-    private final Audit audit;
-    private final Watches watches;
-    private final Map<String, Quota> quotas = new ConcurrentHashMap<>();
+    private final DenialAuditLog audit;
+    private final WatchRegistry watches;
+    private final Map<String, IdentityQuota> quotas = new ConcurrentHashMap<>();
 
     /** The sessions of named callers that have a client now. */
     private final Map<Long, Subscriber> subscribers = new ConcurrentHashMap<>();
@@ -48,21 +48,21 @@ public final class Gate {
     /**
      * Creates the gate of a sequencer.
      *
-     * @param history records refusals
+     * @param history records denials
      */
-    public Gate(Sequencer sequencer, History history) {
+    public AuthorizationGate(Sequencer sequencer, History history) {
         this(sequencer, history, MemoryPlan.OF_PROCESS);
     }
 
     /** Creates a gate whose watches have their part of a memory plan. */
-    public Gate(Sequencer sequencer, History history, MemoryPlan memory) {
+    public AuthorizationGate(Sequencer sequencer, History history, MemoryPlan memory) {
         this.sequencer = sequencer;
-        this.audit = new Audit(history, System::nanoTime);
-        this.watches = new Watches(sequencer, audit, memory);
+        this.audit = new DenialAuditLog(history, System::nanoTime);
+        this.watches = new WatchRegistry(sequencer, audit, memory);
     }
 
     /** Returns the watches of all fronts. */
-    public Watches watches() {
+    public WatchRegistry watches() {
         return watches;
     }
 
@@ -71,19 +71,22 @@ public final class Gate {
         return sequencer;
     }
 
-    /** Returns whether an identity was refused at its share within the last minute (A6). */
+    /** Returns whether an identity has exceeded its share within the last minute (A6). */
     public boolean isShareFull() {
         return System.nanoTime() - shortageEndNanos < 0;
     }
 
-    /** Returns the way to the engine for one caller. A connection keeps it, so that a command allocates nothing here. */
-    public Pass passFor(Caller caller) {
-        return new Pass(caller);
+    /**
+     * Returns the submitter for the commands of one caller. A connection keeps it, so that a command allocates nothing
+     * here.
+     */
+    public CommandSubmitter submitterFor(Caller caller) {
+        return new CommandSubmitter(caller);
     }
 
-    /** Submits a single command; see {@link Pass#submit}. */
+    /** Submits a single command; see {@link CommandSubmitter#submit}. */
     public CompletionStage<Event.Reply> submit(Caller caller, Command command) {
-        return passFor(caller).submit(command);
+        return submitterFor(caller).submit(command);
     }
 
     /** Writes an entry that changes nothing, for a health check. Completes if the server can confirm a change now. */
@@ -92,28 +95,28 @@ public final class Gate {
     }
 
     /**
-     * Checks a request that is no command. A refusal is recorded in the log and the history.
+     * Checks a request that is not a command. A denial is recorded in the log and the history.
      *
-     * @return the refusal as a sentence for the client; empty if the caller may go on
+     * @return the denial as a message for the client; empty if the request is allowed
      */
-    public Optional<String> refusal(Caller caller, Need need, String name) {
-        return need.isMet(caller, name)
+    public Optional<String> denial(Caller caller, Operation operation, String name) {
+        return operation.isAllowed(caller, name)
                 ? Optional.empty()
-                : Optional.of(notAllowed(caller, need, name).denial());
+                : Optional.of(notAllowed(caller, operation, name).denial());
     }
 
-    /** Records that a caller lacks a role, and returns the refusal. */
-    public Event.Rejected notAllowed(Caller caller, Need need, String name) {
-        return notAllowed(caller, need.denial(caller, name));
+    /** Records that a caller lacks a role, and returns the denial. */
+    public Event.Rejected notAllowed(Caller caller, Operation operation, String name) {
+        return notAllowed(caller, operation.denial(caller, name));
     }
 
-    /** Records that a caller has used the session of another identity, and returns the refusal (A2). */
-    public Event.Rejected foreignSession(Caller caller) {
-        return notAllowed(caller, Permissions.foreignSession(caller));
+    /** Records that a caller has used the session of another identity, and returns the denial (A2). */
+    public Event.Rejected denyOtherSession(Caller caller) {
+        return notAllowed(caller, CommandPermissionChecker.otherSessionDenial(caller));
     }
 
     private Event.Rejected notAllowed(Caller caller, String denial) {
-        audit.refused(caller, denial);
+        audit.recordDenial(caller, denial);
         return Event.Rejected.notAllowed(0, denial);
     }
 
@@ -158,18 +161,18 @@ public final class Gate {
             // If the lock was granted first, the grant stays (A4).
             if (reply instanceof Event.Withdrawn withdrawn && subscriber != null) {
                 String denial =
-                        notAllowed(subscriber.caller, Need.LOCK, waiter.name()).denial();
+                        notAllowed(subscriber.caller, Operation.LOCK, waiter.name()).denial();
                 subscriber.observer.accept(new Event.Dismissed(withdrawn.session(), withdrawn.key(), denial));
             }
         });
     }
 
     /** Submits the commands of one caller. Thread-safe. */
-    public final class Pass implements Function<Command, CompletionStage<Event.Reply>> {
+    public final class CommandSubmitter implements Function<Command, CompletionStage<Event.Reply>> {
         private final Caller caller;
-        private final Admission roles = this::withoutRole;
+        private final Admission roleCheck = this::checkRoles;
 
-        private Pass(Caller caller) {
+        private CommandSubmitter(Caller caller) {
             this.caller = caller;
         }
 
@@ -179,12 +182,12 @@ public final class Gate {
         }
 
         /**
-         * Applies a command as {@link Sequencer#submit} does. A refusal is an {@link Event.Rejected} with a
+         * Applies a command as {@link Sequencer#submit} does. A denial is an {@link Event.Rejected} with a
          * {@code denial}. A new session gets the caller's identity, and a deadlock names only what the caller may see.
          */
         public CompletionStage<Event.Reply> submit(Command command) {
             CompletionStage<Event.Reply> reply = caller.isNamed()
-                            && (Share.concerns(command)
+                            && (FairShareLimiter.appliesTo(command)
                                     || !caller.identity().limits().equals(Identity.Limits.NONE))
                     ? submitWithinLimits(owned(command))
                     : submitBeyondLimits(command);
@@ -198,12 +201,12 @@ public final class Gate {
          * an {@link Command.Acquire}.
          */
         public CompletionStage<Event.Reply> submitBeyondLimits(Command command) {
-            return caller.isNamed() ? sequencer.submit(owned(command), roles) : sequencer.submit(command);
+            return caller.isNamed() ? sequencer.submit(owned(command), roleCheck) : sequencer.submit(command);
         }
 
-        /** Returns and records the refusal that a command would get for lack of a role. Must be called in a query. */
-        public Optional<Event.Rejected> refusal(Command command, LockMachine machine) {
-            return Optional.ofNullable(withoutRole(command, machine));
+        /** Returns and records the denial that a command would get for lack of a role. Must be called in a query. */
+        public Optional<Event.Rejected> denial(Command command, LockMachine machine) {
+            return Optional.ofNullable(checkRoles(command, machine));
         }
 
         /** Does the same as {@link #submit}. */
@@ -222,8 +225,8 @@ public final class Gate {
             }
         }
 
-        /** Withdraws the waiters of a continued session that have lost their role while it had no connection. */
-        public void continued(long session) {
+        /** Withdraws the waiters of a resumed session that have lost their role while it had no connection. */
+        public void resumed(long session) {
             if (!caller.mayAll(AccessRole.LOCK)) {
                 dismissWaiters(List.of(session));
             }
@@ -234,23 +237,23 @@ public final class Gate {
          * without a role (A4). Must be called in a query.
          */
         public boolean holds(LockMachine machine, long session, OwnerKey key) {
-            return Permissions.isOwn(caller, session, machine.holdings().sessionOf(key), machine.holdings());
+            return CommandPermissionChecker.isOwn(caller, session, machine.holdings().sessionOf(key), machine.holdings());
         }
 
         /** Returns a command whose session or actor has the caller's identity (A2, A8). */
         private Command owned(Command command) {
-            if (command instanceof Command.Acquire ask && isOwnActor(ask.actor())) {
+            if (command instanceof Command.Acquire acquire && isOwnActor(acquire.actor())) {
                 return new Command.Acquire(
-                        ask.origin(),
-                        ask.name(),
-                        ask.key(),
-                        ask.permits(),
-                        ask.capacity(),
-                        ask.leaseNanos(),
-                        ask.waiting(),
-                        ask.renewing(),
-                        ActorNameQualifier.qualify(caller.name(), ask.actor()),
-                        ask.minimumNanos());
+                        acquire.origin(),
+                        acquire.name(),
+                        acquire.key(),
+                        acquire.permits(),
+                        acquire.capacity(),
+                        acquire.leaseNanos(),
+                        acquire.waiting(),
+                        acquire.renewing(),
+                        ActorNameQualifier.qualify(caller.name(), acquire.actor()),
+                        acquire.minimumNanos());
             }
             if (command instanceof Command.Adopt adopt && isOwnActor(adopt.actor())) {
                 return new Command.Adopt(
@@ -282,38 +285,38 @@ public final class Gate {
         }
 
         private CompletionStage<Event.Reply> submitWithinLimits(Command command) {
-            Quota quota = quotas.computeIfAbsent(
-                    caller.name(), name -> new Quota(() -> shortageEndNanos = System.nanoTime() + SHORTAGE_NANOS));
-            Quota.Reservation reservation = quota.new Reservation();
+            IdentityQuota quota = quotas.computeIfAbsent(
+                    caller.name(), name -> new IdentityQuota(() -> shortageEndNanos = System.nanoTime() + SHORTAGE_NANOS));
+            IdentityQuota.Reservation reservation = quota.new Reservation();
             CompletionStage<Event.Reply> reply = sequencer.submit(command, (same, machine) -> {
-                Event.Rejected refusal = withoutRole(command, machine);
-                String denial = refusal == null ? reservation.take(caller, command, machine.holdings()) : null;
+                Event.Rejected rejection = checkRoles(command, machine);
+                String denial = rejection == null ? reservation.reserve(caller, command, machine.holdings()) : null;
                 return denial == null
-                        ? refusal
+                        ? rejection
                         : recorded(Event.Rejected.atLimit(sessionOf(command), denial), command, machine);
             });
             // The front sees the reply only afterwards, so its next command does not count this one twice.
             return reply.whenComplete((event, failure) -> reservation.end());
         }
 
-        private Event.@Nullable Rejected withoutRole(Command command, LockMachine machine) {
-            String denial = Permissions.denial(caller, command, machine.holdings());
+        private Event.@Nullable Rejected checkRoles(Command command, LockMachine machine) {
+            String denial = CommandPermissionChecker.denial(caller, command, machine.holdings());
             return denial == null
                     ? null
                     : recorded(Event.Rejected.notAllowed(sessionOf(command), denial), command, machine);
         }
 
-        /** A retry of a command that has taken effect gets its reply, and is no refusal. */
-        private Event.Rejected recorded(Event.Rejected refusal, Command command, LockMachine machine) {
+        /** A retry of a command that has taken effect gets its reply, and is not a denial. */
+        private Event.Rejected recorded(Event.Rejected rejection, Command command, LockMachine machine) {
             if (machine.replyTo(machine.asRetry(command)).isEmpty()) {
-                audit.refused(caller, refusal.denial());
+                audit.recordDenial(caller, rejection.denial());
             }
-            return refusal;
+            return rejection;
         }
 
         /**
          * Hides the names of a deadlock that the caller may not see. A front with numbered commands calls this for each
-         * reply, because any command gets the kept reply of its number.
+         * reply, because any command gets the stored reply of its number.
          */
         public Event.Reply visible(Event.Reply reply) {
             return reply instanceof Event.Deadlock deadlock

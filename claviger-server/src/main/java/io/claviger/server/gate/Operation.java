@@ -7,8 +7,8 @@ import io.claviger.server.access.AccessRole;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
-/** Something that a request does, with the role that it needs and the words of its refusal. */
-public enum Need {
+/** An operation that a request performs, with the role that it needs and the message of its denial. */
+public enum Operation {
     /** Acquires a lock, or uses the key of another identity's grant. */
     LOCK("lock", AccessRole.LOCK),
     /** Reads the holders and waiters of a lock. */
@@ -21,28 +21,28 @@ public enum Need {
     READ_RECORD("read", AccessRole.READ),
     /** Puts or deletes a record. */
     WRITE_RECORD("write", AccessRole.WRITE),
-    /** Reads sessions, totals, metrics or nodes. In the place of a name, it takes words such as "list the sessions". */
+    /** Reads sessions, totals, metrics or nodes. Instead of a name, it takes a phrase such as "list the sessions". */
     SEE_SERVER("", AccessRole.READ),
-    /** Changes the cluster, or stops the server. In the place of a name, it takes words such as "stop the server". */
+    /** Changes the cluster, or stops the server. Instead of a name, it takes a phrase such as "stop the server". */
     CHANGE_SERVER("", AccessRole.ADMIN);
 
-    /** How many characters of a name a refusal repeats. */
+    /** How many characters of a name a denial repeats. */
     private static final int MAX_SHOWN = 200;
 
     private final String verb;
     private final AccessRole role;
 
-    Need(String verb, AccessRole role) {
+    Operation(String verb, AccessRole role) {
         this.verb = verb;
         this.role = role;
     }
 
-    static Need toSee(WatchSelection selection) {
+    static Operation toSee(WatchSelection selection) {
         return selection.watchesLocks() ? SEE_LOCK : READ_RECORD;
     }
 
-    /** Returns whether a caller may do this. Unlike {@link Gate#refusal}, it records nothing. */
-    public boolean isMet(Caller caller, String name) {
+    /** Returns whether a caller may do this. Unlike {@link AuthorizationGate#denial}, it records nothing. */
+    public boolean isAllowed(Caller caller, String name) {
         return switch (this) {
             case LOCK, READ_HISTORY, UNLOCK -> caller.may(role, name);
             case SEE_LOCK -> caller.maySeeLock(name);
@@ -52,17 +52,17 @@ public enum Need {
         };
     }
 
-    /** Returns the refusal. It depends only on the request, never on the state (A1). */
+    /** Returns the denial. It depends only on the request, never on the state (A1). */
     public String denial(Caller caller, String name) {
         if (verb.isEmpty()) {
-            return sentence(caller, name, role.word() + " for '*'");
+            return message(caller, name, role.word() + " for '*'");
         }
         Optional<String> owner = switch (this) {
             case READ_RECORD, WRITE_RECORD -> JobAndPoolNames.ownerOfRecord(name);
             default -> JobAndPoolNames.ofItemLock(name).map(JobAndPoolNames.ParsedName::name);
         };
         boolean lockIsEnough = this == SEE_LOCK || (this == READ_RECORD && owner.isPresent());
-        return sentence(
+        return message(
                 caller,
                 verb + " " + quoted(name),
                 (lockIsEnough ? "lock or " : "")
@@ -70,15 +70,15 @@ public enum Need {
                         + owner.map(pool -> " for " + quoted(pool)).orElse(""));
     }
 
-    /** Returns the refusal of all names that begin with a prefix. */
+    /** Returns the denial for all names that begin with a prefix. */
     String denialOfPrefix(Caller caller, String prefix) {
-        return sentence(
+        return message(
                 caller,
                 verb + " any " + (this == SEE_LOCK ? "lock" : "record") + " that begins with " + quoted(prefix),
                 (this == SEE_LOCK ? "lock or " : "") + role.word() + " for " + quoted(prefix + "*"));
     }
 
-    static String sentence(Caller caller, String action, String role) {
+    static String message(Caller caller, String action, String role) {
         return caller.name() + " may not " + action + ". Add the role " + role + " to the access file";
     }
 

@@ -10,9 +10,10 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
- * Counts the watches of a server. Each identity leaves a {@link FairShareReserve} of each limit to the others (W6).
+ * Limits the number and the memory of a server's watches. Each identity leaves a {@link FairShareReserve} of each limit
+ * to the others (W6).
  */
-final class WatchLimits {
+final class WatchLimiter {
     private static final int MAX_WATCHES = 100_000;
 
     /** The memory of a watch, without the characters of its name. */
@@ -21,27 +22,27 @@ final class WatchLimits {
     private final List<Limit> limits;
 
     private static final class Limit {
-        final long most;
+        final long max;
         final ToLongFunction<WatchSelection> cost;
-        final String words;
+        final String description;
         final Map<String, Long> byIdentity = new HashMap<>();
         long used;
 
-        Limit(long most, ToLongFunction<WatchSelection> cost, String words) {
-            this.most = most;
+        Limit(long max, ToLongFunction<WatchSelection> cost, String description) {
+            this.max = max;
             this.cost = cost;
-            this.words = words;
+            this.description = description;
         }
 
-        Optional<String> refusal(Caller caller, WatchSelection selection) {
+        Optional<String> denial(Caller caller, WatchSelection selection) {
             long more = cost.applyAsLong(selection);
             long own = byIdentity.getOrDefault(caller.name(), 0L);
-            if (used + more > most) {
-                return Optional.of("the server has reached its limit of " + words);
+            if (used + more > max) {
+                return Optional.of("the server has reached its limit of " + description);
             }
-            boolean beyondShare = caller.isNamed() && !FairShareReserve.isLeft(own + more, most - used - more);
+            boolean beyondShare = caller.isNamed() && !FairShareReserve.isLeft(own + more, max - used - more);
             return beyondShare
-                    ? Optional.of(caller.name() + " has reached its share of the server's " + words)
+                    ? Optional.of(caller.name() + " has reached its share of the server's " + description)
                     : Optional.empty();
         }
 
@@ -52,7 +53,7 @@ final class WatchLimits {
         }
     }
 
-    WatchLimits(long maxBytes) {
+    WatchLimiter(long maxBytes) {
         limits = List.of(
                 new Limit(MAX_WATCHES, selection -> 1, "100,000 watches. Close some, or watch a prefix"),
                 new Limit(
@@ -63,17 +64,17 @@ final class WatchLimits {
     }
 
     /** Counts a new watch, or returns why there is no room for it. */
-    Optional<String> take(Caller caller, WatchSelection selection) {
-        Optional<String> refusal = limits.stream()
-                .flatMap(limit -> limit.refusal(caller, selection).stream())
+    Optional<String> reserve(Caller caller, WatchSelection selection) {
+        Optional<String> denial = limits.stream()
+                .flatMap(limit -> limit.denial(caller, selection).stream())
                 .findFirst();
-        if (refusal.isEmpty()) {
+        if (denial.isEmpty()) {
             limits.forEach(limit -> limit.count(caller, limit.cost.applyAsLong(selection)));
         }
-        return refusal;
+        return denial;
     }
 
-    void giveBack(Caller caller, WatchSelection selection) {
+    void release(Caller caller, WatchSelection selection) {
         limits.forEach(limit -> limit.count(caller, -limit.cost.applyAsLong(selection)));
     }
 }

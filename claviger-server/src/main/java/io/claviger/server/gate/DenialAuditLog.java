@@ -10,21 +10,21 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Records refusals: each one in the log, and at most one a second for each identity in the history. Thread-safe. */
-final class Audit {
-    private static final Logger log = LoggerFactory.getLogger(Audit.class);
-    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+/** Records denials: each one in the log, and at most one a second for each identity in the history. Thread-safe. */
+final class DenialAuditLog {
+    private static final Logger log = LoggerFactory.getLogger(DenialAuditLog.class);
+    private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final History history;
     private final LongSupplier nanoClock;
     private final Map<String, Long> recordedNanos = new ConcurrentHashMap<>();
 
-    Audit(History history, LongSupplier nanoClock) {
+    DenialAuditLog(History history, LongSupplier nanoClock) {
         this.history = history;
         this.nanoClock = nanoClock;
     }
 
-    void refused(Caller caller, String denial) {
+    void recordDenial(Caller caller, String denial) {
         log.atWarn().addKeyValue("identity", caller.name()).log("Refused: {}", LogText.of(denial));
         if (isDue(caller.name())) {
             history.denied(caller.name(), denial);
@@ -34,6 +34,6 @@ final class Audit {
     private boolean isDue(String identity) {
         long now = nanoClock.getAsLong();
         Long last = recordedNanos.putIfAbsent(identity, now);
-        return last == null || (now - last >= PAUSE_NANOS && recordedNanos.replace(identity, last, now));
+        return last == null || (now - last >= INTERVAL_NANOS && recordedNanos.replace(identity, last, now));
     }
 }

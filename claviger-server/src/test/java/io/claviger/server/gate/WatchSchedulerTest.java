@@ -3,7 +3,7 @@ package io.claviger.server.gate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.WatchSelection;
-import io.claviger.server.gate.SharedSnapshots.Subject;
+import io.claviger.server.gate.WatchSnapshotCache.SnapshotKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,16 +11,16 @@ import java.util.Queue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class WatchTurnsTest {
+class WatchSchedulerTest {
     private static final int LONG = 1_000_000;
 
-    private final WatchTurns turns = new WatchTurns(2 * LONG);
+    private final WatchScheduler turns = new WatchScheduler(2 * LONG);
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private final List<String> events = new ArrayList<>();
     private Object content = new Object();
 
     /** Its identity is the first letter of its name. */
-    private class Reader implements WatchTurns.Taker {
+    private class Reader implements WatchScheduler.ScheduledWatch {
         final String name;
         private final boolean shares;
 
@@ -42,12 +42,12 @@ class WatchTurnsTest {
         }
 
         @Override
-        public Subject subject() {
-            return new Subject(new WatchSelection(true, identity(), true), 0);
+        public SnapshotKey snapshotKey() {
+            return new SnapshotKey(new WatchSelection(true, identity(), true), 0);
         }
 
         @Override
-        public boolean sharesAnswers() {
+        public boolean sharesResponses() {
             return shares;
         }
 
@@ -86,22 +86,22 @@ class WatchTurnsTest {
         List<Reader> many = start("a", 6, false);
         start("b", 1, false);
         assertThat(events).containsExactly("a0", "a1");
-        assertThat(turns.maySend(new Reader("short", false), content, WatchTurns.SHORT_BYTES))
+        assertThat(turns.maySend(new Reader("short", false), content, WatchScheduler.SHORT_BYTES))
                 .isTrue();
-        turns.leave(many.get(2));
+        turns.remove(many.get(2));
         turns.sent(many.get(0));
-        turns.leave(many.get(1));
+        turns.remove(many.get(1));
         settle();
         assertThat(events).containsExactly("a0", "a1", "a3", "b0");
     }
 
     @Test
     void W7_aSharedAnswerCountsOnce_butTakesAThreadForEachReader() {
-        List<Reader> readers = start("a", WatchTurns.MAX_UNDER_WAY + 2, true);
-        assertThat(events).hasSize(WatchTurns.MAX_UNDER_WAY);
+        List<Reader> readers = start("a", WatchScheduler.MAX_IN_FLIGHT + 2, true);
+        assertThat(events).hasSize(WatchScheduler.MAX_IN_FLIGHT);
         turns.sent(readers.get(0));
         settle();
-        assertThat(events).hasSize(WatchTurns.MAX_UNDER_WAY + 1);
+        assertThat(events).hasSize(WatchScheduler.MAX_IN_FLIGHT + 1);
     }
 
     @Test
@@ -141,7 +141,7 @@ class WatchTurnsTest {
                         if (++scans < 2) {
                             turns.scanLater(this);
                         } else {
-                            turns.leave(this);
+                            turns.remove(this);
                         }
                     }
                     return this;
@@ -160,7 +160,7 @@ class WatchTurnsTest {
                 Reader read() {
                     if (turns.mayScan(this)) {
                         events.add(name);
-                        turns.leave(this);
+                        turns.remove(this);
                         tasks.add(() -> events.add("command"));
                     }
                     return this;

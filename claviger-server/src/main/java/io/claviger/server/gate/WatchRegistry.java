@@ -8,7 +8,7 @@ import io.claviger.engine.WatchSelection;
 import io.claviger.engine.WatchSnapshotLimiter;
 import io.claviger.engine.WatchSnapshot;
 import io.claviger.server.access.Caller;
-import io.claviger.server.gate.SharedSnapshots.Subject;
+import io.claviger.server.gate.WatchSnapshotCache.SnapshotKey;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.Request;
@@ -25,62 +25,70 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watches of all fronts, with their roles and limits. Confined to the engine's thread.
+ * Keeps the open watches of all fronts, and enforces their roles and limits. Confined to the engine's thread.
  *
- * <p>A watch opens within a query, which proves that this server still leads (W2). Roles are checked for each answer. The
- * <b>view</b> of an answer stands for the roles under which it was made. If they have changed since, a prefix watch gets a snapshot,
- * because names may have appeared or disappeared for it. If no name is left, the watch is refused (W6).
+ * <p>A watch opens within a query, which proves that this server still leads (W2). Roles are checked for each response.
+ * The
+ * <b>view</b> of a response stands for the roles under which it was made. If they have changed since, a prefix watch
+ * gets a snapshot, because names may have appeared or disappeared for it. If no name is left, the watch is refused
+ * (W6).
  */
-public final class Watches {
-    /** How often quiet watches get a new position. It is also the least time that a client has to read a long answer. */
+public final class WatchRegistry {
+    /**
+     * How often quiet watches get a new position. It is also the minimum time that a client has to read a long
+     * response.
+     */
     private static final long PROGRESS_SECONDS = 10;
 
     private final Sequencer sequencer;
-    private final Audit audit;
+    private final DenialAuditLog audit;
     private final MemoryPlan memory;
-    private final WatchLimits limits;
-    private final WatchTurns turns;
-    private final SharedSnapshots snapshots = new SharedSnapshots();
+    private final WatchLimiter limits;
+    private final WatchScheduler scheduler;
+    private final WatchSnapshotCache snapshots = new WatchSnapshotCache();
     private final Set<Watcher> open = new LinkedHashSet<>();
 
-    /** The watches that wait for the next query. Only one query is under way at a time. */
+    /** The watches that wait for the next query. Only one query is in flight at a time. */
     private final Set<Watcher> opening = new LinkedHashSet<>();
 
     private @Nullable ScheduledExecutorService timers;
-    private boolean asking;
+    private boolean querying;
     private boolean closed;
 
     /** The connection or the call to which a watch belongs. */
-    public interface Owner {
+    public interface WatchOwner {
         Caller caller();
 
         /** Runs a task on the engine's thread, after the current one. Thread-safe. */
         void later(Runnable task);
 
-        /** Notes that a watch may have an answer. May be called within a command, so it must read the watch {@link #later}. */
+        /**
+         * Notifies the owner that a watch may have a response. May be called within a command, so it must read the
+         * watch {@link #later}.
+         */
         void wake(Watcher watcher);
 
-        /** Returns false if the owner itself ends each wait with an empty answer. */
+        /** Returns false if the owner itself ends each wait with an empty response. */
         default boolean needsProgress() {
             return true;
         }
 
-        /** Returns whether the owner sends an answer from the objects that it gets. Otherwise it keeps a copy. */
-        default boolean sharesAnswers() {
+        /** Returns whether the owner sends a response from the objects that it gets. Otherwise it keeps a copy. */
+        default boolean sharesResponses() {
             return false;
         }
 
-        /** Called if the client has not read a long answer for 10 to 20 s, while other watches wait for their turn. */
+        /** Called if the client has not read a long response for 10 to 20 s, while other watches are queued. */
         default void overdue() {}
     }
 
-    Watches(Sequencer sequencer, Audit audit, MemoryPlan memory) {
+    WatchRegistry(Sequencer sequencer, DenialAuditLog audit, MemoryPlan memory) {
         this.sequencer = sequencer;
         this.audit = audit;
         this.memory = memory;
-        this.limits = new WatchLimits(memory.watches());
-        // The rest is for the answer that passes this limit, and for the other responses.
-        this.turns = new WatchTurns(memory.backlog() / 3);
+        this.limits = new WatchLimiter(memory.watches());
+        // The rest is for the response that exceeds this limit, and for the other responses.
+        this.scheduler = new WatchScheduler(memory.backlog() / 3);
     }
 
     /** Starts the periodic work on the engine's thread. Must be called before the fronts open. Cancel the result at the end. */
@@ -90,17 +98,17 @@ public final class Watches {
     }
 
     /** Opens a watch, which wakes its owner when it can be read or is refused. The owner must close it in any case. */
-    public Watcher open(Owner owner, Request.Watch request) {
+    public Watcher open(WatchOwner owner, Request.Watch request) {
         Watcher watcher = new Watcher(owner, request);
-        watcher.noRoom = limits.take(owner.caller(), request.selection()).orElse(null);
-        if (watcher.noRoom != null) {
+        watcher.limitDenial = limits.reserve(owner.caller(), request.selection()).orElse(null);
+        if (watcher.limitDenial != null) {
             watcher.wake();
             return watcher;
         }
         open.add(watcher);
         opening.add(watcher);
-        if (!asking) {
-            asking = true;
+        if (!querying) {
+            querying = true;
             owner.later(() -> query(owner::later));
         }
         return watcher;
@@ -109,8 +117,8 @@ public final class Watches {
     private void query(Executor loop) {
         List<Watcher> batch = List.copyOf(opening);
         opening.clear();
-        asking = !batch.isEmpty();
-        if (!asking) {
+        querying = !batch.isEmpty();
+        if (!querying) {
             return;
         }
         sequencer
@@ -133,7 +141,7 @@ public final class Watches {
 
     private void endPeriod() {
         snapshots.clear();
-        turns.endPeriod();
+        scheduler.endPeriod();
         // Without a new position, a quiet watch would be too old for its next connection.
         open.stream().filter(watcher -> watcher.owner.needsProgress()).forEach(watcher -> {
             watcher.progressDue = true;
@@ -152,25 +160,25 @@ public final class Watches {
     }
 
     /** One watch. */
-    public final class Watcher implements WatchTurns.Taker {
-        private final Owner owner;
+    public final class Watcher implements WatchScheduler.ScheduledWatch {
+        private final WatchOwner owner;
         private final long id;
         private final WatchSelection selection;
         private long position;
         private long view;
         private @Nullable ChangeCursor cursor;
-        private @Nullable String noRoom;
-        private boolean asked = true;
-        private Coverage coverage = Coverage.NONE;
+        private @Nullable String limitDenial;
+        private boolean requested = true;
+        private WatchVisibility visibility = WatchVisibility.NONE;
 
         /** The digest of the roles for which the coverage was found. */
         private long roles;
 
-        private boolean hasAnswered;
+        private boolean hasResponded;
         private boolean progressDue;
         private boolean failed;
 
-        private Watcher(Owner owner, Request.Watch request) {
+        private Watcher(WatchOwner owner, Request.Watch request) {
             this.owner = owner;
             this.id = request.watch();
             this.selection = request.selection();
@@ -184,13 +192,13 @@ public final class Watches {
         }
 
         @Override
-        public Subject subject() {
-            return new Subject(selection, coverage == Coverage.PART ? view : 0);
+        public SnapshotKey snapshotKey() {
+            return new SnapshotKey(selection, visibility == WatchVisibility.PART ? view : 0);
         }
 
         @Override
-        public boolean sharesAnswers() {
-            return owner.sharesAnswers();
+        public boolean sharesResponses() {
+            return owner.sharesResponses();
         }
 
         @Override
@@ -210,16 +218,16 @@ public final class Watches {
 
         @Override
         public void wake() {
-            if (asked && (cursor != null || noRoom != null || isInterrupted())) {
+            if (requested && (cursor != null || limitDenial != null || isInterrupted())) {
                 owner.wake(this);
             }
         }
 
-        /** Asks for another answer. Returns false if the request does not continue from the previous one. */
+        /** Requests another response. Returns false if the request does not continue from the previous one. */
         public boolean continueWith(Request.Watch request) {
-            asked = request.equals(new Request.Watch(id, selection, position, view));
+            requested = request.equals(new Request.Watch(id, selection, position, view));
             wake();
-            return asked;
+            return requested;
         }
 
         /** Returns a measure of the work of the next {@link #read}. The watch must not be interrupted. */
@@ -233,37 +241,37 @@ public final class Watches {
         }
 
         /**
-         * Returns the answer to the latest request, once; empty while there is none, or while it waits for its turn. A
-         * refusal is the last answer. After another one, the owner must call {@link #sent} or {@link #close}.
+         * Returns the response to the latest request, once; empty while there is none, or while the watch is queued. A
+         * denial is the last response. After another one, the owner must call {@link #sent} or {@link #close}.
          *
-         * @param evenIfEmpty whether an answer without changes is wanted
+         * @param evenIfEmpty whether a response without changes is requested
          */
         public Optional<Response.OfWatch> read(boolean evenIfEmpty) {
-            if (!asked || isInterrupted()) {
+            if (!requested || isInterrupted()) {
                 return Optional.empty();
             }
-            // The access file may change at any moment, but all checks for one answer must agree.
+            // The access file may change at any moment, but all checks for one response must agree.
             Caller caller = owner.caller().withFixedRoles();
-            Optional<Response.OfWatch> answer = refusal(caller)
+            Optional<Response.OfWatch> response = denial(caller)
                     .or(() -> Optional.ofNullable(cursor).flatMap(from -> changes(caller, from, evenIfEmpty)));
-            asked = answer.isEmpty();
-            return answer;
+            requested = response.isEmpty();
+            return response;
         }
 
-        private Optional<Response.OfWatch> refusal(Caller caller) {
+        private Optional<Response.OfWatch> denial(Caller caller) {
             if (roles != caller.identity().rolesDigest()) {
                 roles = caller.identity().rolesDigest();
-                coverage = Coverage.of(caller, selection);
+                visibility = WatchVisibility.of(caller, selection);
             }
-            if (coverage == Coverage.NONE) {
-                Need need = Need.toSee(selection);
+            if (visibility == WatchVisibility.NONE) {
+                Operation operation = Operation.toSee(selection);
                 String denial = selection.isPrefix()
-                        ? need.denialOfPrefix(caller, selection.name())
-                        : need.denial(caller, selection.name());
-                audit.refused(caller, denial);
+                        ? operation.denialOfPrefix(caller, selection.name())
+                        : operation.denial(caller, selection.name());
+                audit.recordDenial(caller, denial);
                 return refused(Reason.NOT_ALLOWED, denial);
             }
-            return noRoom == null ? Optional.empty() : refused(Reason.TOO_MANY, noRoom);
+            return limitDenial == null ? Optional.empty() : refused(Reason.TOO_MANY, limitDenial);
         }
 
         private Optional<Response.OfWatch> changes(Caller caller, ChangeCursor from, boolean evenIfEmpty) {
@@ -272,57 +280,57 @@ public final class Watches {
                 from.reset();
                 view = current;
             }
-            KeyFilter<String> visible = coverage == Coverage.WHOLE
+            KeyFilter<String> visible = visibility == WatchVisibility.WHOLE
                     ? KeyFilter.all()
                     : selection.watchesLocks() ? caller.visibleLocks() : caller.visibleRecords();
             Optional<ChangeBatch> changes = from.changes(visible);
             return changes.isPresent()
-                    ? answer(from, changes.get(), changes.get(), evenIfEmpty)
-                    : answerWithSnapshot(from, visible);
+                    ? respond(from, changes.get(), changes.get(), evenIfEmpty)
+                    : respondWithSnapshot(from, visible);
         }
 
-        private Optional<Response.OfWatch> answerWithSnapshot(ChangeCursor from, KeyFilter<String> visible) {
-            Optional<WatchSnapshot> found = snapshots.find(subject(), from);
+        private Optional<Response.OfWatch> respondWithSnapshot(ChangeCursor from, KeyFilter<String> visible) {
+            Optional<WatchSnapshot> found = snapshots.find(snapshotKey(), from);
             if (found.isEmpty()) {
                 boolean scans = selection.watchesLocks() && selection.isPrefix();
-                if (scans && !turns.mayScan(this)) {
+                if (scans && !scheduler.mayScan(this)) {
                     return Optional.empty();
                 }
                 if (scans && !from.prepareSnapshot(visible)) {
-                    turns.scanLater(this);
+                    scheduler.scanLater(this);
                     return Optional.empty();
                 }
                 found = from.snapshot(visible);
-                found.filter(made -> scans || made.batch().bytes() > WatchTurns.SHORT_BYTES)
-                        .ifPresent(made -> snapshots.add(subject(), made));
+                found.filter(made -> scans || made.batch().bytes() > WatchScheduler.SHORT_BYTES)
+                        .ifPresent(made -> snapshots.add(snapshotKey(), made));
             }
             return found.isPresent()
-                    ? answer(from, found.get().batch(), found.get(), true)
+                    ? respond(from, found.get().batch(), found.get(), true)
                     : refused(Reason.TOO_LARGE, WatchSnapshotLimiter.TOO_LARGE);
         }
 
-        private Optional<Response.OfWatch> answer(
+        private Optional<Response.OfWatch> respond(
                 ChangeCursor from, ChangeBatch batch, Object content, boolean evenIfEmpty) {
-            if (!turns.maySend(this, content, batch.bytes())) {
+            if (!scheduler.maySend(this, content, batch.bytes())) {
                 return Optional.empty();
             }
             from.advance(batch);
-            // After a reconnect, the first answer tells the client that it is current.
+            // After a reconnect, the first response shows the client that it is up to date.
             boolean progressed =
-                    owner.needsProgress() && (!hasAnswered || (progressDue && batch.position() != position));
+                    owner.needsProgress() && (!hasResponded || (progressDue && batch.position() != position));
             progressDue = false;
             if (batch.isEmpty() && !evenIfEmpty && !progressed) {
                 return Optional.empty();
             }
-            hasAnswered = true;
+            hasResponded = true;
             position = batch.position();
             return Optional.of(
-                    new Response.Changes(id, view, batch, coverage == Coverage.PART, from.commandsBehind() > 0));
+                    new Response.Changes(id, view, batch, visibility == WatchVisibility.PART, from.commandsBehind() > 0));
         }
 
-        /** Notes that the latest answer no longer takes memory. */
+        /** Records that the latest response no longer takes memory. */
         public void sent() {
-            turns.sent(this);
+            scheduler.sent(this);
         }
 
         private Optional<Response.OfWatch> refused(Reason reason, String message) {
@@ -331,11 +339,11 @@ public final class Watches {
 
         /** Ends this watch. Closing twice is harmless. */
         public void close() {
-            asked = false;
+            requested = false;
             opening.remove(this);
-            turns.leave(this);
+            scheduler.remove(this);
             if (open.remove(this)) {
-                limits.giveBack(owner.caller(), selection);
+                limits.release(owner.caller(), selection);
             }
             if (cursor != null) {
                 cursor.reset();
