@@ -157,7 +157,7 @@ final class ProtocolListeners implements ClientFacingService {
             sockets.open(
                     grpc,
                     config.grpc(),
-                    (listener, address) -> grpc.open(Transport.grpc(loops, listener, address, grpc.gate())));
+                    (listener, address) -> grpc.open(Transport.grpc(loops, listener, address, grpc.acceptor())));
             open.add(grpc);
         }
         if (config.http().isOpen()) {

@@ -35,7 +35,7 @@ public final class GrpcFront implements Front {
      * They are silenced, because the client gets an error anyway. The list keeps a reference to each logger, because a
      * logger that is garbage collected loses its level.
      */
-    private static final List<java.util.logging.Logger> NOISY = Stream.of(
+    private static final List<java.util.logging.Logger> NOISY_LOGGERS = Stream.of(
                     "io.grpc.netty.NettyServerTransport.connections",
                     "io.grpc.netty.NettyServerStream",
                     "io.grpc.netty.NettyServerHandler")
@@ -43,15 +43,15 @@ public final class GrpcFront implements Front {
             .toList();
 
     /** How long pending calls may take to learn that the server is closing, before their connections are closed. */
-    private static final long FAREWELL_MILLIS = 500;
+    private static final long SHUTDOWN_GRACE_MILLIS = 500;
 
     private final Guard guard;
     private final MachineLoop loop;
-    private final RefusedConnections refused;
-    private final ConnectionGate gate;
-    private final LdlmConnections connections;
-    private final LdlmService ldlmService;
-    private final LdlmConfig times;
+    private final OverLimitConnectionHandler refused;
+    private final GrpcConnectionAcceptor acceptor;
+    private final LdlmSessionInterceptor sessionInterceptor;
+    private final LdlmGrpcEndpoint ldlmService;
+    private final LdlmConfig ldlmConfig;
     private final HealthService health = new HealthService();
     private @Nullable Server server;
     private @Nullable InetSocketAddress address;
@@ -62,25 +62,25 @@ public final class GrpcFront implements Front {
      * @param guard protects the connections
      * @param loop the engine's thread
      * @param ldlm the sessions of LDLM; each connection becomes a session
-     * @param natives the sessions of the native protocol; null = the native protocol is disabled
+     * @param nativeSessions the sessions of the native protocol; null = the native protocol is disabled
      */
     public GrpcFront(
-            ServerConfig config, Guard guard, MachineLoop loop, LdlmSessions ldlm, @Nullable NativeSessions natives) {
+            ServerConfig config, Guard guard, MachineLoop loop, LdlmSessions ldlm, @Nullable NativeSessions nativeSessions) {
         this.guard = guard;
         this.loop = loop;
-        this.refused = new RefusedConnections(guard.places().refusals());
-        this.gate = new ConnectionGate(guard, refused, loop, natives);
-        this.connections = new LdlmConnections(loop, ldlm, gate);
-        this.ldlmService = new LdlmService(loop);
-        this.times = config.ldlm();
+        this.refused = new OverLimitConnectionHandler(guard.places().refusals());
+        this.acceptor = new GrpcConnectionAcceptor(guard, refused, loop, nativeSessions);
+        this.sessionInterceptor = new LdlmSessionInterceptor(loop, ldlm, acceptor);
+        this.ldlmService = new LdlmGrpcEndpoint(loop);
+        this.ldlmConfig = config.ldlm();
         if (ldlm.outage().isPresent()) {
             health.close();
         }
     }
 
     /** Returns the handler that must see each connection first. */
-    public ChannelHandler gate() {
-        return gate;
+    public ChannelHandler acceptor() {
+        return acceptor;
     }
 
     /**
@@ -92,17 +92,17 @@ public final class GrpcFront implements Front {
      * @throws IOException if the address cannot be bound; then nothing listens
      */
     public void open(NettyServerBuilder builder) throws IOException {
-        NOISY.forEach(logger -> logger.setLevel(Level.SEVERE));
-        guard.protect(builder, loop.executor(), gate::placeOf);
-        Server built = limited(builder)
+        NOISY_LOGGERS.forEach(logger -> logger.setLevel(Level.SEVERE));
+        guard.protect(builder, loop.executor(), acceptor::slotOf);
+        Server built = withLimits(builder)
                 .directExecutor()
-                // The last interceptor runs first, so a refused client can try no password.
+                // The last interceptor runs first, so a refused client cannot try a password.
                 .intercept(refused)
                 .addService(
-                        ServerInterceptors.intercept(MalformedMessages.refused(ldlmService.bindService()), connections))
-                .addTransportFilter(connections)
-                .addService(MalformedMessages.refused(health.bindService()))
-                .addService(MalformedMessages.refused(
+                        ServerInterceptors.intercept(MalformedMessageInterceptor.wrap(ldlmService.bindService()), sessionInterceptor))
+                .addTransportFilter(sessionInterceptor)
+                .addService(MalformedMessageInterceptor.wrap(health.bindService()))
+                .addService(MalformedMessageInterceptor.wrap(
                         ProtoReflectionServiceV1.newInstance().bindService()))
                 .build();
         try {
@@ -115,14 +115,14 @@ public final class GrpcFront implements Front {
         log.info("Started gRPC server listening on {}", FrontAddress.text(address()));
     }
 
-    private NettyServerBuilder limited(NettyServerBuilder builder) {
+    private NettyServerBuilder withLimits(NettyServerBuilder builder) {
         return builder.maxInboundMessageSize(GrpcLimits.MAX_INBOUND_BYTES)
                 .maxInboundMetadataSize(GrpcLimits.MAX_HEADER_BYTES)
                 .maxConcurrentCallsPerConnection(GrpcLimits.MAX_CALLS_PER_CONNECTION)
                 .maxRstFramesPerWindow(GrpcLimits.MAX_RESETS, GrpcLimits.RESET_WINDOW_SECONDS)
                 .handshakeTimeout(GrpcLimits.HANDSHAKE_SECONDS, TimeUnit.SECONDS)
-                .keepAliveTime(times.keepAliveEvery().toMillis(), TimeUnit.MILLISECONDS)
-                .keepAliveTimeout(times.keepAliveWithin().toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTime(ldlmConfig.keepAliveEvery().toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTimeout(ldlmConfig.keepAliveWithin().toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveTime(GrpcLimits.CLIENT_KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true);
     }
@@ -143,7 +143,7 @@ public final class GrpcFront implements Front {
 
     @Override
     public int connections() {
-        return gate.connections();
+        return acceptor.connections();
     }
 
     @Override
@@ -154,9 +154,9 @@ public final class GrpcFront implements Front {
         }
         health.close();
         open.shutdown();
-        gate.closeOutsideGrpc(stepMillis);
+        acceptor.closeOutsideGrpc(stepMillis);
         try {
-            if (!open.awaitTermination(Math.min(stepMillis, FAREWELL_MILLIS), TimeUnit.MILLISECONDS)) {
+            if (!open.awaitTermination(Math.min(stepMillis, SHUTDOWN_GRACE_MILLIS), TimeUnit.MILLISECONDS)) {
                 open.shutdownNow().awaitTermination(stepMillis, TimeUnit.MILLISECONDS);
             }
         } catch (InterruptedException interrupted) {

@@ -9,7 +9,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.StreamObserver;
 
 /**
- * Answers health checks. They need no password, so the service must not keep data for each caller. Therefore
+ * Serves gRPC health checks. They need no password, so the service must not keep data for each caller. Therefore
  * {@code Watch} is not implemented, and clients fall back to {@code Check}.
  */
 final class HealthService extends HealthGrpc.HealthImplBase {
@@ -21,15 +21,15 @@ final class HealthService extends HealthGrpc.HealthImplBase {
     }
 
     @Override
-    public void check(HealthCheckRequest request, StreamObserver<HealthCheckResponse> answer) {
+    public void check(HealthCheckRequest request, StreamObserver<HealthCheckResponse> observer) {
         String service = request.getService();
         if (!service.isEmpty() && !service.equals(LDLMGrpc.SERVICE_NAME)) {
-            answer.onError(
+            observer.onError(
                     Status.NOT_FOUND.withDescription("there is no such service").asRuntimeException());
             return;
         }
         ServingStatus status = closing ? ServingStatus.NOT_SERVING : ServingStatus.SERVING;
-        answer.onNext(HealthCheckResponse.newBuilder().setStatus(status).build());
-        answer.onCompleted();
+        observer.onNext(HealthCheckResponse.newBuilder().setStatus(status).build());
+        observer.onCompleted();
     }
 }

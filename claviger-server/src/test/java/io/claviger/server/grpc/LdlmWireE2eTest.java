@@ -107,12 +107,12 @@ class LdlmWireE2eTest {
         LockRequest.Builder twice = request("a").setKey(new OwnerKey(7, 8).text());
         ListenableFuture<LockResponse> first = client.lockLater(twice);
         ListenableFuture<LockResponse> second = client.lockLater(twice);
-        List<ListenableFuture<LockResponse>> answers = Futures.inCompletionOrder(List.of(first, second));
-        assertThat(answers.get(0).get(20, TimeUnit.SECONDS).getError().getMessage())
+        List<ListenableFuture<LockResponse>> responses = Futures.inCompletionOrder(List.of(first, second));
+        assertThat(responses.get(0).get(20, TimeUnit.SECONDS).getError().getMessage())
                 .contains("key is in use");
 
         other.unlock("a", held);
-        assertThat(answers.get(1).get(20, TimeUnit.SECONDS).getLocked()).isTrue();
+        assertThat(responses.get(1).get(20, TimeUnit.SECONDS).getLocked()).isTrue();
         assertThat(client.lock(twice).getError().getMessage()).contains("key is in use");
         assertThat(other.tryLock("a").getLocked()).isFalse();
     }

@@ -23,44 +23,44 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accepts or refuses new connections. Gives each accepted connection a place in the connection limit, TLS, and limits
- * for its frames. Passes clients of the native protocol on to that protocol. Installed in the pipeline of the listener.
- * Thread-safe.
+ * Accepts or refuses new connections. Gives each accepted connection a slot in the connection limit, TLS, and limits
+ * for its frames. Hands clients of the native protocol to that protocol's handler. Installed in the pipeline of the
+ * listener. Thread-safe.
  */
 @Sharable
-final class ConnectionGate extends ChannelInboundHandlerAdapter {
+final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
     private final Guard guard;
-    private final RefusedConnections refused;
+    private final OverLimitConnectionHandler refused;
     private final MachineLoop machine;
-    private final @Nullable NativeSessions natives;
-    private final Map<SocketAddress, Connection> open = new ConcurrentHashMap<>();
+    private final @Nullable NativeSessions nativeSessions;
+    private final Map<SocketAddress, AcceptedConnection> open = new ConcurrentHashMap<>();
 
     /** The connections that gRPC does not close: native ones, and those that have not sent a byte yet. */
     private final ChannelGroup outsideGrpc = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
-    private record Connection(Channel channel, Place place, Optional<ProtocolChoice> choice) {}
+    private record AcceptedConnection(Channel channel, Place slot, Optional<ProtocolDetector> detector) {}
 
-    ConnectionGate(Guard guard, RefusedConnections refused, MachineLoop machine, @Nullable NativeSessions natives) {
+    GrpcConnectionAcceptor(Guard guard, OverLimitConnectionHandler refused, MachineLoop machine, @Nullable NativeSessions nativeSessions) {
         this.guard = guard;
         this.refused = refused;
         this.machine = machine;
-        this.natives = natives;
+        this.nativeSessions = nativeSessions;
     }
 
     int connections() {
         return open.size();
     }
 
-    /** Returns the place of a client's connection; null if the connection has ended. */
+    /** Returns the slot of a client's connection; null if the connection has ended. */
     @Nullable
-    Place placeOf(SocketAddress client) {
-        Connection connection = open.get(client);
-        return connection == null ? null : connection.place();
+    Place slotOf(SocketAddress client) {
+        AcceptedConnection connection = open.get(client);
+        return connection == null ? null : connection.slot();
     }
 
-    /** Closes the connection of a client. New calls are refused, but pending calls may still be answered. */
+    /** Closes the connection of a client. New calls are refused, but pending calls may still complete. */
     void disconnect(SocketAddress client) {
-        Connection connection = open.get(client);
+        AcceptedConnection connection = open.get(client);
         if (connection != null) {
             connection.channel().close();
         }
@@ -68,9 +68,9 @@ final class ConnectionGate extends ChannelInboundHandlerAdapter {
 
     /** Records that a client has begun HTTP/2. Called on the event loop of its connection. */
     void ready(SocketAddress client) {
-        Connection connection = open.get(client);
+        AcceptedConnection connection = open.get(client);
         if (connection != null) {
-            connection.choice().ifPresent(ProtocolChoice::endHandshake);
+            connection.detector().ifPresent(ProtocolDetector::endHandshake);
         }
     }
 
@@ -94,40 +94,40 @@ final class ConnectionGate extends ChannelInboundHandlerAdapter {
 
     /** Prepares a connection for its calls, or for their refusal. Returns false if it must be closed at once. */
     private boolean admit(SocketAddress client, Channel channel) {
-        Optional<Place> place =
+        Optional<Place> slot =
                 guard.places().enter(client, GrpcLimits.CONNECTION_BYTES, () -> Dropping.closeSoon(channel));
-        if (place.isEmpty() && !refused.add(client, channel)) {
+        if (slot.isEmpty() && !refused.add(client, channel)) {
             return false;
         }
-        Optional<ProtocolChoice> choice = choice(place);
-        place.ifPresent(taken -> {
-            Connection connection = new Connection(channel, taken, choice);
+        Optional<ProtocolDetector> detector = newDetector(slot);
+        slot.ifPresent(taken -> {
+            AcceptedConnection connection = new AcceptedConnection(channel, taken, detector);
             open.put(client, connection);
             channel.closeFuture().addListener(closed -> {
                 open.remove(client, connection);
                 taken.leave();
             });
         });
-        channel.pipeline().addFirst(new FrameLimits(guard.backlog()));
-        choice.ifPresent(handler -> channel.pipeline().addFirst(handler));
+        channel.pipeline().addFirst(new Http2FrameLimiter(guard.backlog()));
+        detector.ifPresent(handler -> channel.pipeline().addFirst(handler));
         return true;
     }
 
-    private Optional<ProtocolChoice> choice(Optional<Place> place) {
-        return Optional.ofNullable(natives)
-                .map(sessions -> new ProtocolChoice(
+    private Optional<ProtocolDetector> newDetector(Optional<Place> slot) {
+        return Optional.ofNullable(nativeSessions)
+                .map(sessions -> new ProtocolDetector(
                         outsideGrpc,
-                        channel -> place.ifPresentOrElse(
+                        channel -> slot.ifPresentOrElse(
                                 taken -> serveNative(sessions, channel, taken),
-                                () -> RefusedConnections.refuseNative(channel))));
+                                () -> OverLimitConnectionHandler.refuseNative(channel))));
     }
 
-    private void serveNative(NativeSessions sessions, Channel channel, Place place) {
-        place.resize(Places.PLAIN_BYTES);
+    private void serveNative(NativeSessions sessions, Channel channel, Place slot) {
+        slot.resize(Places.PLAIN_BYTES);
         Transport.keepAlive(channel);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         channel.pipeline()
                 .addLast(new NativeConnection(
-                        sessions, machine, guard.password(), false, channel, place, guard.backlog()));
+                        sessions, machine, guard.password(), false, channel, slot, guard.backlog()));
     }
 }

@@ -18,10 +18,10 @@ import java.util.Map;
 
 /**
  * Limits the resources that the pending calls of a connection use. Ends connections that send too many empty frames,
- * and counts the memory of calls. An answer is at most as long as its request, so this also limits answers that the
+ * and counts the memory of calls. A response is at most as long as its request, so this also limits responses that the
  * client does not read.
  */
-final class FrameLimits extends ChannelInboundHandlerAdapter {
+final class Http2FrameLimiter extends ChannelInboundHandlerAdapter {
     /** How many empty frames in a row are allowed. A gRPC client sends an empty frame only to end a call. */
     static final int MAX_EMPTY_FRAMES = 16;
 
@@ -30,12 +30,14 @@ final class FrameLimits extends ChannelInboundHandlerAdapter {
 
     private static final int HEADER_BYTES = 64;
 
-    /** The memory of a call of the reflection service. It has long answers, of which gRPC buffers 32 KiB and one more. */
+    /**
+     * The memory of a call of the reflection service. It has long responses, of which gRPC buffers 32 KiB and one more.
+     */
     private static final int REFLECTION_BYTES = 64 * 1024;
 
     private final Backlog backlog;
 
-    FrameLimits(Backlog backlog) {
+    Http2FrameLimiter(Backlog backlog) {
         this.backlog = backlog;
     }
 
@@ -44,23 +46,23 @@ final class FrameLimits extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object message) {
         Http2ConnectionHandler http = context.pipeline().get(Http2ConnectionHandler.class);
         if (http != null && http.decoder().frameListener() != null) {
-            Counter counter =
-                    new Counter(http.decoder().frameListener(), http.connection(), backlog.of(context.channel()));
+            CallMemoryCounter counter =
+                    new CallMemoryCounter(http.decoder().frameListener(), http.connection(), backlog.of(context.channel()));
             http.decoder().frameListener(counter);
-            http.connection().addListener(counter.ends());
+            http.connection().addListener(counter.streamEndListener());
             context.pipeline().remove(this);
         }
         context.fireChannelRead(message);
     }
 
-    private static final class Counter extends Http2FrameListenerDecorator {
+    private static final class CallMemoryCounter extends Http2FrameListenerDecorator {
         private final Http2Connection connection;
         private final Http2Connection.PropertyKey bytesOfCall;
         private final Backlog.Part bytes;
-        private long all;
-        private int empty;
+        private long totalBytes;
+        private int emptyFrames;
 
-        Counter(Http2FrameListener listener, Http2Connection connection, Backlog.Part bytes) {
+        CallMemoryCounter(Http2FrameListener listener, Http2Connection connection, Backlog.Part bytes) {
             super(listener);
             this.connection = connection;
             this.bytesOfCall = connection.newKey();
@@ -70,8 +72,8 @@ final class FrameLimits extends ChannelInboundHandlerAdapter {
         @Override
         public int onDataRead(ChannelHandlerContext context, int stream, ByteBuf data, int padding, boolean last)
                 throws Http2Exception {
-            empty = data.isReadable() || last ? 0 : empty + 1;
-            if (empty > MAX_EMPTY_FRAMES) {
+            emptyFrames = data.isReadable() || last ? 0 : emptyFrames + 1;
+            if (emptyFrames > MAX_EMPTY_FRAMES) {
                 throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many empty frames");
             }
             // A byte of UTF-8 may take two bytes in a string.
@@ -107,18 +109,18 @@ final class FrameLimits extends ChannelInboundHandlerAdapter {
         private void add(Http2Stream call, int more) {
             Integer before = call.getProperty(bytesOfCall);
             call.setProperty(bytesOfCall, more + (before == null ? 0 : before));
-            all += more;
-            bytes.set(all);
+            totalBytes += more;
+            bytes.set(totalBytes);
         }
 
-        Http2ConnectionAdapter ends() {
+        Http2ConnectionAdapter streamEndListener() {
             return new Http2ConnectionAdapter() {
                 @Override
                 public void onStreamClosed(Http2Stream call) {
-                    Integer ofCall = call.getProperty(bytesOfCall);
-                    if (ofCall != null) {
-                        all -= ofCall;
-                        bytes.set(all);
+                    Integer callBytes = call.getProperty(bytesOfCall);
+                    if (callBytes != null) {
+                        totalBytes -= callBytes;
+                        bytes.set(totalBytes);
                     }
                 }
             };

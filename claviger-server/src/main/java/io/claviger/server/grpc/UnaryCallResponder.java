@@ -4,12 +4,12 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-/** Sends the answer to a call, at most once. Confined to the engine's thread. */
-final class UnaryReply<T> {
+/** Sends the response to a call, at most once. Confined to the engine's thread. */
+final class UnaryCallResponder<T> {
     private final ServerCallStreamObserver<T> call;
-    private boolean answered;
+    private boolean responded;
 
-    UnaryReply(StreamObserver<T> observer) {
+    UnaryCallResponder(StreamObserver<T> observer) {
         this.call = (ServerCallStreamObserver<T>) observer;
     }
 
@@ -17,17 +17,17 @@ final class UnaryReply<T> {
         call.setOnCancelHandler(action);
     }
 
-    void answer(T message) {
-        if (!answered && !call.isCancelled()) {
-            answered = true;
+    void respond(T message) {
+        if (!responded && !call.isCancelled()) {
+            responded = true;
             call.onNext(message);
             call.onCompleted();
         }
     }
 
     void fail(Status status) {
-        if (!answered && !call.isCancelled()) {
-            answered = true;
+        if (!responded && !call.isCancelled()) {
+            responded = true;
             call.onError(status.asRuntimeException());
         }
     }

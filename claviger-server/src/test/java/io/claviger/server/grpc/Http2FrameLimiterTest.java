@@ -18,13 +18,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the calls of a gRPC connection count in the {@link Backlog}. */
-class FrameLimitsTest {
+class Http2FrameLimiterTest {
     private static final String LOCK = "/ldlm.LDLM/Lock";
 
     private static final int LIMIT_BYTES = 1_000_000;
 
     /** Room for ten calls without messages. */
-    private static final int ROOM_BYTES = 11 * FrameLimits.CALL_BYTES;
+    private static final int ROOM_BYTES = 11 * Http2FrameLimiter.CALL_BYTES;
 
     private final Backlog backlog = Backlogs.limitedTo(LIMIT_BYTES);
     private final Http2ConnectionHandler http = new Http2ConnectionHandlerBuilder()
@@ -32,7 +32,7 @@ class FrameLimitsTest {
             .frameListener(new Http2FrameAdapter())
             .gracefulShutdownTimeoutMillis(-1) // As gRPC, wait for pending calls without a limit.
             .build();
-    private final EmbeddedChannel channel = new EmbeddedChannel(new FrameLimits(backlog), http);
+    private final EmbeddedChannel channel = new EmbeddedChannel(new Http2FrameLimiter(backlog), http);
     private final ChannelHandlerContext context = channel.pipeline().context(http);
     private boolean isOverLimit;
     private int nextStream = 1;

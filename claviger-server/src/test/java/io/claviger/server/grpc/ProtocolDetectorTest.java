@@ -20,19 +20,19 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class ProtocolChoiceTest {
+class ProtocolDetectorTest {
     private static final int FIRST_BYTE_OF_HTTP2 = 'P';
 
     private final List<String> started = new ArrayList<>();
     private final ChannelGroup outsideGrpc = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
-    private final ProtocolChoice choice = new ProtocolChoice(outsideGrpc, connection -> started.add("native"));
+    private final ProtocolDetector choice = new ProtocolDetector(outsideGrpc, connection -> started.add("native"));
     private final MockTicker time = Ticker.newMockTicker();
     private final EmbeddedChannel channel =
             EmbeddedChannel.builder().register(false).ticker(time).build();
 
     @BeforeEach
     void connect() throws Exception {
-        channel.pipeline().addLast(choice, new FrameLimits(new Backlog()), new ChannelInitializer<Channel>() {
+        channel.pipeline().addLast(choice, new Http2FrameLimiter(new Backlog()), new ChannelInitializer<Channel>() {
             @Override
             protected void initChannel(Channel connection) {
                 started.add("gRPC");

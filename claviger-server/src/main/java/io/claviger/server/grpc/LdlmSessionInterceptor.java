@@ -25,36 +25,36 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Creates an LDLM session for each connection, and gives each call the session of its connection. Thread-safe. */
-final class LdlmConnections extends ServerTransportFilter implements ServerInterceptor {
-    private static final Attributes.Key<Connection> OF_CONNECTION = Attributes.Key.create("ldlm-session");
-    private static final Context.Key<LdlmSession> OF_CALL = Context.key("ldlm-session");
+final class LdlmSessionInterceptor extends ServerTransportFilter implements ServerInterceptor {
+    private static final Attributes.Key<ConnectionSession> CONNECTION_KEY = Attributes.Key.create("ldlm-session");
+    private static final Context.Key<LdlmSession> SESSION_KEY = Context.key("ldlm-session");
 
     private final MachineLoop loop;
     private final LdlmSessions sessions;
-    private final ConnectionGate gate;
+    private final GrpcConnectionAcceptor acceptor;
 
-    LdlmConnections(MachineLoop loop, LdlmSessions sessions, ConnectionGate gate) {
+    LdlmSessionInterceptor(MachineLoop loop, LdlmSessions sessions, GrpcConnectionAcceptor acceptor) {
         this.loop = loop;
         this.sessions = sessions;
-        this.gate = gate;
+        this.acceptor = acceptor;
     }
 
     /** Returns the session of the call that the current thread has begun to handle. */
     static LdlmSession current() {
-        return OF_CALL.get();
+        return SESSION_KEY.get();
     }
 
     @Override
     public Attributes transportReady(Attributes connection) {
         SocketAddress remote = connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        gate.ready(remote);
-        return connection.toBuilder().set(OF_CONNECTION, new Connection(remote)).build();
+        acceptor.ready(remote);
+        return connection.toBuilder().set(CONNECTION_KEY, new ConnectionSession(remote)).build();
     }
 
     @Override
     public void transportTerminated(@Nullable Attributes connection) {
         // The attributes are null if the connection ended before it was ready.
-        Connection ended = connection == null ? null : connection.get(OF_CONNECTION);
+        ConnectionSession ended = connection == null ? null : connection.get(CONNECTION_KEY);
         if (ended != null) {
             // A call whose password check is delayed may still start. It then finds a session that has ended.
             LdlmSession session = ended.session(Caller.UNRESTRICTED);
@@ -72,27 +72,27 @@ final class LdlmConnections extends ServerTransportFilter implements ServerInter
         }
         Caller caller = PasswordInterceptor.caller();
         LdlmSession session =
-                Objects.requireNonNull(call.getAttributes().get(OF_CONNECTION)).session(caller);
+                Objects.requireNonNull(call.getAttributes().get(CONNECTION_KEY)).session(caller);
         if (!session.accepts(caller)) {
             String denial = sessions.gate().denyOtherSession(caller).denial();
             call.close(Status.PERMISSION_DENIED.withDescription(denial), new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        return Contexts.interceptCall(Context.current().withValue(OF_CALL, session), call, headers, next);
+        return Contexts.interceptCall(Context.current().withValue(SESSION_KEY, session), call, headers, next);
     }
 
     /** A connection, whose session belongs to the identity of its first call (A2). */
-    private final class Connection {
+    private final class ConnectionSession {
         private final SocketAddress remote;
         private @Nullable LdlmSession session;
 
-        Connection(SocketAddress remote) {
+        ConnectionSession(SocketAddress remote) {
             this.remote = remote;
         }
 
         synchronized LdlmSession session(Caller caller) {
             if (session == null) {
-                session = sessions.newSession(caller, label(remote), Network.of(remote), () -> gate.disconnect(remote));
+                session = sessions.newSession(caller, label(remote), Network.of(remote), () -> acceptor.disconnect(remote));
             }
             return session;
         }

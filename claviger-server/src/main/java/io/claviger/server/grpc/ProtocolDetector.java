@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives a connection to gRPC or to the native protocol, by its first byte after TLS.
+ * Routes a connection to gRPC or to the native protocol, by its first byte after TLS.
  *
  * <p>gRPC sends its settings as soon as it has a connection, and a native client cannot read them. So this handler takes
  * gRPC's initializer out of the pipeline before it runs, and puts it back for a client of gRPC. Confined to the
@@ -26,21 +26,21 @@ import org.slf4j.LoggerFactory;
  */
 // Netty's futures need no check: a failed operation closes the channel.
 @SuppressWarnings("FutureReturnValueIgnored")
-final class ProtocolChoice extends ChannelInboundHandlerAdapter {
-    private static final Logger log = LoggerFactory.getLogger(ProtocolChoice.class);
+final class ProtocolDetector extends ChannelInboundHandlerAdapter {
+    private static final Logger log = LoggerFactory.getLogger(ProtocolDetector.class);
 
     private final ChannelGroup outsideGrpc;
     private final Consumer<Channel> serveNative;
     private @Nullable ChannelHandler grpc;
-    private @Nullable Future<?> handshakeLimit;
+    private @Nullable Future<?> handshakeTimeout;
 
     /**
      * Creates the handler, which must be added before the channel is registered.
      *
-     * @param outsideGrpc has the channel unless gRPC has it
+     * @param outsideGrpc contains the channel unless gRPC owns it
      * @param serveNative adds the handler of the native protocol
      */
-    ProtocolChoice(ChannelGroup outsideGrpc, Consumer<Channel> serveNative) {
+    ProtocolDetector(ChannelGroup outsideGrpc, Consumer<Channel> serveNative) {
         this.outsideGrpc = outsideGrpc;
         this.serveNative = serveNative;
     }
@@ -48,17 +48,17 @@ final class ProtocolChoice extends ChannelInboundHandlerAdapter {
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         grpc = context.pipeline().remove(ChannelInitializer.class);
-        // gRPC's own limit starts only with the first byte. This one starts with the connection.
-        handshakeLimit =
+        // gRPC's own timeout starts only with the first byte. This one starts with the connection.
+        handshakeTimeout =
                 context.executor().schedule(() -> context.close(), GrpcLimits.HANDSHAKE_SECONDS, TimeUnit.SECONDS);
         context.channel().closeFuture().addListener(closed -> endHandshake());
         outsideGrpc.add(context.channel());
     }
 
-    /** Cancels the time limit of the handshake. */
+    /** Cancels the timeout of the handshake. */
     void endHandshake() {
-        if (handshakeLimit != null) {
-            handshakeLimit.cancel(false);
+        if (handshakeTimeout != null) {
+            handshakeTimeout.cancel(false);
         }
     }
 
@@ -70,9 +70,9 @@ final class ProtocolChoice extends ChannelInboundHandlerAdapter {
             return;
         }
         if (bytes.getUnsignedByte(bytes.readerIndex()) == Protocol.FIRST_BYTE) {
-            // The native protocol has its own limit for the first frame.
+            // The native protocol has its own timeout for the first frame.
             endHandshake();
-            context.pipeline().remove(FrameLimits.class);
+            context.pipeline().remove(Http2FrameLimiter.class);
             serveNative.accept(context.channel());
         } else {
             outsideGrpc.remove(context.channel());

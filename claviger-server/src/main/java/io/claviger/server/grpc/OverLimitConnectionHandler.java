@@ -19,14 +19,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** Tells the clients of connections over the limit why they are refused, and closes the connections. Thread-safe. */
+/** Refuses connections over the limit: sends their clients the reason, and closes them. Thread-safe. */
 // Netty's futures need no check: a failed operation closes the channel.
 @SuppressWarnings("FutureReturnValueIgnored")
-final class RefusedConnections implements ServerInterceptor {
+final class OverLimitConnectionHandler implements ServerInterceptor {
     private final Refusals refusals;
     private final Map<SocketAddress, Channel> open = new ConcurrentHashMap<>();
 
-    RefusedConnections(Refusals refusals) {
+    OverLimitConnectionHandler(Refusals refusals) {
         this.refusals = refusals;
     }
 
@@ -40,11 +40,11 @@ final class RefusedConnections implements ServerInterceptor {
             open.remove(client, channel);
             refusals.end();
         });
-        channel.pipeline().addFirst(new Deadline());
+        channel.pipeline().addFirst(new CloseTimer());
         return true;
     }
 
-    /** Answers a client of the native protocol as the text port does. */
+    /** Responds to a client of the native protocol as the text port does. */
     static void refuseNative(Channel channel) {
         channel.writeAndFlush(Unpooled.copiedBuffer(Refusals.LINE + "\n", StandardCharsets.US_ASCII))
                 .addListener(ChannelFutureListener.CLOSE);
@@ -58,13 +58,13 @@ final class RefusedConnections implements ServerInterceptor {
             return next.startCall(call, headers);
         }
         call.close(Status.UNAVAILABLE.withDescription(Refusals.MESSAGE), new Metadata());
-        // gRPC still sends the answer, and tells the client to make its next call on a new connection.
+        // gRPC still sends the response, and directs the client to make its next call on a new connection.
         refused.eventLoop().execute(refused::close);
         return new ServerCall.Listener<>() {};
     }
 
     /** Closes a connection after a short time. It comes before gRPC's handler, which would wait for pending calls. */
-    private static final class Deadline extends ChannelInboundHandlerAdapter {
+    private static final class CloseTimer extends ChannelInboundHandlerAdapter {
         @Override
         public void handlerAdded(ChannelHandlerContext context) {
             Future<?> end =

@@ -15,22 +15,22 @@ import io.grpc.StatusRuntimeException;
  * Ends a call with {@code INVALID_ARGUMENT} if its message cannot be parsed. Without this interceptor, the gRPC library
  * logs a stack trace and reports a failure of the server.
  */
-final class MalformedMessages implements ServerInterceptor {
-    private MalformedMessages() {}
+final class MalformedMessageInterceptor implements ServerInterceptor {
+    private MalformedMessageInterceptor() {}
 
     /**
      * Returns the service behind this interceptor. The messages are parsed after the interceptor, so that it can catch
      * the failures.
      */
-    static ServerServiceDefinition refused(ServerServiceDefinition service) {
+    static ServerServiceDefinition wrap(ServerServiceDefinition service) {
         return ServerInterceptors.intercept(
-                ServerInterceptors.useInputStreamMessages(service), new MalformedMessages());
+                ServerInterceptors.useInputStreamMessages(service), new MalformedMessageInterceptor());
     }
 
     @Override
     public <A, B> ServerCall.Listener<A> interceptCall(
             ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
-        Refusable<A, B> refusable = new Refusable<>(call);
+        RefusableCall<A, B> refusable = new RefusableCall<>(call);
         return new SimpleForwardingServerCallListener<>(next.startCall(refusable, headers)) {
             @Override
             public void onMessage(A message) {
@@ -59,11 +59,11 @@ final class MalformedMessages implements ServerInterceptor {
         };
     }
 
-    /** A call whose message may be refused. An answer of the service after that is dropped. */
-    private static final class Refusable<A, B> extends SimpleForwardingServerCall<A, B> {
+    /** A call whose message may be refused. A response of the service after that is dropped. */
+    private static final class RefusableCall<A, B> extends SimpleForwardingServerCall<A, B> {
         private boolean refused;
 
-        Refusable(ServerCall<A, B> call) {
+        RefusableCall(ServerCall<A, B> call) {
             super(call);
         }
 
