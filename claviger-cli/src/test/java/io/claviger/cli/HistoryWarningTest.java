@@ -6,9 +6,9 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.claviger.server.history.History;
-import io.claviger.server.history.HistoryTask;
-import io.claviger.server.history.SharedHistory;
+import io.claviger.server.history.LockEventHistory;
+import io.claviger.server.history.HistoryFlushTask;
+import io.claviger.server.history.HistoryReplicator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,9 +28,9 @@ class HistoryWarningTest {
             """;
     private static final String OF_A_NEWER_VERSION = EVENT.replace("LOST", "POSTPONED");
 
-    private final Logger logger = (Logger) LoggerFactory.getLogger(History.class.getPackageName());
+    private final Logger logger = (Logger) LoggerFactory.getLogger(LockEventHistory.class.getPackageName());
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
-    private final History history = new History();
+    private final LockEventHistory history = new LockEventHistory();
 
     @BeforeEach
     void collect() {
@@ -51,7 +51,7 @@ class HistoryWarningTest {
 
     private void read(Path folder, String lines) throws IOException {
         Files.writeString(folder.resolve("history.jsonl"), lines);
-        HistoryTask.start(history, Optional.of(folder), SharedHistory.Nodes.NONE)
+        HistoryFlushTask.start(history, Optional.of(folder), HistoryReplicator.ClusterPeers.NONE)
                 .close();
     }
 
@@ -74,8 +74,8 @@ class HistoryWarningTest {
 
     @Test
     void anUnreadableEventOfAnotherNodeCausesAWarning() {
-        HistoryTask task = HistoryTask.start(history, Optional.empty(), SharedHistory.Nodes.NONE);
-        history.exchange("0\n" + OF_A_NEWER_VERSION + EVENT);
+        HistoryFlushTask task = HistoryFlushTask.start(history, Optional.empty(), HistoryReplicator.ClusterPeers.NONE);
+        history.receive("0\n" + OF_A_NEWER_VERSION + EVENT);
         task.close();
         assertThat(warnings()).singleElement().asString().startsWith("Cannot read the events of another node (line 1)");
         assertThat(history.newest("", 0, 10)).hasSize(1);

@@ -10,7 +10,7 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.wire.NativeSessions;
 import io.claviger.server.wire.NativeStream;
 import io.claviger.server.wire.Outbound;
@@ -102,11 +102,11 @@ final class VirtualNetwork implements ContractBackend {
 
     private NativeSessions sessions() {
         return new NativeSessions(
-                new AuthorizationGate(server, new History()),
+                new AuthorizationGate(server, new LockEventHistory()),
                 ids::incrementAndGet,
                 OwnerKeyGenerator::next,
                 this::execute,
-                new ServerStatus("test", "volatile", 0, List.of(), new History(), ClusterControl.NONE));
+                new ServerStatus("test", "volatile", 0, List.of(), new LockEventHistory(), ClusterControl.NONE));
     }
 
     void execute(Runnable task) {

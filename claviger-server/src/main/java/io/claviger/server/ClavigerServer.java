@@ -4,8 +4,8 @@ import io.claviger.engine.EngineObserver;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.durable.LogRecovery;
-import io.claviger.server.history.History;
-import io.claviger.server.history.HistoryTask;
+import io.claviger.server.history.LockEventHistory;
+import io.claviger.server.history.HistoryFlushTask;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.Network;
 import io.claviger.server.log.ExplainedException;
@@ -53,7 +53,7 @@ public final class ClavigerServer implements AutoCloseable {
     private final Guard guard;
     private final EventLoopGroup loops;
     private final ClientFacingService service;
-    private volatile @Nullable HistoryTask historyTask;
+    private volatile @Nullable HistoryFlushTask historyTask;
     private final AtomicBoolean closing = new AtomicBoolean();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
 
@@ -93,7 +93,7 @@ public final class ClavigerServer implements AutoCloseable {
 
     /** Starts a server with the given memory plan. The state of a cluster node always uses the plan of the process. */
     static ClavigerServer start(ServerConfig config, MemoryPlan memory) throws ServerStartException {
-        History history = new History(memory);
+        LockEventHistory history = new LockEventHistory(memory);
         return config.cluster().isPresent()
                 ? open(
                         config,
@@ -113,10 +113,10 @@ public final class ClavigerServer implements AutoCloseable {
 
     /** Starts a server with the given sequencer, which the history does not observe. */
     static ClavigerServer start(ServerConfig config, SequencerFactory sequencerFactory) throws ServerStartException {
-        return start(config, MemoryPlan.OF_PROCESS, new History(), sequencerFactory);
+        return start(config, MemoryPlan.OF_PROCESS, new LockEventHistory(), sequencerFactory);
     }
 
-    private static ClavigerServer start(ServerConfig config, MemoryPlan memory, History history, SequencerFactory sequencerFactory)
+    private static ClavigerServer start(ServerConfig config, MemoryPlan memory, LockEventHistory history, SequencerFactory sequencerFactory)
             throws ServerStartException {
         return open(config, memory, history, (guard, loops, shutdown) -> {
             EventExecutor machineLoop = loops.next();
@@ -125,7 +125,7 @@ public final class ClavigerServer implements AutoCloseable {
         });
     }
 
-    private static ClavigerServer open(ServerConfig config, MemoryPlan memory, History history, ServiceFactory serviceFactory)
+    private static ClavigerServer open(ServerConfig config, MemoryPlan memory, LockEventHistory history, ServiceFactory serviceFactory)
             throws ServerStartException {
         Guard guard = openGuard(config, memory);
         EventLoopGroup loops = Transport.newLoops(config.eventLoops(), "claviger");
@@ -157,7 +157,7 @@ public final class ClavigerServer implements AutoCloseable {
     }
 
     private static Sequencer openState(
-            ServerConfig config, MemoryPlan memory, EventExecutor machineLoop, History history) throws IOException {
+            ServerConfig config, MemoryPlan memory, EventExecutor machineLoop, LockEventHistory history) throws IOException {
         EngineObserver observer = config.console() ? history : EngineObserver.NONE;
         Optional<Path> directory = config.dataDirectory();
         return directory.isEmpty()
@@ -171,11 +171,11 @@ public final class ClavigerServer implements AutoCloseable {
                         memory);
     }
 
-    private void startHistory(History history, ServerConfig config) {
+    private void startHistory(LockEventHistory history, ServerConfig config) {
         guard.password().ifPresent(check -> check.onWrong(address -> history.refused(Network.of(address))));
         String node = config.cluster().map(ClusterConfig::node).orElse("");
         history.started(node, "version " + Version.number() + ", " + ProtocolListeners.durability(config));
-        historyTask = HistoryTask.start(history, config.dataDirectory(), service.nodes());
+        historyTask = HistoryFlushTask.start(history, config.dataDirectory(), service.nodes());
     }
 
     private static void halt(Throwable cause) {
@@ -227,9 +227,9 @@ public final class ClavigerServer implements AutoCloseable {
     @Override
     public void close() {
         if (closing.compareAndSet(false, true)) {
-            HistoryTask task = historyTask;
+            HistoryFlushTask task = historyTask;
             if (task != null) {
-                task.share();
+                task.sendLastEvents();
             }
             service.close(CLOSE_STEP_MILLIS);
             if (task != null) {

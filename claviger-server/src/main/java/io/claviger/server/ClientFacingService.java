@@ -1,6 +1,6 @@
 package io.claviger.server;
 
-import io.claviger.server.history.SharedHistory;
+import io.claviger.server.history.HistoryReplicator;
 import io.claviger.server.net.Front;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,8 +21,8 @@ interface ClientFacingService {
     Optional<Path> socketFile();
 
     /** Returns the other nodes, with which this server shares its history. Valid after {@link #open}. */
-    default SharedHistory.Nodes nodes() {
-        return SharedHistory.Nodes.NONE;
+    default HistoryReplicator.ClusterPeers nodes() {
+        return HistoryReplicator.ClusterPeers.NONE;
     }
 
     /** Ends all connections and releases the state. <b>Blocks</b> for a few steps of this length at most. */

@@ -11,8 +11,8 @@ import io.claviger.server.cluster.relay.LeaderRoute;
 import io.claviger.server.cluster.relay.AdvertisedClientPorts;
 import io.claviger.server.cluster.relay.ClientPortRole;
 import io.claviger.server.cluster.relay.LeaderEndpoint;
-import io.claviger.server.history.History;
-import io.claviger.server.history.SharedHistory;
+import io.claviger.server.history.LockEventHistory;
+import io.claviger.server.history.HistoryReplicator;
 import io.claviger.server.net.Front;
 import io.claviger.server.net.JdkListener;
 import io.claviger.server.net.Transport;
@@ -52,7 +52,7 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
     private final EventLoopGroup httpLoop = Transport.newJdkLoop("claviger-http-port");
     private final EventExecutor machineLoop;
     private final Runnable shutdown;
-    private final History history;
+    private final LockEventHistory history;
     private final Consumer<Throwable> halt;
     private final List<RoutingClientPort> ports = new CopyOnWriteArrayList<>();
     private @Nullable AdvertisedClientPorts portList;
@@ -75,7 +75,7 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
             EventLoopGroup loops,
             EventExecutor machineLoop,
             Runnable shutdown,
-            History history,
+            LockEventHistory history,
             Consumer<Throwable> halt) {
         this.config = config;
         this.cluster = cluster;
@@ -239,7 +239,7 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
     }
 
     @Override
-    public synchronized SharedHistory.Nodes nodes() {
+    public synchronized HistoryReplicator.ClusterPeers nodes() {
         return Objects.requireNonNull(node);
     }
 

@@ -10,7 +10,7 @@ import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.cluster.relay.RoutingClientPort;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.grpc.GrpcFront;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.http.HttpFront;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.metrics.MeasuredSequencer;
@@ -87,7 +87,7 @@ final class ProtocolListeners implements ClientFacingService {
             EventExecutor machineLoop,
             Sequencer sequencer,
             Runnable shutdown,
-            History history,
+            LockEventHistory history,
             ClusterControl cluster) {
         this.config = config;
         this.guard = guard;

@@ -272,7 +272,7 @@ public final class AdminConsoleService {
         require(caller, Operation.SEE_LOCK, name);
         boolean withHistory = Operation.READ_HISTORY.isAllowed(caller, name);
         List<HistoryEvent> events = withHistory ? server.history().newest(name, 0, MAX_CLAIMS) : List.of();
-        OptionalLong usual = withHistory ? server.history().usualMillis(name) : OptionalLong.empty();
+        OptionalLong usual = withHistory ? server.history().medianHoldMillis(name) : OptionalLong.empty();
         return sequencer.query(machine -> {
             Optional<LockView> lock = machine.lock(name, MAX_HOLDERS, MAX_WAITERS);
             return new Views.LockDetails(

@@ -1,7 +1,7 @@
 package io.claviger.server.admin;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.net.Front;
 import io.claviger.wire.Shortage;
@@ -28,7 +28,7 @@ public record ServerStatus(
         String durability,
         long startedNanos,
         List<Front> fronts,
-        History history,
+        LockEventHistory history,
         ClusterControl cluster,
         BooleanSupplier diskFull,
         BooleanSupplier shareFull,
@@ -40,7 +40,7 @@ public record ServerStatus(
             String durability,
             long startedNanos,
             List<Front> fronts,
-            History history,
+            LockEventHistory history,
             ClusterControl cluster) {
         this(
                 version,

@@ -14,8 +14,8 @@ import io.claviger.server.cluster.relay.ClientTunnels;
 import io.claviger.server.cluster.survey.ClusterHealthMonitor;
 import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.durable.LogRecovery;
-import io.claviger.server.history.History;
-import io.claviger.server.history.SharedHistory;
+import io.claviger.server.history.LockEventHistory;
+import io.claviger.server.history.HistoryReplicator;
 import io.claviger.server.log.CallerLog;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.sequencer.Sequencer;
@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * <p>{@link ClusterBootstrapper} decides to which cluster it belongs. The results of elections are handled on one
  * thread, in the order of the elections.
  */
-public final class ClusterNode implements Closeable, SharedHistory.Nodes {
+public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPeers {
     private static final long RETRY_MILLIS = 300;
     private static final long MONITOR_INTERVAL_MILLIS = 500;
 
@@ -59,7 +59,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private final RoleListener roleListener;
     private final Duration keptLease;
     private final EventExecutor machineLoop;
-    private final History history;
+    private final LockEventHistory history;
     private final ClusterDirectory directory;
     private final ReplicatedEngineState state;
     private final ClusterBootstrapper bootstrapper;
@@ -121,7 +121,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             Supplier<String> ports,
             Duration keptLease,
             EventExecutor machineLoop,
-            History history,
+            LockEventHistory history,
             RoleListener roleListener,
             Consumer<Throwable> halt)
             throws IOException {
@@ -137,7 +137,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             Supplier<String> ports,
             Duration keptLease,
             EventExecutor machineLoop,
-            History history,
+            LockEventHistory history,
             RoleListener roleListener,
             Consumer<Throwable> halt)
             throws IOException {
@@ -168,7 +168,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             this.control = new ClusterAdminDispatcher(
                     healthMonitor, new MemberAdminHandler(config, bootstrapper, raftLog, healthMonitor, this::appendNoOp), consistencyChecks);
             this.tunnels = new ClientTunnels(raftLog.port(), roleListener::front);
-            raftLog.queries().register(EVENTS, history::exchange);
+            raftLog.queries().register(EVENTS, history::receive);
             bootstrapper.open();
             healthMonitor.start();
             consistencyChecks.start();

@@ -10,7 +10,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.AccessRole;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.Admission;
 import io.claviger.server.sequencer.Sequencer;
@@ -50,12 +50,12 @@ public final class AuthorizationGate {
      *
      * @param history records denials
      */
-    public AuthorizationGate(Sequencer sequencer, History history) {
+    public AuthorizationGate(Sequencer sequencer, LockEventHistory history) {
         this(sequencer, history, MemoryPlan.OF_PROCESS);
     }
 
     /** Creates a gate whose watches have their part of a memory plan. */
-    public AuthorizationGate(Sequencer sequencer, History history, MemoryPlan memory) {
+    public AuthorizationGate(Sequencer sequencer, LockEventHistory history, MemoryPlan memory) {
         this.sequencer = sequencer;
         this.audit = new DenialAuditLog(history, System::nanoTime);
         this.watches = new WatchRegistry(sequencer, audit, memory);

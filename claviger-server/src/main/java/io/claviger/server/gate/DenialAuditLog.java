@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.net.LogText;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,11 +15,11 @@ final class DenialAuditLog {
     private static final Logger log = LoggerFactory.getLogger(DenialAuditLog.class);
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final History history;
+    private final LockEventHistory history;
     private final LongSupplier nanoClock;
     private final Map<String, Long> recordedNanos = new ConcurrentHashMap<>();
 
-    DenialAuditLog(History history, LongSupplier nanoClock) {
+    DenialAuditLog(LockEventHistory history, LongSupplier nanoClock) {
         this.history = history;
         this.nanoClock = nanoClock;
     }

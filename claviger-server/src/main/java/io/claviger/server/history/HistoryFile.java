@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a history over restarts, as one JSON object in each line. The file is not synchronized with the disk, so a crash
+ * Keeps a history over restarts, as one JSON object in each line. The file is written without fsync, so a crash
  * of the machine may lose the last events. Used by one thread.
  */
 final class HistoryFile {
@@ -36,7 +36,7 @@ final class HistoryFile {
     private boolean failed;
 
     /** Creates the file of a server's own events. */
-    HistoryFile(Path directory, History history) {
+    HistoryFile(Path directory, LockEventHistory history) {
         this(directory.resolve("history.jsonl"), history::restore, () -> history.after(0));
     }
 
@@ -46,10 +46,10 @@ final class HistoryFile {
         this.kept = kept;
     }
 
-    /** Returns the file of the events that a node has got from the other nodes. */
-    static HistoryFile ofOtherNodes(Path directory, History history) {
+    /** Returns the file of the events that a node has received from the other nodes. */
+    static HistoryFile forPeerEvents(Path directory, LockEventHistory history) {
         return new HistoryFile(
-                directory.resolve("history-of-others.jsonl"), history::addOfOtherNode, history::ofOtherNodes);
+                directory.resolve("history-of-others.jsonl"), history::addPeerEvent, history::peerEvents);
     }
 
     /** Reads the events of earlier runs into the history. Warns of lines that it cannot read, and skips them. */
@@ -57,15 +57,15 @@ final class HistoryFile {
         if (!Files.exists(file)) {
             return;
         }
-        // This reader replaces damaged characters. Others end there, and would lose the rest.
+        // This reader replaces damaged characters. Other readers stop there, and would lose the rest.
         try (BufferedReader lines = new BufferedReader(new InputStreamReader(Files.newInputStream(file), UTF_8))) {
-            EventLines.read(lines.lines(), restore).ifPresent(this::warnOfSkipped);
+            HistoryJsonCodec.read(lines.lines(), restore).ifPresent(this::warnAboutSkipped);
         } catch (IOException | UncheckedIOException unreadable) {
             warn(unreadable);
         }
     }
 
-    private void warnOfSkipped(String lines) {
+    private void warnAboutSkipped(String lines) {
         log.warn(
                 "Cannot read {} ({}), so the history lacks these events. A crash or a newer version may have written"
                         + " them. Locks and records are not affected. To keep the lines, copy the file now: they are"
@@ -107,7 +107,7 @@ final class HistoryFile {
             throws IOException {
         try (BufferedWriter out = Files.newBufferedWriter(to, UTF_8, StandardOpenOption.WRITE, how, where)) {
             for (HistoryEvent event : events) {
-                out.write(EventLines.write(event));
+                out.write(HistoryJsonCodec.write(event));
             }
         }
     }

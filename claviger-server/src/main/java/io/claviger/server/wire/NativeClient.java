@@ -7,7 +7,7 @@ import io.claviger.server.access.Identity;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.net.LogText;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -43,7 +43,7 @@ final class NativeClient {
         this.caller = caller;
         this.sameUser = sameUser;
         this.administrator =
-                opening instanceof Request.Administer administer ? History.cut(caller.label(administer.label())) : "";
+                opening instanceof Request.Administer administer ? LockEventHistory.truncate(caller.label(administer.label())) : "";
     }
 
     AuthorizationGate.CommandSubmitter pass() {

@@ -7,7 +7,7 @@ import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerTransport;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.log.FaultyDisk;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.testkit.internal.FreePorts;
@@ -62,7 +62,7 @@ class NodeSurveyE2eTest {
                     () -> ports,
                     Duration.ofSeconds(5),
                     loop,
-                    new History(),
+                    new LockEventHistory(),
                     this,
                     failures::add);
             control = server.control();

@@ -10,7 +10,7 @@ import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.admin.SessionLabelFormat;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HttpRolesTest {
     @Test
     void S14_eachRouteHasARow() {
-        History history = new History();
+        LockEventHistory history = new LockEventHistory();
         AuthorizationGate gate = new AuthorizationGate(new OutageSequencer(() -> "unused"), history);
         MachineLoop loop = new MachineLoop(ImmediateEventExecutor.INSTANCE);
         ServerStatus status = new ServerStatus("", "", 0, List.of(), history, ClusterControl.NONE);

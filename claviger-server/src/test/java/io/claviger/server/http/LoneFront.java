@@ -3,7 +3,7 @@ package io.claviger.server.http;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.security.Guard;
@@ -34,7 +34,7 @@ final class LoneFront implements AutoCloseable {
                 .console(false)
                 .build();
         LdlmSessions ldlm = new LdlmSessions(
-                new AuthorizationGate(engine.apply(executor), new History()),
+                new AuthorizationGate(engine.apply(executor), new LockEventHistory()),
                 new MachineLoop(executor),
                 new AtomicLong()::incrementAndGet,
                 new OwnerKeys()::next,

@@ -12,7 +12,7 @@ import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -30,7 +30,7 @@ class LdlmSessionTest {
     private final FullMachine machine = new FullMachine();
     private final AtomicLong ids = new AtomicLong();
     private final LdlmSessions sessions = new LdlmSessions(
-            new AuthorizationGate(machine, new History()),
+            new AuthorizationGate(machine, new LockEventHistory()),
             new MachineLoop(ImmediateEventExecutor.INSTANCE),
             ids::incrementAndGet,
             () -> new OwnerKey(7, ids.incrementAndGet()),
@@ -118,7 +118,7 @@ class LdlmSessionTest {
         // A stall of the test must not count as an unknown outcome, which would end the session.
         LdlmConfig keeping = LdlmConfig.DEFAULT.withKeepOnDisconnect(true);
         LdlmSession session = new LdlmSessions(
-                        new AuthorizationGate(slow, new History()),
+                        new AuthorizationGate(slow, new LockEventHistory()),
                         new MachineLoop(ImmediateEventExecutor.INSTANCE),
                         ids::incrementAndGet,
                         () -> new OwnerKey(7, ids.incrementAndGet()),

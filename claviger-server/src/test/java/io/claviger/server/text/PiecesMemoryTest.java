@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.SessionIds;
@@ -29,7 +29,7 @@ class PiecesMemoryTest {
     private final TextFront front = new TextFront(
             ServerConfig.builder().build(),
             Guard.none(),
-            new AuthorizationGate(sequencer, new History()),
+            new AuthorizationGate(sequencer, new LockEventHistory()),
             new SessionIds(),
             () -> {},
             null,

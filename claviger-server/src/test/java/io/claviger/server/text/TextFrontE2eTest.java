@@ -9,7 +9,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
@@ -43,7 +43,7 @@ class TextFrontE2eTest {
     private final TextFront front = new TextFront(
             ServerConfig.builder().build(),
             Guard.none(),
-            new AuthorizationGate(sequencer, new History()),
+            new AuthorizationGate(sequencer, new LockEventHistory()),
             new SessionIds(),
             () -> {},
             null,

@@ -7,7 +7,7 @@ import io.claviger.engine.Event;
 import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
@@ -54,7 +54,7 @@ class WaitingLinesTest {
         TextFront front = new TextFront(
                 ServerConfig.builder().build(),
                 Guard.none(),
-                new AuthorizationGate(slow, new History()),
+                new AuthorizationGate(slow, new LockEventHistory()),
                 new SessionIds(),
                 () -> {},
                 null,

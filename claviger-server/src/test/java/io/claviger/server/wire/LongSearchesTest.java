@@ -19,7 +19,7 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.nio.file.Files;
@@ -56,12 +56,12 @@ class LongSearchesTest {
         }
         Queue<Runnable> afterOthers = new ArrayDeque<>();
         NativeSessions sessions = new NativeSessions(
-                new AuthorizationGate(sequencer, new History()),
+                new AuthorizationGate(sequencer, new LockEventHistory()),
                 () -> 2,
                 () -> new OwnerKey(2, 2),
                 sequencer::later,
                 afterOthers::add,
-                new ServerStatus("1", "volatile", 0, List.of(), new History(), ClusterControl.NONE));
+                new ServerStatus("1", "volatile", 0, List.of(), new LockEventHistory(), ClusterControl.NONE));
         Path file = Files.writeString(folder.resolve("access.yaml"), identity("team", "a/*=lock", "b/*=lock"));
         ReloadingAccessFile access = ReloadingAccessFile.open(file, false);
         Caller team = Caller.of(access, rules -> rules.byName("team")).orElseThrow();

@@ -13,7 +13,7 @@ import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.Places;
 import io.claviger.server.sequencer.MachineLoop;
@@ -68,11 +68,11 @@ class NativeMemoryTest {
 
     private NativeSessions sessions(Sequencer through) {
         return new NativeSessions(
-                new AuthorizationGate(through, new History()),
+                new AuthorizationGate(through, new LockEventHistory()),
                 counter::incrementAndGet,
                 () -> new OwnerKey(-1, counter.incrementAndGet()),
                 channel.eventLoop(),
-                new ServerStatus("1", "volatile", 0, List.of(), new History(), ClusterControl.NONE));
+                new ServerStatus("1", "volatile", 0, List.of(), new LockEventHistory(), ClusterControl.NONE));
     }
 
     private static Request put(long sequence, int bytes) {

@@ -20,7 +20,7 @@ import io.claviger.server.InlineSequencer;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -38,9 +38,9 @@ class NativeStreamTest {
 
     private final InlineSequencer sequencer = new InlineSequencer();
     private final AtomicLong counter = new AtomicLong();
-    private final History history = new History();
+    private final LockEventHistory history = new LockEventHistory();
     private final NativeSessions sessions = new NativeSessions(
-            new AuthorizationGate(sequencer, new History()),
+            new AuthorizationGate(sequencer, new LockEventHistory()),
             counter::incrementAndGet,
             () -> new OwnerKey(-1, counter.incrementAndGet()),
             sequencer::later,
@@ -287,7 +287,7 @@ class NativeStreamTest {
         ServerStatus status = new ServerStatus("1", "replicated", 0, List.of(), history, cluster);
         FakeClient admin = new FakeClient(
                 new NativeSessions(
-                        new AuthorizationGate(sequencer, new History()),
+                        new AuthorizationGate(sequencer, new LockEventHistory()),
                         counter::incrementAndGet,
                         () -> key(1),
                         sequencer::later,

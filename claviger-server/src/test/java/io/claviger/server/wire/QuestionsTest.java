@@ -12,7 +12,7 @@ import io.claviger.engine.SessionKind;
 import io.claviger.server.access.Caller;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.List;
@@ -26,7 +26,7 @@ class QuestionsTest {
 
     private final LockMachine machine = new LockMachine(1, 42);
     private final Questions questions = new Questions(
-            new ServerStatus("1", "volatile", 0, List.of(), new History(), ClusterControl.NONE),
+            new ServerStatus("1", "volatile", 0, List.of(), new LockEventHistory(), ClusterControl.NONE),
             Caller.UNRESTRICTED,
             1,
             false);

@@ -10,7 +10,7 @@ import io.claviger.server.LdlmConfig;
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.history.History;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.ldlm.LdlmSessions;
@@ -42,7 +42,7 @@ class RestSessionTest {
 
     /** The engine learns of a session with its first request. These tests send none. */
     private final LdlmSessions ldlm = new LdlmSessions(
-            new AuthorizationGate(unused(), new History()), loop, () -> 1, () -> new OwnerKey(1, 1), LdlmConfig.DEFAULT);
+            new AuthorizationGate(unused(), new LockEventHistory()), loop, () -> 1, () -> new OwnerKey(1, 1), LdlmConfig.DEFAULT);
 
     private final RestSession session = new RestSession(
             "id", Caller.UNRESTRICTED, ldlm.newSession(Caller.UNRESTRICTED, "test", "", () -> {}), IDLE, 0);
@@ -92,7 +92,7 @@ class RestSessionTest {
         Sequencer sequencer = new VolatileSequencer(executor);
         AtomicLong ids = new AtomicLong();
         LdlmSessions working = new LdlmSessions(
-                new AuthorizationGate(sequencer, new History()),
+                new AuthorizationGate(sequencer, new LockEventHistory()),
                 loop,
                 ids::incrementAndGet,
                 () -> new OwnerKey(1, ids.get()),
@@ -122,7 +122,7 @@ class RestSessionTest {
             RestSessions sessions = new RestSessions(
                     loop,
                     new LdlmSessions(
-                            new AuthorizationGate(sequencer, new History()),
+                            new AuthorizationGate(sequencer, new LockEventHistory()),
                             loop,
                             new SessionIds()::next,
                             new OwnerKeys()::next,

@@ -29,45 +29,45 @@ import org.jspecify.annotations.Nullable;
  * <p>The engine's thread calls the methods of {@link EngineObserver}, {@link #commandEnded} and {@link #unlocking}. All
  * other methods are thread-safe and never wait.
  */
-public final class History implements EngineObserver {
+public final class LockEventHistory implements EngineObserver {
     /** The shortest grant that is recorded, unless it was lost or belongs to a command. */
-    static final long SHORTEST_NANOS = 1_000_000_000L;
+    static final long MIN_RECORDED_NANOS = 1_000_000_000L;
 
     /** How many characters of a name or label are kept. */
     static final int MAX_TEXT = 1_024;
 
     /** How many events one command of the engine causes at most, besides those of {@code claviger run}. */
-    static final int MAX_AT_ONCE = 1_000;
+    static final int MAX_EVENTS_PER_COMMAND = 1_000;
 
-    /** How many notes about grants that have not ended yet are kept. */
-    private static final int MAX_NOTES = 10_000;
+    /** How many exit statuses and administrators are remembered for grants that have not ended yet. */
+    private static final int MAX_EXIT_STATUSES = 10_000;
 
-    private static final int MAX_NOTES_WITH_TEXTS = 1_000;
+    private static final int MAX_ADMINISTRATORS = 1_000;
 
     private final LockMetrics metrics = new LockMetrics();
 
-    private final EventStores own;
-    private final EventStores ofOtherNodes;
+    private final PartitionedHistoryBuffer ownEvents;
+    private final PartitionedHistoryBuffer peerEvents;
     private final AtomicLong lastNumber = new AtomicLong(now());
     private final long begin = lastNumber.get();
-    private final Map<Report, Integer> exitStatuses = new Notes<>(MAX_NOTES);
-    private final Map<String, String> administrators = new Notes<>(MAX_NOTES_WITH_TEXTS);
-    private volatile @Nullable SharedHistory shared;
+    private final Map<ExitStatusKey, Integer> exitStatuses = new BoundedMap<>(MAX_EXIT_STATUSES);
+    private final Map<String, String> administrators = new BoundedMap<>(MAX_ADMINISTRATORS);
+    private volatile @Nullable HistoryReplicator replicator;
 
     /** The events that the engine's current command would cause without the limit. */
-    private int atOnce;
+    private int eventsOfCommand;
 
     private boolean omitsLoss;
 
     /** Creates an empty history. */
-    public History() {
+    public LockEventHistory() {
         this(MemoryPlan.OF_PROCESS);
     }
 
-    /** Creates an empty history within a plan. */
-    public History(MemoryPlan memory) {
-        this.own = new EventStores(memory.history() / 2);
-        this.ofOtherNodes = new EventStores(memory.history() / 2);
+    /** Creates an empty history with the limits of a memory plan. */
+    public LockEventHistory(MemoryPlan memory) {
+        this.ownEvents = new PartitionedHistoryBuffer(memory.history() / 2);
+        this.peerEvents = new PartitionedHistoryBuffer(memory.history() / 2);
     }
 
     /** Returns the counters of everything that this history observes. */
@@ -76,18 +76,18 @@ public final class History implements EngineObserver {
     }
 
     /** A map that forgets its oldest entry when it is full. */
-    private static final class Notes<K, V> extends LinkedHashMap<K, V> {
+    private static final class BoundedMap<K, V> extends LinkedHashMap<K, V> {
         private static final long serialVersionUID = 1;
 
-        private final int most;
+        private final int maxSize;
 
-        Notes(int most) {
-            this.most = most;
+        BoundedMap(int maxSize) {
+            this.maxSize = maxSize;
         }
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<K, V> eldest) {
-            return size() > most;
+            return size() > maxSize;
         }
     }
 
@@ -103,7 +103,7 @@ public final class History implements EngineObserver {
         metrics.ended(grant.cause(), grant.heldNanos());
         Integer exitStatus = exitStatuses.isEmpty() ? null : takeExitStatus(grant);
         Kind kind = kind(grant.cause(), exitStatus != null);
-        boolean notable = kind != Kind.RELEASED || grant.heldNanos() >= SHORTEST_NANOS;
+        boolean notable = kind != Kind.RELEASED || grant.heldNanos() >= MIN_RECORDED_NANOS;
         if (exitStatus != null || (notable && hasRoomFor(kind))) {
             add(new HistoryEvent(
                     0,
@@ -119,14 +119,14 @@ public final class History implements EngineObserver {
     }
 
     /** The grant that an exit status is for, and the identity that has reported it. */
-    private record Report(OwnerKey key, String identity) {}
+    private record ExitStatusKey(OwnerKey key, String identity) {}
 
     /** A report of an identity counts only for its own grant, whose label begins with its name. */
     private @Nullable Integer takeExitStatus(EndedGrant grant) {
-        Integer status = exitStatuses.remove(new Report(grant.key(), ""));
+        Integer status = exitStatuses.remove(new ExitStatusKey(grant.key(), ""));
         return status != null
                 ? status
-                : exitStatuses.remove(new Report(grant.key(), IdentifiedLabel.identityIn(grant.label())));
+                : exitStatuses.remove(new ExitStatusKey(grant.key(), IdentifiedLabel.identityIn(grant.label())));
     }
 
     private static Kind kind(EndedGrant.Cause cause, boolean command) {
@@ -144,7 +144,7 @@ public final class History implements EngineObserver {
             case SESSION_CLOSED -> "the client closed its session";
             case SESSION_EXPIRED -> "the client sent no heartbeat";
             case LEASE_EXPIRED -> "its lease was not renewed in time";
-            case REVOKED -> "by " + administrators.getOrDefault(cut(grant.name()), "an administrator");
+            case REVOKED -> "by " + administrators.getOrDefault(truncate(grant.name()), "an administrator");
         };
     }
 
@@ -159,34 +159,34 @@ public final class History implements EngineObserver {
 
     @Override
     public void applied() {
-        if (atOnce > MAX_AT_ONCE) {
-            String more = (atOnce - MAX_AT_ONCE) + " more locks or sessions ended at the same time";
+        if (eventsOfCommand > MAX_EVENTS_PER_COMMAND) {
+            String more = (eventsOfCommand - MAX_EVENTS_PER_COMMAND) + " more locks or sessions ended at the same time";
             add(event(omitsLoss ? Kind.LOST : Kind.RELEASED, "", more));
         }
-        atOnce = 0;
+        eventsOfCommand = 0;
         omitsLoss = false;
     }
 
     /** Counts an event of the engine's current command. Returns false if it is one too many. */
     private boolean hasRoomFor(Kind kind) {
-        boolean room = ++atOnce <= MAX_AT_ONCE;
+        boolean room = ++eventsOfCommand <= MAX_EVENTS_PER_COMMAND;
         omitsLoss |= !room && kind != Kind.RELEASED;
         return room;
     }
 
-    /** Notes how the command under a lock ended. The event follows with the end of the grant. */
+    /** Remembers how the command under a lock ended. The event follows with the end of the grant. */
     public void commandEnded(OwnerKey key, int exitStatus) {
         commandEnded(Caller.UNRESTRICTED, key, exitStatus);
     }
 
     /** Does the same as the other method, if the grant belongs to the caller's identity. */
     public void commandEnded(Caller caller, OwnerKey key, int exitStatus) {
-        exitStatuses.put(new Report(key, caller.name()), exitStatus);
+        exitStatuses.put(new ExitStatusKey(key, caller.name()), exitStatus);
     }
 
-    /** Notes who takes a lock back. The event follows with the end of the grant. */
+    /** Remembers which administrator revokes a lock. The event follows with the end of the grant. */
     public void unlocking(String lock, String administrator) {
-        administrators.put(cut(lock), cut(administrator));
+        administrators.put(truncate(lock), truncate(administrator));
     }
 
     /** Records a client without the right password. */
@@ -240,12 +240,12 @@ public final class History implements EngineObserver {
                 number,
                 number / 1_000,
                 event.kind(),
-                cut(event.lock()),
-                cut(event.client()),
+                truncate(event.lock()),
+                truncate(event.client()),
                 event.token(),
                 event.heldMillis(),
                 event.exitStatus(),
-                cut(event.detail())));
+                truncate(event.detail())));
     }
 
     /**
@@ -263,43 +263,43 @@ public final class History implements EngineObserver {
 
     /** Adds an event of an earlier run of this server. */
     void restore(HistoryEvent event) {
-        own.add(event);
+        ownEvents.add(event);
     }
 
     /** Adds an event of another node of the cluster, unless it is known. Returns whether it was new. */
-    boolean addOfOtherNode(HistoryEvent event) {
-        boolean isNew = !own.contains(event) && !ofOtherNodes.contains(event);
+    boolean addPeerEvent(HistoryEvent event) {
+        boolean isNew = !ownEvents.contains(event) && !peerEvents.contains(event);
         if (isNew) {
-            ofOtherNodes.add(event);
+            peerEvents.add(event);
         }
         return isNew;
     }
 
     /** Returns the events of the other nodes of the cluster. */
-    List<HistoryEvent> ofOtherNodes() {
-        return ofOtherNodes.after(0).toList();
+    List<HistoryEvent> peerEvents() {
+        return peerEvents.after(0).toList();
     }
 
     /** Accepts the events of other nodes from now on. */
-    void share(SharedHistory exchange) {
-        shared = exchange;
+    void setReplicator(HistoryReplicator target) {
+        replicator = target;
     }
 
     /**
-     * Takes a message of another node of the cluster, and returns the answer.
+     * Handles a message from another node of the cluster, and returns the response.
      *
      * @throws IllegalStateException if this node has not read its own events yet, or keeps no history
      */
-    public String exchange(String message) {
-        SharedHistory exchange = shared;
-        if (exchange == null) {
+    public String receive(String message) {
+        HistoryReplicator target = replicator;
+        if (target == null) {
             throw new IllegalStateException("this node takes no events now");
         }
-        return exchange.receive(message);
+        return target.receive(message);
     }
 
     /** Returns as much of a name or label as the history keeps. */
-    public static String cut(String text) {
+    public static String truncate(String text) {
         if (text.length() <= MAX_TEXT) {
             return text;
         }
@@ -321,11 +321,11 @@ public final class History implements EngineObserver {
 
     /** Returns the events that match, like the other method. */
     public List<HistoryEvent> newest(String lock, Predicate<HistoryEvent> matches, long before, int limit) {
-        String name = cut(lock);
-        Predicate<HistoryEvent> wanted =
+        String name = truncate(lock);
+        Predicate<HistoryEvent> filter =
                 name.isEmpty() ? matches : matches.and(event -> event.lock().equals(name));
         long end = before == 0 ? Long.MAX_VALUE : before;
-        return Stream.concat(own.newest(wanted, end, limit), ofOtherNodes.newest(wanted, end, limit))
+        return Stream.concat(ownEvents.newest(filter, end, limit), peerEvents.newest(filter, end, limit))
                 .sorted(Comparator.comparingLong(HistoryEvent::number).reversed())
                 .limit(limit)
                 .toList();
@@ -333,14 +333,14 @@ public final class History implements EngineObserver {
 
     /** Returns this server's own events after the one with this number, the oldest first. */
     public List<HistoryEvent> after(long number) {
-        return own.after(number)
+        return ownEvents.after(number)
                 .sorted(Comparator.comparingLong(HistoryEvent::number))
                 .toList();
     }
 
     /** Returns how long clients usually hold a lock: the median of its recorded grants; empty if there are too few. */
-    public OptionalLong usualMillis(String lock) {
-        long[] held = newest(lock, 0, EventStore.MAX_EVENTS_PER_LOCK).stream()
+    public OptionalLong medianHoldMillis(String lock) {
+        long[] held = newest(lock, 0, HistoryEventBuffer.MAX_EVENTS_PER_LOCK).stream()
                 .mapToLong(HistoryEvent::heldMillis)
                 .filter(millis -> millis >= 0)
                 .sorted()

@@ -24,14 +24,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which events a history keeps, and that it keeps them over a restart. */
-class HistoryTest {
+class LockEventHistoryTest {
     private static final OwnerKey KEY = new OwnerKey(1, 2);
     private static final Duration LONG = Duration.ofSeconds(90);
 
     /** A server without a cluster. */
-    private static final SharedHistory.Nodes ALONE = SharedHistory.Nodes.NONE;
+    private static final HistoryReplicator.ClusterPeers ALONE = HistoryReplicator.ClusterPeers.NONE;
 
-    private final History history = new History();
+    private final LockEventHistory history = new LockEventHistory();
 
     private static EndedGrant grant(String lock, Duration held, Cause cause) {
         return new EndedGrant(lock, KEY, 7, "ada@db1 pid 12 claviger run backup", held.toNanos(), cause);
@@ -67,7 +67,7 @@ class HistoryTest {
         history.ended(grant("a", LONG, Cause.REVOKED));
         HistoryEvent event = all().get(0);
         assertThat(event.kind()).isEqualTo(Kind.UNLOCKED);
-        assertThat(HistoryTask.text(event))
+        assertThat(HistoryFlushTask.text(event))
                 .isEqualTo("Revoked 'a': ada@db1 pid 12 claviger run backup, held for 90 s, by maria on bastion");
     }
 
@@ -81,7 +81,7 @@ class HistoryTest {
                 0,
                 new Command.OpenSession(
                         1, SessionKind.TIMED, closes ? 2 * LONG.toNanos() : LONG.toNanos(), KEY, "big"));
-        int locks = 3 * History.MAX_AT_ONCE;
+        int locks = 3 * LockEventHistory.MAX_EVENTS_PER_COMMAND;
         for (int i = 1; i <= locks; i++) {
             OwnerKey key = new OwnerKey(0, i);
             machine.apply(
@@ -91,9 +91,9 @@ class HistoryTest {
         machine.apply(3 + locks, LONG.toNanos(), new Command.EndSession(Origin.unnumbered(1)));
         end(grant("later", LONG, Cause.LEASE_EXPIRED));
 
-        assertThat(all()).hasSize(History.MAX_AT_ONCE + 3);
+        assertThat(all()).hasSize(LockEventHistory.MAX_EVENTS_PER_COMMAND + 3);
         assertThat(all().get(0).lock()).isEqualTo("later");
-        assertThat(HistoryTask.text(all().get(1)))
+        assertThat(HistoryFlushTask.text(all().get(1)))
                 .startsWith(title)
                 .endsWith((closes ? 1_999 : 2_000) + " more locks or sessions ended at the same time");
         assertThat(all().get(2).exitStatus()).isEqualTo(3);
@@ -102,23 +102,23 @@ class HistoryTest {
     @Test
     void aBusyLockDoesNotDisplaceTheOthers() {
         history.ended(grant("rare", LONG, Cause.LEASE_EXPIRED));
-        for (int i = 0; i < 3 * EventStore.MAX_EVENTS_PER_LOCK; i++) {
+        for (int i = 0; i < 3 * HistoryEventBuffer.MAX_EVENTS_PER_LOCK; i++) {
             end(grant("busy", LONG, Cause.LEASE_EXPIRED));
             history.refused("10.0.0.7");
         }
         assertThat(history.newest("rare", 0, 10)).hasSize(1);
-        assertThat(history.newest("busy", 0, 1_000)).hasSize(EventStore.MAX_EVENTS_PER_LOCK);
-        assertThat(all()).hasSize(1 + 2 * EventStore.MAX_EVENTS_PER_LOCK);
+        assertThat(history.newest("busy", 0, 1_000)).hasSize(HistoryEventBuffer.MAX_EVENTS_PER_LOCK);
+        assertThat(all()).hasSize(1 + 2 * HistoryEventBuffer.MAX_EVENTS_PER_LOCK);
     }
 
     @Test
     void ordinaryGrantsDoNotDisplaceLosses() {
         history.ended(grant("lost", LONG, Cause.LEASE_EXPIRED));
-        for (int i = 0; i < EventStore.MAX_EVENTS + 5; i++) {
+        for (int i = 0; i < HistoryEventBuffer.MAX_EVENTS + 5; i++) {
             end(grant("order/" + i, LONG, Cause.RELEASED));
         }
         assertThat(all())
-                .hasSize(1 + EventStore.MAX_EVENTS)
+                .hasSize(1 + HistoryEventBuffer.MAX_EVENTS)
                 .last()
                 .extracting(HistoryEvent::lock)
                 .isEqualTo("lost");
@@ -155,20 +155,20 @@ class HistoryTest {
     void theUsualTimeIsTheMedianOfAtLeastThreeGrants() {
         history.ended(grant("a", Duration.ofSeconds(2), Cause.RELEASED));
         history.ended(grant("a", Duration.ofSeconds(500), Cause.RELEASED));
-        assertThat(history.usualMillis("a")).isEmpty();
+        assertThat(history.medianHoldMillis("a")).isEmpty();
         history.ended(grant("a", Duration.ofSeconds(40), Cause.RELEASED));
-        assertThat(history.usualMillis("a")).hasValue(40_000);
+        assertThat(history.medianHoldMillis("a")).hasValue(40_000);
     }
 
     @Test
     void aRestartKeepsTheEventsAndSkipsDamagedLines(@TempDir Path folder) throws IOException {
-        HistoryTask task = HistoryTask.start(history, Optional.of(folder), ALONE);
+        HistoryFlushTask task = HistoryFlushTask.start(history, Optional.of(folder), ALONE);
         history.ended(grant("a\n\"b\"", LONG, Cause.LEASE_EXPIRED));
         task.close();
         Path file = folder.resolve("history.jsonl");
         Files.writeString(file, "{\"number\":1,\"lo\nnull\n7\n" + Files.readString(file) + "{\"number\":5}\n");
-        History next = new History();
-        task = HistoryTask.start(next, Optional.of(folder), ALONE);
+        LockEventHistory next = new LockEventHistory();
+        task = HistoryFlushTask.start(next, Optional.of(folder), ALONE);
         next.ended(grant("new", LONG, Cause.RELEASED));
         task.close();
         assertThat(next.newest("", 0, 10)).extracting(HistoryEvent::lock).containsExactly("new", "a\n\"b\"");
@@ -178,11 +178,11 @@ class HistoryTest {
     @Test
     void anEventAfterALineThatWasCutOffIsKept(@TempDir Path folder) throws IOException {
         Files.writeString(folder.resolve("history.jsonl"), "{\"number\":1,\"lo");
-        HistoryTask task = HistoryTask.start(history, Optional.of(folder), ALONE);
+        HistoryFlushTask task = HistoryFlushTask.start(history, Optional.of(folder), ALONE);
         history.ended(grant("after", LONG, Cause.RELEASED));
         task.close();
-        History next = new History();
-        HistoryTask.start(next, Optional.of(folder), ALONE).close();
+        LockEventHistory next = new LockEventHistory();
+        HistoryFlushTask.start(next, Optional.of(folder), ALONE).close();
         assertThat(next.newest("", 0, 10)).extracting(HistoryEvent::lock).containsExactly("after");
     }
 
@@ -192,8 +192,8 @@ class HistoryTest {
         HistoryEvent own = all().get(0);
         HistoryEvent other =
                 new HistoryEvent(own.number(), own.timeMillis(), Kind.ELECTED, "", "a", 0, -1, -1, "leads");
-        history.addOfOtherNode(other);
-        history.addOfOtherNode(own);
+        history.addPeerEvent(other);
+        history.addPeerEvent(own);
         assertThat(all()).containsExactlyInAnyOrder(own, other);
     }
 

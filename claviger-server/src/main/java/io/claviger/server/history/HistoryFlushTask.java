@@ -21,28 +21,28 @@ import org.slf4j.spi.LoggingEventBuilder;
  * Writes the new events of a history to the log and to a file, once a second on a thread of its own. So neither a slow
  * disk nor a slow reader of the log delays the engine. In a cluster, it also sends them to the other nodes, and keeps theirs.
  */
-public final class HistoryTask implements AutoCloseable {
+public final class HistoryFlushTask implements AutoCloseable {
     private static final int CLOSE_SECONDS = 3;
 
     /** How long a node that stops waits for the others to take its last events. */
-    private static final long SHARE_MILLIS = 500;
+    private static final long SEND_TIMEOUT_MILLIS = 500;
 
     private static final Logger log = LoggerFactory.getLogger("io.claviger.history");
 
-    private final History history;
+    private final LockEventHistory history;
     private final Optional<HistoryFile> file;
-    private final Optional<HistoryFile> fileOfOthers;
-    private final SharedHistory shared;
+    private final Optional<HistoryFile> peerFile;
+    private final HistoryReplicator replicator;
     private final ScheduledExecutorService thread =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-history", true));
     private long written;
 
-    private HistoryTask(History history, Optional<Path> directory, SharedHistory.Nodes nodes) {
+    private HistoryFlushTask(LockEventHistory history, Optional<Path> directory, HistoryReplicator.ClusterPeers nodes) {
         this.history = history;
         this.file = directory.map(existing -> new HistoryFile(existing, history));
-        this.fileOfOthers = directory.map(existing -> HistoryFile.ofOtherNodes(existing, history));
-        this.shared = new SharedHistory(
-                history, nodes, events -> thread.execute(() -> fileOfOthers.ifPresent(kept -> kept.append(events))));
+        this.peerFile = directory.map(existing -> HistoryFile.forPeerEvents(existing, history));
+        this.replicator = new HistoryReplicator(
+                history, nodes, events -> thread.execute(() -> peerFile.ifPresent(kept -> kept.append(events))));
         this.written = history.begin();
     }
 
@@ -52,34 +52,34 @@ public final class HistoryTask implements AutoCloseable {
      *
      * @param directory the directory of the files, which exists; empty = no files
      */
-    public static HistoryTask start(History history, Optional<Path> directory, SharedHistory.Nodes nodes) {
-        HistoryTask task = new HistoryTask(history, directory, nodes);
+    public static HistoryFlushTask start(LockEventHistory history, Optional<Path> directory, HistoryReplicator.ClusterPeers nodes) {
+        HistoryFlushTask task = new HistoryFlushTask(history, directory, nodes);
         CompletableFuture<Void> read = CompletableFuture.runAsync(task::read, task.thread);
         task.thread.scheduleAtFixedRate(task::tick, 1, 1, TimeUnit.SECONDS);
         if (!nodes.others().isEmpty()) {
             read.join();
         }
-        history.share(task.shared);
-        var unused = task.shared.send();
+        history.setReplicator(task.replicator);
+        var unused = task.replicator.send();
         return task;
     }
 
     private void read() {
         file.ifPresent(HistoryFile::read);
-        fileOfOthers.ifPresent(HistoryFile::read);
+        peerFile.ifPresent(HistoryFile::read);
     }
 
     /** Sends the newest events to the other nodes, before this one stops. <b>Blocks</b> for half a second at most. */
-    public void share() {
-        shared.send()
-                .completeOnTimeout(null, SHARE_MILLIS, TimeUnit.MILLISECONDS)
+    public void sendLastEvents() {
+        replicator.send()
+                .completeOnTimeout(null, SEND_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .join();
     }
 
     private void tick() {
         try {
             history.metrics().rates().tick(System.currentTimeMillis());
-            var unused = shared.send();
+            var unused = replicator.send();
             write();
         } catch (RuntimeException broken) {
             // Otherwise the executor would end the task silently.
@@ -93,7 +93,7 @@ public final class HistoryTask implements AutoCloseable {
             return;
         }
         written = fresh.get(fresh.size() - 1).number();
-        fresh.forEach(HistoryTask::log);
+        fresh.forEach(HistoryFlushTask::log);
         file.ifPresent(kept -> kept.append(fresh));
     }
 

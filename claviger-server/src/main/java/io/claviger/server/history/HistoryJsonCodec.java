@@ -9,11 +9,11 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes and reads events as JSON objects, one in each line. */
-final class EventLines {
+/** Encodes and decodes history events as JSON objects, one in each line. */
+final class HistoryJsonCodec {
     private static final Gson JSON = new Gson();
 
-    private EventLines() {}
+    private HistoryJsonCodec() {}
 
     static String write(HistoryEvent event) {
         return JSON.toJson(event) + "\n";

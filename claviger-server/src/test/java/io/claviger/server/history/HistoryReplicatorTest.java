@@ -19,13 +19,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes that share their events through method calls. */
-class SharedHistoryTest {
-    private final Map<String, History> reachable = new ConcurrentHashMap<>();
-    private final List<SharedHistory> running = new ArrayList<>();
+class HistoryReplicatorTest {
+    private final Map<String, LockEventHistory> reachable = new ConcurrentHashMap<>();
+    private final List<HistoryReplicator> running = new ArrayList<>();
     private volatile String leader = "a";
 
-    private SharedHistory.Nodes nodes(String self) {
-        return new SharedHistory.Nodes() {
+    private HistoryReplicator.ClusterPeers nodes(String self) {
+        return new HistoryReplicator.ClusterPeers() {
             @Override
             public List<ServerAddress> others() {
                 return Stream.of("a", "b", "c")
@@ -41,19 +41,19 @@ class SharedHistoryTest {
 
             @Override
             public String send(ServerAddress node, String message) throws IOException {
-                History other = reachable.get(node.host());
+                LockEventHistory other = reachable.get(node.host());
                 if (other == null || !reachable.containsKey(self)) {
                     throw new IOException("no answer");
                 }
-                return other.exchange(message);
+                return other.receive(message);
             }
         };
     }
 
-    private History start(String name) {
-        History history = new History();
-        SharedHistory shared = new SharedHistory(history, nodes(name), events -> {});
-        history.share(shared);
+    private LockEventHistory start(String name) {
+        LockEventHistory history = new LockEventHistory();
+        HistoryReplicator shared = new HistoryReplicator(history, nodes(name), events -> {});
+        history.setReplicator(shared);
         reachable.put(name, history);
         running.add(shared);
         return history;
@@ -66,12 +66,12 @@ class SharedHistoryTest {
         }
     }
 
-    private static void lose(History history, String lock) {
+    private static void lose(LockEventHistory history, String lock) {
         history.ended(new EndedGrant(lock, new OwnerKey(1, 2), 7, "backup", 0, EndedGrant.Cause.LEASE_EXPIRED));
         history.applied();
     }
 
-    private static List<String> locks(History history) {
+    private static List<String> locks(LockEventHistory history) {
         return history.newest("", 0, Integer.MAX_VALUE).stream()
                 .map(HistoryEvent::lock)
                 .toList();
@@ -79,7 +79,7 @@ class SharedHistoryTest {
 
     @Test
     void aNodeWithANewDiskGetsAllEvents_alsoThoseOfANodeThatIsGone() {
-        History a = start("a");
+        LockEventHistory a = start("a");
         start("b");
         start("c");
         for (int i = 0; i < 6_000; i++) {
@@ -88,16 +88,16 @@ class SharedHistoryTest {
         exchange();
         reachable.remove("a");
         running.remove(2);
-        History c = start("c");
+        LockEventHistory c = start("c");
         exchange();
         assertThat(locks(c)).isEqualTo(locks(a)).hasSize(6_000);
     }
 
     @Test
     void aNewLeaderGetsTheEventsThatReachedOnlyAnotherNode() {
-        History a = start("a");
+        LockEventHistory a = start("a");
         start("b");
-        History c = start("c");
+        LockEventHistory c = start("c");
         exchange();
         reachable.remove("c");
         lose(a, "last");
@@ -113,8 +113,8 @@ class SharedHistoryTest {
     void theEventsOfOtherNodesAreStoredOnce_andAreThereAfterARestart(@TempDir Path folder) throws IOException {
         lose(start("a"), "nightly");
         for (int run = 0; run < 2; run++) {
-            History b = new History();
-            HistoryTask task = HistoryTask.start(b, Optional.of(folder), nodes("b"));
+            LockEventHistory b = new LockEventHistory();
+            HistoryFlushTask task = HistoryFlushTask.start(b, Optional.of(folder), nodes("b"));
             assertThat(locks(b)).hasSize(run);
             reachable.put("b", b);
             leader = "leader " + run;

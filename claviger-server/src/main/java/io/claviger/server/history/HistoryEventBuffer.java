@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  * Keeps the newest events in memory. The limit for each lock keeps a busy lock from displacing the events of all
  * others. Thread-safe; reading never waits.
  */
-final class EventStore {
+final class HistoryEventBuffer {
     static final int MAX_EVENTS = 10_000;
 
     /** How many events of one lock are kept. Events without a lock count together by their kind. */
@@ -28,7 +28,7 @@ final class EventStore {
     private int count;
     private long characters;
 
-    EventStore(long textBytes) {
+    HistoryEventBuffer(long textBytes) {
         this.maxCharacters = textBytes / Character.BYTES;
     }
 
@@ -39,10 +39,10 @@ final class EventStore {
         }
         count++;
         characters += length(event);
-        TreeSet<Long> ofLock = byLock.computeIfAbsent(group(event), lock -> new TreeSet<>());
-        ofLock.add(event.number());
-        if (ofLock.size() > MAX_EVENTS_PER_LOCK) {
-            remove(ofLock.first());
+        TreeSet<Long> numbersOfLock = byLock.computeIfAbsent(group(event), lock -> new TreeSet<>());
+        numbersOfLock.add(event.number());
+        if (numbersOfLock.size() > MAX_EVENTS_PER_LOCK) {
+            remove(numbersOfLock.first());
         }
         while (count > MAX_EVENTS || characters > maxCharacters) {
             remove(events.firstKey());
@@ -53,16 +53,16 @@ final class EventStore {
         HistoryEvent oldest = Objects.requireNonNull(events.remove(number));
         count--;
         characters -= length(oldest);
-        byLock.computeIfPresent(group(oldest), (lock, ofLock) -> {
-            ofLock.remove(number);
-            return ofLock.isEmpty() ? null : ofLock;
+        byLock.computeIfPresent(group(oldest), (lock, numbersOfLock) -> {
+            numbersOfLock.remove(number);
+            return numbersOfLock.isEmpty() ? null : numbersOfLock;
         });
     }
 
     /** Returns the newest events that match, the newest first. */
-    List<HistoryEvent> newest(Predicate<HistoryEvent> wanted, long before, int limit) {
+    List<HistoryEvent> newest(Predicate<HistoryEvent> filter, long before, int limit) {
         return events.headMap(before, false).descendingMap().values().stream()
-                .filter(wanted)
+                .filter(filter)
                 .limit(limit)
                 .toList();
     }

@@ -20,36 +20,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives each node of a cluster the events of all nodes. So the history outlives a node, and is complete on a new leader.
- * Thread-safe.
+ * Replicates the history events of each node to all other nodes of the cluster. So the history outlives a node, and is
+ * complete on a new leader. Thread-safe.
  *
  * <p>A node sends its new events to all others. It sends all events that it knows to a node that has started, which may have
  * lost its disk. It also does so after a change of the leader, whose last events may have reached only some nodes.
  *
- * <p>A message is the id of the sender's run, and a line for each event. The answer is the id of the receiver's run.
+ * <p>A message is the id of the sender's run, and a line for each event. The response is the id of the receiver's run.
  */
-public final class SharedHistory {
+public final class HistoryReplicator {
     /** After this many characters, the events continue in another message. */
     private static final int MESSAGE_CHARACTERS = 256 * 1024;
 
     private static final Executor THREADS =
             Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-events", true));
-    private static final Logger log = LoggerFactory.getLogger(SharedHistory.class);
+    private static final Logger log = LoggerFactory.getLogger(HistoryReplicator.class);
 
-    private final String run = UUID.randomUUID().toString();
-    private final RareMessage unreadable = new RareMessage();
-    private final History history;
-    private final Nodes nodes;
-    private final Consumer<List<HistoryEvent>> keep;
-    private final Map<ServerAddress, Receiver> receivers = new HashMap<>();
+    private final String runId = UUID.randomUUID().toString();
+    private final RareMessage unreadableWarning = new RareMessage();
+    private final LockEventHistory history;
+    private final ClusterPeers nodes;
+    private final Consumer<List<HistoryEvent>> newEventListener;
+    private final Map<ServerAddress, PeerSender> senders = new HashMap<>();
 
-    /** Counts the messages of runs that are not known yet. Then every node is asked for its run. */
-    private final AtomicLong strangers = new AtomicLong();
+    /** Counts the messages of runs that are not known yet. Then every node is queried for the id of its run. */
+    private final AtomicLong unknownRunMessages = new AtomicLong();
 
     /** The other nodes of the cluster. */
-    public interface Nodes {
+    public interface ClusterPeers {
         /** The nodes of a server without a cluster. */
-        Nodes NONE = new Nodes() {
+        ClusterPeers NONE = new ClusterPeers() {
             @Override
             public List<ServerAddress> others() {
                 return List.of();
@@ -71,64 +71,67 @@ public final class SharedHistory {
         /** Returns the id of the leader; empty if there is none. */
         String leader();
 
-        /** Passes a message to {@link History#exchange} of a node, and returns its answer. <b>Blocks</b> for a few seconds at most. */
+        /**
+         * Passes a message to {@link LockEventHistory#receive} of a node, and returns its response. <b>Blocks</b> for a
+         * few seconds at most.
+         */
         String send(ServerAddress node, String message) throws IOException;
     }
 
-    /** Creates the exchange. {@code keep} gets the events of other nodes that are new to this one. */
-    SharedHistory(History history, Nodes nodes, Consumer<List<HistoryEvent>> keep) {
+    /** Creates the replicator. {@code newEventListener} gets the events of other nodes that are new to this one. */
+    HistoryReplicator(LockEventHistory history, ClusterPeers nodes, Consumer<List<HistoryEvent>> newEventListener) {
         this.history = history;
         this.nodes = nodes;
-        this.keep = keep;
+        this.newEventListener = newEventListener;
     }
 
-    /** Sends each node the events that it lacks. A node that does not answer delays no other one. Never blocks. */
+    /** Sends each node the events that it lacks. A node that does not respond delays no other one. Never blocks. */
     synchronized CompletableFuture<Void> send() {
         List<ServerAddress> others = nodes.others();
-        receivers.keySet().retainAll(others);
+        senders.keySet().retainAll(others);
         return CompletableFuture.allOf(others.stream()
-                .map(node -> receivers.computeIfAbsent(node, Receiver::new).sendSoon())
+                .map(node -> senders.computeIfAbsent(node, PeerSender::new).sendSoon())
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Takes the message of another node, and returns the answer. */
+    /** Handles the message of another node, and returns the response. */
     String receive(String message) {
         String sender = message.lines().findFirst().orElse("");
         synchronized (this) {
-            if (receivers.values().stream().noneMatch(node -> node.knownRun.equals(sender))) {
-                strangers.incrementAndGet();
+            if (senders.values().stream().noneMatch(node -> node.knownRunId.equals(sender))) {
+                unknownRunMessages.incrementAndGet();
             }
         }
         List<HistoryEvent> fresh = new ArrayList<>();
-        Optional<String> skipped = EventLines.read(message.lines().skip(1), event -> {
-            if (history.addOfOtherNode(event)) {
+        Optional<String> skipped = HistoryJsonCodec.read(message.lines().skip(1), event -> {
+            if (history.addPeerEvent(event)) {
                 fresh.add(event);
             }
         });
         if (!fresh.isEmpty()) {
-            keep.accept(fresh);
+            newEventListener.accept(fresh);
         }
-        if (skipped.isPresent() && unreadable.isDue()) {
+        if (skipped.isPresent() && unreadableWarning.isDue()) {
             log.warn(
                     "Cannot read the events of another node ({}), so the history of this node lacks them. If the other"
                             + " node has a newer version, upgrade this one.",
                     skipped.get());
         }
-        return run;
+        return runId;
     }
 
-    /** Another node, with what it has got. Its tasks run one after the other. */
-    private final class Receiver {
+    /** Sends events to one other node, and tracks which ones that node has. Its tasks run one after the other. */
+    private final class PeerSender {
         private final ServerAddress node;
         private CompletableFuture<Void> running = CompletableFuture.completedFuture(null);
         private CompletableFuture<Void> queued = running;
-        private volatile String knownRun = "";
+        private volatile String knownRunId = "";
         private String knownLeader = "";
-        private long knownStrangers = -1;
+        private long seenUnknownRunMessages = -1;
         private long sent = history.begin();
         private boolean lacksAll;
 
-        Receiver(ServerAddress node) {
+        PeerSender(ServerAddress node) {
             this.node = node;
         }
 
@@ -142,14 +145,14 @@ public final class SharedHistory {
         }
 
         private void send() {
-            long strangersNow = strangers.get();
+            long unknownRunMessagesNow = unknownRunMessages.get();
             String leader = nodes.leader();
             if (!leader.isEmpty() && !leader.equals(knownLeader)) {
                 lacksAll = true;
                 knownLeader = leader;
             }
             try {
-                if (strangersNow != knownStrangers) {
+                if (unknownRunMessagesNow != seenUnknownRunMessages) {
                     sendMessage("");
                 }
                 List<HistoryEvent> own = history.after(sent);
@@ -159,10 +162,10 @@ public final class SharedHistory {
                     lacksAll = false;
                     sendAll();
                 }
-                knownStrangers = strangersNow;
+                seenUnknownRunMessages = unknownRunMessagesNow;
             } catch (IOException | RuntimeException silent) {
                 // The next attempt begins with an empty message, which costs less.
-                knownStrangers = -1;
+                seenUnknownRunMessages = -1;
                 log.debug("The node at {} gets its events later", node, silent);
             }
         }
@@ -179,7 +182,7 @@ public final class SharedHistory {
         private void sendEvents(List<HistoryEvent> events) throws IOException {
             StringBuilder lines = new StringBuilder();
             for (HistoryEvent event : events) {
-                if (lines.append(EventLines.write(event)).length() > MESSAGE_CHARACTERS) {
+                if (lines.append(HistoryJsonCodec.write(event)).length() > MESSAGE_CHARACTERS) {
                     sendMessage(lines.toString());
                     lines.setLength(0);
                 }
@@ -190,9 +193,9 @@ public final class SharedHistory {
         }
 
         private void sendMessage(String lines) throws IOException {
-            String answer = nodes.send(node, run + "\n" + lines);
-            lacksAll |= !answer.equals(knownRun);
-            knownRun = answer;
+            String response = nodes.send(node, runId + "\n" + lines);
+            lacksAll |= !response.equals(knownRunId);
+            knownRunId = response;
         }
     }
 }
