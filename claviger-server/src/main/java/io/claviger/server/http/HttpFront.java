@@ -70,15 +70,15 @@ public final class HttpFront implements Front {
     private final RestSessions sessions;
     private final MachineLoop loop;
     private final LockRequests requests;
-    private final CompletableFuture<Web> web = new CompletableFuture<>();
+    private final CompletableFuture<WebApp> web = new CompletableFuture<>();
     private volatile @Nullable InetSocketAddress address;
     private volatile boolean isClosing;
 
-    /** The way to the leader, if this is the standby front of a node. */
+    /** The route to the leader, if this is the standby front of a node. */
     private volatile @Nullable LeaderRoute leader;
 
     /** The Javalin application, with the parts of its Jetty server that this class uses. */
-    private record Web(Javalin app, ServerConnector connector, GracefulHandler requests, Routes routes) {}
+    private record WebApp(Javalin app, ServerConnector connector, GracefulHandler requests, RouteTable routes) {}
 
     /**
      * Creates a front that does not listen yet.
@@ -119,11 +119,11 @@ public final class HttpFront implements Front {
      *
      * @throws IOException if the address cannot be bound; then nothing listens
      */
-    public void open(InetSocketAddress wanted) throws IOException {
+    public void open(InetSocketAddress requested) throws IOException {
         ServerSocketChannel listener = ServerSocketChannel.open();
         try {
             listener.setOption(StandardSocketOptions.SO_REUSEADDR, true);
-            listener.bind(wanted, HttpLimits.BACKLOG);
+            listener.bind(requested, HttpLimits.BACKLOG);
             open(listener);
         } catch (IOException | RuntimeException failed) {
             listener.close();
@@ -138,13 +138,15 @@ public final class HttpFront implements Front {
         start(bound);
     }
 
-    /** Starts behind the port of a node, and returns the taker of its connections. <b>Blocks</b> until Jetty runs. */
+    /**
+     * Starts behind the port of a node, and returns the consumer of its connections. <b>Blocks</b> until Jetty runs.
+     */
     public Consumer<Channel> openBehind(RoutingClientPort port) {
         NodeGuard node = guard.node().orElseThrow();
         Server server = web.join().connector().getServer();
         if (ldlm.outage().isPresent()) {
             leader = port.route();
-            server.insertHandler(new Forwarding(port.route(), node, this::isOwn, HttpConnections::placeOf));
+            server.insertHandler(new Forwarding(port.route(), node, this::isServedLocally, LimitedHttpConnectionFactory::slotOf));
         }
         server.insertHandler(
                 new ClientCertificates(node, guard.relayed().orElseThrow().key()));
@@ -152,14 +154,17 @@ public final class HttpFront implements Front {
         return ((NodeConnector) web.join().connector())::serve;
     }
 
-    /** Returns whether a follower answers a call itself: with one of its own pages, or with its connection limit. */
-    private boolean isOwn(Request request) {
+    /**
+     * Returns whether a follower responds to a call itself: with one of its own pages, or with the error of its
+     * connection limit.
+     */
+    private boolean isServedLocally(Request request) {
         String path = Objects.requireNonNullElse(request.getHttpURI().getPath(), "");
-        boolean isOverLimit = HttpConnections.placeOf(request.getConnectionMetaData()) == null;
-        return isOwnPage(path) || (isOverLimit && web.join().routes().find(path).access() != Access.PROBE);
+        boolean isOverLimit = LimitedHttpConnectionFactory.slotOf(request.getConnectionMetaData()) == null;
+        return isLocalPage(path) || (isOverLimit && web.join().routes().find(path).access() != Access.PROBE);
     }
 
-    private boolean isOwnPage(String path) {
+    private boolean isLocalPage(String path) {
         return console.isPresent() && AdminApi.OWN_PAGES.contains(path);
     }
 
@@ -170,45 +175,45 @@ public final class HttpFront implements Front {
         log.info("Started HTTP server listening on {}", FrontAddress.text(bound));
     }
 
-    private Web build() {
-        RequestThreads threads = new RequestThreads();
-        Routes routes = table();
+    private WebApp build() {
+        HttpThreadPool threads = new HttpThreadPool();
+        RouteTable routes = table();
         Javalin app = Javalin.create(javalin -> configure(javalin, routes, threads));
         Server server = app.jettyServer().server();
-        server.setErrorHandler(new PlainErrors(routes, () -> isClosing));
+        server.setErrorHandler(new JettyErrorHandler(routes, () -> isClosing));
         GracefulHandler requests = new GracefulHandler();
         server.insertHandler(requests);
         server.insertHandler(threads);
-        server.insertHandler(new ClosedConnections());
-        server.insertHandler(new UnreadBodies());
+        server.insertHandler(new ClosedConnectionHandler());
+        server.insertHandler(new CloseOnUnreadBodyHandler());
         ServerConnector connector = connector(server);
         server.addConnector(connector);
-        return new Web(app, connector, requests, routes);
+        return new WebApp(app, connector, requests, routes);
     }
 
-    private void configure(JavalinConfig javalin, Routes routes, RequestThreads threads) {
+    private void configure(JavalinConfig javalin, RouteTable routes, HttpThreadPool threads) {
         javalin.startup.showJavalinBanner = false;
         javalin.startup.showOldJavalinVersionWarning = false;
         javalin.startup.startupWatcherEnabled = false;
         javalin.router.ignoreTrailingSlashes = false;
         javalin.http.prefer405over404 = true;
-        // The console's files and listings become a fifth. Short answers stay as they are.
+        // Compression shrinks the console's files and listings to a fifth. Short responses stay as they are.
         javalin.http.compressionStrategy = CompressionStrategy.GZIP;
-        // The answers are JSON already. By default, Javalin looks for Jackson.
+        // The responses are JSON already. By default, Javalin searches for Jackson.
         javalin.jsonMapper(new JsonMapper() {});
         javalin.jetty.threadPool = threads.pool();
         javalin.jetty.modifyServletContextHandler(
-                context -> context.setErrorHandler(new PlainErrors(routes, () -> isClosing)));
-        new RequestFilter(routes, guard, config.security().trustedProxies()).register(javalin.routes);
+                context -> context.setErrorHandler(new JettyErrorHandler(routes, () -> isClosing)));
+        new HttpAccessFilter(routes, guard, config.security().trustedProxies()).register(javalin.routes);
         javalin.routes.before(this::refuseWithoutLeader);
         new UnreadAnswers(guard.backlog()).register(javalin.routes);
         routes.register(javalin.routes);
     }
 
-    private Routes table() {
+    private RouteTable table() {
         Bodies bodies = new Bodies(guard.backlog(), guard.memory().bodies(), HttpLimits.ENGINE);
         List<Api> apis = new ArrayList<>();
-        apis.add(new RestApi(config, sessions, bodies, new ApiDescription(console.isPresent())));
+        apis.add(new RestApi(config, sessions, bodies, new OpenApiHandler(console.isPresent())));
         console.ifPresent(data -> {
             apis.add(new AdminApi(data, guard));
             apis.add(new RequestsApi(
@@ -218,22 +223,22 @@ public final class HttpFront implements Front {
                     new UnreadAnswers(guard.backlog()),
                     bodies));
         });
-        return new Routes(apis);
+        return new RouteTable(apis);
     }
 
     private void refuseWithoutLeader(Context context) {
         LeaderRoute route = leader;
-        if (route == null || (route.hasLeader() && isOwnPage(context.path()))) {
+        if (route == null || (route.hasLeader() && isLocalPage(context.path()))) {
             return;
         }
         ldlm.outage()
                 .flatMap(reason -> Call.of(context).api().withoutLeader(context, reason))
-                .ifPresent(answer -> answer.refuse(context));
+                .ifPresent(response -> response.refuse(context));
     }
 
     /** Returns the method and the path of each route, for the table of permissions. */
     List<String> routes() {
-        return Javalin.create(javalin -> configure(javalin, table(), new RequestThreads()))
+        return Javalin.create(javalin -> configure(javalin, table(), new HttpThreadPool()))
                 .unsafe
                 .internalRouter
                 .allHttpHandlers()
@@ -251,13 +256,13 @@ public final class HttpFront implements Front {
         http.setRequestHeaderSize(HttpLimits.MAX_HEADER_BYTES);
         // Otherwise each connection keeps a large table of the headers that it has seen.
         http.setHeaderCacheSize(0);
-        HttpConnections connections = new HttpConnections(http, guard.places(), guard.backlog(), HttpLimits.ARRIVAL);
+        LimitedHttpConnectionFactory connections = new LimitedHttpConnectionFactory(http, guard.places(), guard.backlog(), HttpLimits.ARRIVAL);
         ServerConnector connector = guard.relayed()
                 .<ServerConnector>map(clients -> new NodeConnector(server, connections, clients))
                 .orElseGet(() -> new ServerConnector(server, connections));
         connector.setIdleTimeout(HttpLimits.IDLE.toMillis());
         guard.jdkEngines().ifPresent(engines -> {
-            SslConnectionFactory tls = new SslConnectionFactory(new GuardedTls(engines), connections.getProtocol());
+            SslConnectionFactory tls = new SslConnectionFactory(new JettyTlsAdapter(engines), connections.getProtocol());
             // Otherwise Jetty refuses requests for host names that are not in the certificate. The client has to check
             // that.
             tls.setEnsureSecureRequestCustomizer(false);

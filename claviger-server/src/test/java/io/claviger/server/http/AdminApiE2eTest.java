@@ -63,9 +63,9 @@ class AdminApiE2eTest {
     }
 
     private JsonObject get(String path) {
-        HttpResponse<String> answer = send("GET", path);
-        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-        return RestClient.json(answer);
+        HttpResponse<String> response = send("GET", path);
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+        return RestClient.json(response);
     }
 
     private static List<String> names(JsonArray objects) {
@@ -238,9 +238,9 @@ class AdminApiE2eTest {
                 "PUT  | /                          | 405 | Method Not Allowed"
             })
     void aWrongRequestIsExplained(String method, String path, int status, String message) {
-        HttpResponse<String> answer = send(method, path);
-        assertThat(answer.statusCode()).isEqualTo(status);
-        assertThat(answer.body()).contains(message);
+        HttpResponse<String> response = send(method, path);
+        assertThat(response.statusCode()).isEqualTo(status);
+        assertThat(response.body()).contains(message);
     }
 
     @ParameterizedTest

@@ -93,11 +93,11 @@ class FullServerTest {
                 Text client = new Text()) {
             assertThat(admin.status().full()).isEmpty();
             client.ask(".session");
-            String answer = "ok";
-            for (int i = 0; answer.startsWith("ok"); i++) {
-                answer = client.ask("lock,name:n" + i + ",id:1");
+            String response = "ok";
+            for (int i = 0; response.startsWith("ok"); i++) {
+                response = client.ask("lock,name:n" + i + ",id:1");
             }
-            assertThat(answer).isEqualTo("err,no memory,id:1");
+            assertThat(response).isEqualTo("err,no memory,id:1");
             assertThat(admin.status().full()).containsExactly("share");
             HttpResponse<String> ready = get("/health/ready");
             assertThat(ready.statusCode()).isEqualTo(200);
@@ -151,9 +151,9 @@ class FullServerTest {
     void aWriteIsRefusedForLackOfMemory_notForTheNumberOfRecords() {
         try (TestConnection client = TestConnection.open(server.text(), 0)) {
             server.fill(Shortage.MEMORY);
-            Event answer = client.apply(
+            Event response = client.apply(
                     new Command.PutRecord(Origin.NONE, "k", Bytes.EMPTY, 0, Command.ANY_VERSION, Optional.empty()));
-            assertThat(((Event.Rejected) answer).reason()).isEqualTo(Rejection.NO_MEMORY);
+            assertThat(((Event.Rejected) response).reason()).isEqualTo(Rejection.NO_MEMORY);
         }
     }
 
@@ -166,9 +166,9 @@ class FullServerTest {
         assertThat(probe.find()).isTrue();
         server.fill(resource);
         assertThat(get(probe.group(1)).statusCode()).as("the probe of a node").isEqualTo(200);
-        HttpResponse<String> answer = get(probe.group(2));
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(answer.body()).contains(resource.message());
+        HttpResponse<String> response = get(probe.group(2));
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertThat(response.body()).contains(resource.message());
     }
 
     @ParameterizedTest

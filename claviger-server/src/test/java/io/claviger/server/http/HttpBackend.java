@@ -222,7 +222,7 @@ final class HttpBackend implements LockBackend {
                 case "423 busy" -> result.complete(Optional.empty());
                 case "429 queued", "429 ready" -> {
                     long next = time.nanoTime();
-                    later(api.start("PUT", path, body(30)), answer -> answered(next, answer));
+                    later(api.start("PUT", path, body(30)), response -> answered(next, response));
                 }
                 case "409 deadlock" -> result.completeExceptionally(deadlock(reply));
                 case "409 other_capacity" ->

@@ -115,7 +115,7 @@ class HttpFrontE2eTest {
         };
         Server jetty = new Server(null, timers, null);
         ServerConnector listener = new ServerConnector(
-                jetty, new HttpConnections(new HttpConfiguration(), new Places(100, false), new Backlog(), ARRIVAL));
+                jetty, new LimitedHttpConnectionFactory(new HttpConfiguration(), new Places(100, false), new Backlog(), ARRIVAL));
         listener.setHost("127.0.0.1");
         jetty.addConnector(listener);
         jetty.setHandler(new Repeater());

@@ -56,13 +56,13 @@ class HttpRolesTest {
                         .as("%s without a password", row)
                         .isEqualTo(row.isPublic() ? row.status() : 401);
                 for (String identity : RouteRow.IDENTITIES) {
-                    HttpResponse<String> answer = row.send(server, identity, "team/" + UUID.randomUUID());
+                    HttpResponse<String> response = row.send(server, identity, "team/" + UUID.randomUUID());
                     boolean allowed = row.isPublic() || row.allowed().contains(identity);
-                    rows.assertThat(answer.statusCode())
-                            .as("%s as %s: %s", row, identity, answer.body())
+                    rows.assertThat(response.statusCode())
+                            .as("%s as %s: %s", row, identity, response.body())
                             .isEqualTo(allowed ? row.status() : 403);
                     if (!allowed && !row.route().startsWith("HEAD")) {
-                        rows.assertThat(answer.body()).contains(identity + " may not ", "Add the role ");
+                        rows.assertThat(response.body()).contains(identity + " may not ", "Add the role ");
                     }
                 }
             }

@@ -115,9 +115,9 @@ class HttpSecrecyTest {
     }
 
     private JsonObject get(String identity, String path) {
-        HttpResponse<String> answer = RouteRow.client(server, identity).send("GET", "/api/v1/" + path, "");
-        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-        return RestClient.json(answer);
+        HttpResponse<String> response = RouteRow.client(server, identity).send("GET", "/api/v1/" + path, "");
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+        return RestClient.json(response);
     }
 
     private List<String> listsWithoutTimes() {
@@ -143,8 +143,8 @@ class HttpSecrecyTest {
         }
         for (RouteRow row : RouteRow.all()) {
             for (String identity : List.of(TEAM, RouteRow.STRANGER)) {
-                HttpResponse<String> answer = row.send(server, identity, "team/0");
-                assertThat(answer.headers().map() + answer.body()).as("%s", row).doesNotContain(SECRET);
+                HttpResponse<String> response = row.send(server, identity, "team/0");
+                assertThat(response.headers().map() + response.body()).as("%s", row).doesNotContain(SECRET);
             }
         }
     }
@@ -175,7 +175,7 @@ class HttpSecrecyTest {
         List<RouteRow> named = RouteRow.all().stream().filter(RouteRow::hasName).toList();
         List<String> absent = refusals(named);
         fill(OWNER, SECRET, 1);
-        assertThat(refusals(named)).isEqualTo(absent).allMatch(answer -> answer.startsWith("403"));
+        assertThat(refusals(named)).isEqualTo(absent).allMatch(response -> response.startsWith("403"));
         assertThat(get(OWNER, "lock?name=" + SECRET + 0)
                         .getAsJsonObject("lock")
                         .get("waiting")
@@ -186,7 +186,7 @@ class HttpSecrecyTest {
     private List<String> refusals(List<RouteRow> rows) {
         return rows.stream()
                 .map(row -> row.send(server, TEAM, SECRET + 0))
-                .map(answer -> answer.statusCode() + answer.body())
+                .map(response -> response.statusCode() + response.body())
                 .toList();
     }
 

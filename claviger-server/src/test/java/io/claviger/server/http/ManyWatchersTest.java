@@ -59,12 +59,12 @@ class ManyWatchersTest {
     }
 
     private JsonObject get(String query) {
-        HttpResponse<String> answer = RouteRow.client(server, "ops").send("GET", "/api/v1/changes?" + query, "");
-        if (answer.statusCode() == 503) {
+        HttpResponse<String> response = RouteRow.client(server, "ops").send("GET", "/api/v1/changes?" + query, "");
+        if (response.statusCode() == 503) {
             return get(query);
         }
-        assertThat(answer.statusCode()).as(query).isEqualTo(200);
-        return RestClient.json(answer);
+        assertThat(response.statusCode()).as(query).isEqualTo(200);
+        return RestClient.json(response);
     }
 
     private static List<WatchedChange> snapshot(TestConnection client, boolean ofLocks, String prefix) {

@@ -131,11 +131,11 @@ class RelayedIdentitiesE2eTest {
         while (true) {
             String last;
             try {
-                HttpResponse<String> answer = client.send("GET", path, "");
-                if (answer.statusCode() == status && answer.body().contains(text)) {
+                HttpResponse<String> response = client.send("GET", path, "");
+                if (response.statusCode() == status && response.body().contains(text)) {
                     return;
                 }
-                last = answer.statusCode() + " " + answer.body();
+                last = response.statusCode() + " " + response.body();
             } catch (UncheckedIOException closed) {
                 last = closed.toString();
             }

@@ -62,12 +62,12 @@ public final class RestClient {
 
     /** Opens a session and keeps its cookie. */
     HttpResponse<String> open() {
-        HttpResponse<String> answer = post("/session", "");
-        if (answer.statusCode() != 201) {
-            throw new AssertionError("no session: " + answer.statusCode() + " " + answer.body());
+        HttpResponse<String> response = post("/session", "");
+        if (response.statusCode() != 201) {
+            throw new AssertionError("no session: " + response.statusCode() + " " + response.body());
         }
-        cookie = "ldlm-session=" + json(answer).get("session_id").getAsString();
-        return answer;
+        cookie = "ldlm-session=" + json(response).get("session_id").getAsString();
+        return response;
     }
 
     HttpResponse<String> post(String path, String body) {
@@ -106,35 +106,35 @@ public final class RestClient {
 
     /** Sends a request, and returns the JSON of a successful answer. */
     JsonObject ask(String path, String body) {
-        HttpResponse<String> answer = post(path, body);
-        if (answer.statusCode() != 200) {
-            throw new AssertionError(answer.statusCode() + " " + answer.body());
+        HttpResponse<String> response = post(path, body);
+        if (response.statusCode() != 200) {
+            throw new AssertionError(response.statusCode() + " " + response.body());
         }
-        return json(answer);
+        return json(response);
     }
 
     /** Acquires a lock, which must be free, and returns its key. */
     String lock(String name) {
-        JsonObject answer = ask("/v1/lock", "{\"name\":\"" + name + "\"}");
-        if (!answer.get("locked").getAsBoolean()) {
-            throw new AssertionError("not locked: " + answer);
+        JsonObject response = ask("/v1/lock", "{\"name\":\"" + name + "\"}");
+        if (!response.get("locked").getAsBoolean()) {
+            throw new AssertionError("not locked: " + response);
         }
-        return answer.get("key").getAsString();
+        return response.get("key").getAsString();
     }
 
     JsonObject unlock(String name, String key) {
         return ask("/v1/unlock", "{\"name\":\"" + name + "\",\"key\":\"" + key + "\"}");
     }
 
-    static JsonObject json(HttpResponse<String> answer) {
-        return JsonParser.parseString(answer.body()).getAsJsonObject();
+    static JsonObject json(HttpResponse<String> response) {
+        return JsonParser.parseString(response.body()).getAsJsonObject();
     }
 
-    static String errorCode(JsonObject answer) {
-        return answer.getAsJsonObject("error").get("code").getAsString();
+    static String errorCode(JsonObject response) {
+        return response.getAsJsonObject("error").get("code").getAsString();
     }
 
-    static String errorMessage(JsonObject answer) {
-        return answer.getAsJsonObject("error").get("message").getAsString();
+    static String errorMessage(JsonObject response) {
+        return response.getAsJsonObject("error").get("message").getAsString();
     }
 }

@@ -81,11 +81,11 @@ class RestIdentitiesTest {
         RestClient billing = session("billing");
         String key = billing.lock("billing/a");
         RestClient other = RouteRow.client(server, "ops").cookie(billing.cookie());
-        for (HttpResponse<String> answer :
+        for (HttpResponse<String> response :
                 List.of(other.post("/v1/lock", "{\"name\":\"b\"}"), other.send("DELETE", "/session", ""))) {
-            assertThat(answer.statusCode()).isEqualTo(403);
-            assertThat(answer.body()).contains("ops may not use the session of another identity");
-            assertThat(answer.headers().firstValue("Set-Cookie")).isEmpty();
+            assertThat(response.statusCode()).isEqualTo(403);
+            assertThat(response.body()).contains("ops may not use the session of another identity");
+            assertThat(response.headers().firstValue("Set-Cookie")).isEmpty();
         }
         assertThat(get("locks").get("total").getAsInt()).isEqualTo(1);
         assertThat(billing.unlock("billing/a", key).get("unlocked").getAsBoolean())

@@ -40,10 +40,10 @@ class RestLimitsE2eTest {
         RestClient client = server.session();
         assertThat(client.post("/v1/unlock", filled(HttpLimits.MAX_BODY_BYTES)).statusCode())
                 .isEqualTo(200);
-        HttpResponse<String> answer = client.post("/v1/unlock", filled(HttpLimits.MAX_BODY_BYTES + 1));
-        assertThat(answer.statusCode()).isEqualTo(413);
-        assertThat(answer.body()).isEqualTo(TOO_LARGE);
-        assertThat(answer.headers().firstValue("set-cookie")).isPresent();
+        HttpResponse<String> response = client.post("/v1/unlock", filled(HttpLimits.MAX_BODY_BYTES + 1));
+        assertThat(response.statusCode()).isEqualTo(413);
+        assertThat(response.body()).isEqualTo(TOO_LARGE);
+        assertThat(response.headers().firstValue("set-cookie")).isPresent();
         assertThat(client.lock("after")).isNotEmpty();
     }
 
@@ -51,11 +51,11 @@ class RestLimitsE2eTest {
     void aBodyWithoutALengthHasTheSame() throws Exception {
         RestClient client = server.session();
         byte[] body = filled(HttpLimits.MAX_BODY_BYTES + 1).getBytes(StandardCharsets.UTF_8);
-        HttpResponse<String> answer = client.send(client.request("POST", "/v1/lock", "")
+        HttpResponse<String> response = client.send(client.request("POST", "/v1/lock", "")
                 .POST(BodyPublishers.ofInputStream(() -> new java.io.ByteArrayInputStream(body)))
                 .build());
-        assertThat(answer.statusCode()).isEqualTo(413);
-        assertThat(answer.body()).isEqualTo(TOO_LARGE);
+        assertThat(response.statusCode()).isEqualTo(413);
+        assertThat(response.body()).isEqualTo(TOO_LARGE);
     }
 
     @Test

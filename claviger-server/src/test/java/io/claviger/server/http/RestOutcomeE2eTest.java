@@ -42,22 +42,22 @@ class RestOutcomeE2eTest {
         }
     }
 
-    private static void assertPerhaps(HttpResponse<String> answer) {
-        assertThat(answer.statusCode()).isEqualTo(503);
-        JsonObject json = RestClient.json(answer);
+    private static void assertPerhaps(HttpResponse<String> response) {
+        assertThat(response.statusCode()).isEqualTo(503);
+        JsonObject json = RestClient.json(response);
         assertThat(json.get("code").getAsInt()).isEqualTo(14);
         assertThat(json.get("message").getAsString()).contains("perhaps", "The session has ended");
-        assertThat(answer.headers().allValues("set-cookie")).isEmpty();
+        assertThat(response.headers().allValues("set-cookie")).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anUnknownOutcomeEndsTheSession_whichReleasesAll(boolean fails) throws IOException {
-        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        CompletableFuture<Boolean> response = new CompletableFuture<>();
         if (fails) {
-            answer.completeExceptionally(new IllegalStateException("unknown"));
+            response.completeExceptionally(new IllegalStateException("unknown"));
         }
-        try (LoneFront front = new LoneFront(executor -> new MuteEngine(executor, answer), false).open()) {
+        try (LoneFront front = new LoneFront(executor -> new MuteEngine(executor, response), false).open()) {
             RestClient client = front.session();
             client.lock("first");
             long begin = System.nanoTime();

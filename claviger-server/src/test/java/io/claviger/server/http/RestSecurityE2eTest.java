@@ -27,12 +27,12 @@ class RestSecurityE2eTest {
         return "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static void assertUnauthorised(HttpResponse<String> answer) {
-        assertThat(answer.statusCode()).isEqualTo(401);
-        assertThat(answer.body()).isEmpty();
-        assertThat(answer.headers().firstValue("www-authenticate")).hasValue("Basic realm=\"Restricted\"");
-        assertThat(answer.headers().firstValue("content-type")).isEmpty();
-        assertThat(answer.headers().allValues("set-cookie")).isEmpty();
+    private static void assertUnauthorised(HttpResponse<String> response) {
+        assertThat(response.statusCode()).isEqualTo(401);
+        assertThat(response.body()).isEmpty();
+        assertThat(response.headers().firstValue("www-authenticate")).hasValue("Basic realm=\"Restricted\"");
+        assertThat(response.headers().firstValue("content-type")).isEmpty();
+        assertThat(response.headers().allValues("set-cookie")).isEmpty();
     }
 
     @Test

@@ -32,10 +32,10 @@ class RestSessionE2eTest {
             assertThat(RestClient.json(granted).get("locked").getAsBoolean()).isTrue();
             server.awaitFree("a");
             assertThat(Duration.ofNanos(System.nanoTime() - asked)).isGreaterThanOrEqualTo(IDLE);
-            HttpResponse<String> answer = client.post("/v1/lock", "{\"name\":\"a\"}");
-            assertThat(answer.statusCode()).isEqualTo(401);
-            assertThat(answer.body()).contains("session cookie invalid or expired");
-            assertThat(answer.headers().allValues("set-cookie")).isEmpty();
+            HttpResponse<String> response = client.post("/v1/lock", "{\"name\":\"a\"}");
+            assertThat(response.statusCode()).isEqualTo(401);
+            assertThat(response.body()).contains("session cookie invalid or expired");
+            assertThat(response.headers().allValues("set-cookie")).isEmpty();
         }
     }
 

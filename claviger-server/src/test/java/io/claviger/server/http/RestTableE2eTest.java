@@ -38,25 +38,25 @@ class RestTableE2eTest {
         server.close();
     }
 
-    private static void assertBody(HttpResponse<String> answer, int status, String type, String json) {
-        assertThat(answer.statusCode()).isEqualTo(status);
-        assertThat(answer.headers().firstValue("content-type").map(value -> value.replace(" ", "")))
+    private static void assertBody(HttpResponse<String> response, int status, String type, String json) {
+        assertThat(response.statusCode()).isEqualTo(status);
+        assertThat(response.headers().firstValue("content-type").map(value -> value.replace(" ", "")))
                 .hasValue(type);
-        assertThat(JsonParser.parseString(answer.body())).isEqualTo(JsonParser.parseString(json));
+        assertThat(JsonParser.parseString(response.body())).isEqualTo(JsonParser.parseString(json));
     }
 
-    private static void assertJson(HttpResponse<String> answer, int status, String json) {
-        assertBody(answer, status, "application/json", json);
+    private static void assertJson(HttpResponse<String> response, int status, String json) {
+        assertBody(response, status, "application/json", json);
     }
 
     /** Returns the parts of the cookie. The first part is its name and value. */
-    private static List<String> cookie(HttpResponse<String> answer) {
-        assertThat(answer.headers().allValues("set-cookie")).hasSize(1);
-        return Arrays.asList(answer.headers().allValues("set-cookie").get(0).split("; ", -1));
+    private static List<String> cookie(HttpResponse<String> response) {
+        assertThat(response.headers().allValues("set-cookie")).hasSize(1);
+        return Arrays.asList(response.headers().allValues("set-cookie").get(0).split("; ", -1));
     }
 
-    private static void assertRefreshed(RestClient client, HttpResponse<String> answer) {
-        List<String> cookie = cookie(answer);
+    private static void assertRefreshed(RestClient client, HttpResponse<String> response) {
+        List<String> cookie = cookie(response);
         assertThat(cookie.get(0)).isEqualTo(client.cookie());
         assertThat(cookie).contains("Path=/", "HttpOnly", "SameSite=Strict").doesNotContain("Secure");
         String expires = cookie.stream()
@@ -72,10 +72,10 @@ class RestTableE2eTest {
     @Test
     void aSessionIsCreated() {
         RestClient client = server.client();
-        HttpResponse<String> answer = client.open();
-        assertThat(answer.statusCode()).isEqualTo(201);
-        assertThat(RestClient.json(answer).get("session_id").getAsString()).matches("[0-9a-f]{32}");
-        assertRefreshed(client, answer);
+        HttpResponse<String> response = client.open();
+        assertThat(response.statusCode()).isEqualTo(201);
+        assertThat(RestClient.json(response).get("session_id").getAsString()).matches("[0-9a-f]{32}");
+        assertRefreshed(client, response);
     }
 
     @Test
@@ -88,9 +88,9 @@ class RestTableE2eTest {
     void aSessionIsDestroyed() {
         RestClient client = server.session();
         client.lock("of-the-destroyed");
-        HttpResponse<String> answer = client.send("DELETE", "/session", "");
-        assertJson(answer, 200, "{\"session_id\": \"\"}");
-        assertThat(cookie(answer)).containsExactly("ldlm-session=", "Path=/", "HttpOnly", "SameSite=Strict");
+        HttpResponse<String> response = client.send("DELETE", "/session", "");
+        assertJson(response, 200, "{\"session_id\": \"\"}");
+        assertThat(cookie(response)).containsExactly("ldlm-session=", "Path=/", "HttpOnly", "SameSite=Strict");
         // This must work at once, because the answer comes after the release.
         assertThat(server.tryByText("of-the-destroyed")).isEqualTo("ok");
         assertJson(client.post("/v1/lock", "{}"), 401, BAD_COOKIE);
@@ -98,10 +98,10 @@ class RestTableE2eTest {
 
     @Test
     void anUnknownSessionCannotBeDestroyed() {
-        HttpResponse<String> answer =
+        HttpResponse<String> response =
                 server.client().cookie("ldlm-session=0123456789abcdef").send("DELETE", "/session", "");
-        assertBody(answer, 409, "text/plain;charset=utf-8", "{\"error\": \"session not found\"}");
-        assertThat(answer.headers().allValues("set-cookie")).isEmpty();
+        assertBody(response, 409, "text/plain;charset=utf-8", "{\"error\": \"session not found\"}");
+        assertThat(response.headers().allValues("set-cookie")).isEmpty();
     }
 
     @Test
@@ -124,9 +124,9 @@ class RestTableE2eTest {
         "OPTIONS,/v1/lock"
     })
     void withoutACookieNothingIsTold(String method, String path) {
-        HttpResponse<String> answer = server.client().send(method, path, "");
-        assertJson(answer, 401, NO_COOKIE);
-        assertThat(answer.headers().allValues("set-cookie")).isEmpty();
+        HttpResponse<String> response = server.client().send(method, path, "");
+        assertJson(response, 401, NO_COOKIE);
+        assertThat(response.headers().allValues("set-cookie")).isEmpty();
     }
 
     @ParameterizedTest
@@ -152,9 +152,9 @@ class RestTableE2eTest {
             })
     void anUnknownPathIsNotFound(String path) {
         RestClient client = server.session();
-        HttpResponse<String> answer = client.post(path, "{\"name\":\"x\"}");
-        assertJson(answer, 404, "{\"code\":5, \"message\":\"Not Found\", \"details\":[]}");
-        assertRefreshed(client, answer);
+        HttpResponse<String> response = client.post(path, "{\"name\":\"x\"}");
+        assertJson(response, 404, "{\"code\":5, \"message\":\"Not Found\", \"details\":[]}");
+        assertRefreshed(client, response);
     }
 
     @ParameterizedTest
@@ -169,29 +169,29 @@ class RestTableE2eTest {
     })
     void anotherMethodIsNotAllowed(String method, String path, String allowed) {
         RestClient client = server.session();
-        HttpResponse<String> answer = client.send(method, path, "");
-        assertJson(answer, 405, "{\"code\":12, \"message\":\"Method Not Allowed\", \"details\":[]}");
-        assertThat(answer.headers().firstValue("allow")).hasValue(allowed);
-        assertRefreshed(client, answer);
+        HttpResponse<String> response = client.send(method, path, "");
+        assertJson(response, 405, "{\"code\":12, \"message\":\"Method Not Allowed\", \"details\":[]}");
+        assertThat(response.headers().firstValue("allow")).hasValue(allowed);
+        assertRefreshed(client, response);
     }
 
     @Test
     void aHeaderDoesNotChangeTheMethod() throws Exception {
         RestClient client = server.session();
-        HttpResponse<String> answer = client.send(client.request("POST", "/session", "")
+        HttpResponse<String> response = client.send(client.request("POST", "/session", "")
                 .header("X-HTTP-Method-Override", "DELETE")
                 .build());
-        assertThat(answer.statusCode()).isEqualTo(201);
+        assertThat(response.statusCode()).isEqualTo(201);
         assertThat(client.lock("still there")).isNotEmpty();
     }
 
     @Test
     void aLockIsLocked() {
         RestClient client = server.session();
-        HttpResponse<String> answer = client.post("/v1/lock", "{\"name\":\"My lock\"}");
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertRefreshed(client, answer);
-        JsonObject lock = RestClient.json(answer);
+        HttpResponse<String> response = client.post("/v1/lock", "{\"name\":\"My lock\"}");
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertRefreshed(client, response);
+        JsonObject lock = RestClient.json(response);
         assertThat(lock.keySet()).containsExactlyInAnyOrder("locked", "name", "key", "fencing_token");
         assertThat(lock.get("locked").getAsBoolean()).isTrue();
         assertThat(lock.get("name").getAsString()).isEqualTo("My lock");
@@ -204,8 +204,8 @@ class RestTableE2eTest {
     @Test
     void aTakenLockIsNoError() {
         server.session().lock("taken");
-        HttpResponse<String> answer = server.session().post("/v1/lock", "{\"name\":\"taken\"}");
-        assertJson(answer, 200, "{\"locked\":false, \"name\":\"taken\", \"key\":\"\", \"fencing_token\":0}");
+        HttpResponse<String> response = server.session().post("/v1/lock", "{\"name\":\"taken\"}");
+        assertJson(response, 200, "{\"locked\":false, \"name\":\"taken\", \"key\":\"\", \"fencing_token\":0}");
         assertThat(server.tryByText("taken")).isEqualTo("not-granted");
     }
 
@@ -213,12 +213,12 @@ class RestTableE2eTest {
     @ValueSource(strings = {"0", "20", "-1", "\"soon\""})
     void aWaitTimeoutIsIgnored(String seconds) {
         server.session().lock("busy " + seconds.hashCode());
-        HttpResponse<String> answer = server.session()
+        HttpResponse<String> response = server.session()
                 .post(
                         "/v1/lock",
                         "{\"name\":\"busy " + seconds.hashCode() + "\",\"wait_timeout_seconds\":" + seconds + "}");
-        assertThat(answer.statusCode()).isEqualTo(200);
-        JsonObject lock = RestClient.json(answer);
+        assertThat(response.statusCode()).isEqualTo(200);
+        JsonObject lock = RestClient.json(response);
         assertThat(lock.get("locked").getAsBoolean()).isFalse();
         assertThat(lock.has("error")).isFalse();
     }
@@ -275,19 +275,19 @@ class RestTableE2eTest {
                         + "LockDoesNotExistOrInvalidKey, lock does not exist or invalid key"
             })
     void anErrorOfLdlmIsAnAnswer(String path, String body, String code, String message) {
-        JsonObject answer = server.session().ask(path, body);
-        assertThat(RestClient.errorCode(answer)).isEqualTo(code);
-        assertThat(RestClient.errorMessage(answer)).isEqualTo(message);
+        JsonObject response = server.session().ask(path, body);
+        assertThat(RestClient.errorCode(response)).isEqualTo(code);
+        assertThat(RestClient.errorMessage(response)).isEqualTo(message);
     }
 
     @Test
     void aWrongKeyUnlocksNothing() {
         RestClient client = server.session();
         client.lock("guarded");
-        JsonObject answer = client.unlock("guarded", "wrong");
-        assertThat(answer.get("unlocked").getAsBoolean()).isFalse();
-        assertThat(RestClient.errorCode(answer)).isEqualTo("InvalidLockKey");
-        assertThat(RestClient.errorMessage(answer)).isEqualTo("invalid lock key");
+        JsonObject response = client.unlock("guarded", "wrong");
+        assertThat(response.get("unlocked").getAsBoolean()).isFalse();
+        assertThat(RestClient.errorCode(response)).isEqualTo("InvalidLockKey");
+        assertThat(RestClient.errorMessage(response)).isEqualTo("invalid lock key");
     }
 
     @Test
@@ -316,23 +316,23 @@ class RestTableE2eTest {
             })
     void aBodyThatIsNoneIsABadRequest(String body) {
         RestClient client = server.session();
-        HttpResponse<String> answer = client.post("/v1/lock", body);
-        assertThat(answer.statusCode()).isEqualTo(400);
-        assertThat(answer.headers().firstValue("content-type")).hasValue("application/json");
-        JsonObject json = RestClient.json(answer);
+        HttpResponse<String> response = client.post("/v1/lock", body);
+        assertThat(response.statusCode()).isEqualTo(400);
+        assertThat(response.headers().firstValue("content-type")).hasValue("application/json");
+        JsonObject json = RestClient.json(response);
         assertThat(json.keySet()).containsExactlyInAnyOrder("code", "message", "details");
         assertThat(json.get("code").getAsInt()).isEqualTo(3);
         assertThat(json.getAsJsonArray("details")).isEmpty();
-        assertRefreshed(client, answer);
+        assertRefreshed(client, response);
     }
 
     @Test
     void theContentTypeDoesNotMatter() throws Exception {
         RestClient client = server.session();
-        HttpResponse<String> answer = client.send(client.request("POST", "/v1/lock", "{\"name\":\"by form\"}")
+        HttpResponse<String> response = client.send(client.request("POST", "/v1/lock", "{\"name\":\"by form\"}")
                 .header("Content-Type", "application/x-www-form-urlencoded")
                 .build());
-        assertThat(RestClient.json(answer).get("locked").getAsBoolean()).isTrue();
+        assertThat(RestClient.json(response).get("locked").getAsBoolean()).isTrue();
     }
 
     @Test
@@ -381,19 +381,19 @@ class RestTableE2eTest {
     void theLongestNameFitsHoweverItIsWritten() {
         RestClient client = server.session();
         String escaped = "\\u00e9".repeat(65_536);
-        JsonObject answer = client.ask("/v1/lock", "{\"name\":\"" + escaped + "\"}");
-        assertThat(answer.get("locked").getAsBoolean()).isTrue();
-        assertThat(answer.get("name").getAsString()).hasSize(65_536);
+        JsonObject response = client.ask("/v1/lock", "{\"name\":\"" + escaped + "\"}");
+        assertThat(response.get("locked").getAsBoolean()).isTrue();
+        assertThat(response.get("name").getAsString()).hasSize(65_536);
         JsonObject tooLong = client.ask("/v1/lock", "{\"name\":\"" + "x".repeat(65_537) + "\"}");
         assertThat(RestClient.errorMessage(tooLong)).isEqualTo("a lock name has at most 65536 characters");
     }
 
     @Test
     void theDescriptionNeedsNoSession() {
-        HttpResponse<String> answer = server.client().send("GET", "/openapi.json", "");
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(answer.headers().firstValue("content-type")).hasValue("application/json");
-        JsonObject description = RestClient.json(answer);
+        HttpResponse<String> response = server.client().send("GET", "/openapi.json", "");
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertThat(response.headers().firstValue("content-type")).hasValue("application/json");
+        JsonObject description = RestClient.json(response);
         assertThat(description.get("openapi").getAsString()).startsWith("3.1");
         assertThat(description.getAsJsonObject("info").get("version").getAsString())
                 .matches("\\d+\\.\\d+.*");

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Creates Jetty's HTTP connections, with these additions:
  *
  * <ul>
- * <li>Each connection needs a place in the server's connection limit. Without one, it is open for a short time, in
- *     which {@link RequestFilter} names the limit.
+ * <li>Each connection needs a slot in the server's connection limit. Without one, it is open for a short time, in
+ *     which {@link HttpAccessFilter} reports the limit.
  * <li>Long headers count in the {@link Backlog} until the connection ends, because the parser keeps its buffers.
  * <li>A request must arrive within a time limit. Jetty itself limits only the pause between two bytes.
  * <li>The number of headers is limited. Jetty itself limits only their length.
@@ -35,33 +35,33 @@ import org.jspecify.annotations.Nullable;
  * <li>The header {@code X-HTTP-Method-Override} is ignored. Javalin would take the method from it.
  * </ul>
  */
-final class HttpConnections extends HttpConnectionFactory {
-    private static final String PLACE = "claviger.place";
+final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
+    private static final String SLOT = "claviger.place";
     private static final int USUAL_HEADERS = 10;
 
     /** The approximate memory of a header, however short it is. */
     private static final int HEADER_BYTES = 150;
 
-    private final Places places;
+    private final Places connections;
     private final Backlog backlog;
-    private final Duration arrival;
+    private final Duration arrivalTimeout;
 
     /**
      * Creates the factory.
      *
-     * @param arrival the time from the first byte of a request to its last, and from a new connection to its first
+     * @param arrivalTimeout the time from the first byte of a request to its last, and from a new connection to its first
      *     request
      */
-    HttpConnections(HttpConfiguration http, Places places, Backlog backlog, Duration arrival) {
+    LimitedHttpConnectionFactory(HttpConfiguration http, Places connections, Backlog backlog, Duration arrivalTimeout) {
         super(http);
-        this.places = places;
+        this.connections = connections;
         this.backlog = backlog;
-        this.arrival = arrival;
+        this.arrivalTimeout = arrivalTimeout;
     }
 
-    /** Returns the place of a connection that this class created; null if the connection is over the limit. */
-    static @Nullable Place placeOf(ConnectionMetaData connection) {
-        return (Place) connection.getAttribute(PLACE);
+    /** Returns the slot of a connection that this class created; null if the connection is over the limit. */
+    static @Nullable Place slotOf(ConnectionMetaData connection) {
+        return (Place) connection.getAttribute(SLOT);
     }
 
     @Override
@@ -70,11 +70,11 @@ final class HttpConnections extends HttpConnectionFactory {
     }
 
     private final class LimitedConnection extends HttpConnection {
-        private Scheduler.@Nullable Task limit;
+        private Scheduler.@Nullable Task arrivalTimer;
         private Backlog.@Nullable Part longHeaders;
         private volatile long longHeaderBytes;
-        private volatile @Nullable Place place;
-        private volatile Scheduler.@Nullable Task refusal;
+        private volatile @Nullable Place slot;
+        private volatile Scheduler.@Nullable Task refusalTimer;
 
         LimitedConnection(HttpConfiguration http, Connector connector, EndPoint endPoint) {
             super(http, connector, endPoint);
@@ -108,46 +108,46 @@ final class HttpConnections extends HttpConnectionFactory {
         @Override
         public void onOpen() {
             EndPoint client = getEndPoint();
-            place = places.enter(client.getRemoteSocketAddress(), HttpLimits.NEW_CONNECTION_BYTES, client::close)
+            slot = connections.enter(client.getRemoteSocketAddress(), HttpLimits.NEW_CONNECTION_BYTES, client::close)
                     .orElse(null);
-            if (place != null) {
-                setAttribute(PLACE, place);
-            } else if (places.refusals().begin()) {
-                refusal = getConnector().getScheduler().schedule(client::close, Refusals.TIME);
+            if (slot != null) {
+                setAttribute(SLOT, slot);
+            } else if (connections.refusals().begin()) {
+                refusalTimer = getConnector().getScheduler().schedule(client::close, Refusals.TIME);
             } else {
                 client.close();
                 return;
             }
-            arriving();
+            startArrivalTimer();
             super.onOpen();
         }
 
         @Override
         public void onClose(Throwable cause) {
-            arrived();
+            cancelArrivalTimer();
             setLongHeaders(0);
-            if (place != null) {
-                place.leave();
+            if (slot != null) {
+                slot.leave();
             }
-            if (refusal != null) {
-                refusal.cancel();
-                places.refusals().end();
+            if (refusalTimer != null) {
+                refusalTimer.cancel();
+                connections.refusals().end();
             }
             super.onClose(cause);
         }
 
-        private synchronized void arriving() {
-            if (limit == null) {
-                limit = getConnector()
+        private synchronized void startArrivalTimer() {
+            if (arrivalTimer == null) {
+                arrivalTimer = getConnector()
                         .getScheduler()
-                        .schedule(() -> getEndPoint().close(), arrival.toMillis(), TimeUnit.MILLISECONDS);
+                        .schedule(() -> getEndPoint().close(), arrivalTimeout.toMillis(), TimeUnit.MILLISECONDS);
             }
         }
 
-        private synchronized void arrived() {
-            if (limit != null) {
-                limit.cancel();
-                limit = null;
+        private synchronized void cancelArrivalTimer() {
+            if (arrivalTimer != null) {
+                arrivalTimer.cancel();
+                arrivalTimer = null;
             }
         }
 
@@ -160,7 +160,7 @@ final class HttpConnections extends HttpConnectionFactory {
                 @Override
                 public void messageBegin() {
                     if (!isRequestBufferEmpty()) {
-                        arriving();
+                        startArrivalTimer();
                     }
                     headers = 0;
                     super.messageBegin();
@@ -191,8 +191,8 @@ final class HttpConnections extends HttpConnectionFactory {
 
                 @Override
                 public boolean messageComplete() {
-                    arrived();
-                    Place own = place;
+                    cancelArrivalTimer();
+                    Place own = slot;
                     if (!isUsed && own != null) {
                         isUsed = true;
                         own.resize(HttpLimits.CONNECTION_BYTES);

@@ -16,18 +16,18 @@ import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.Test;
 
-class ClosedConnectionsTest {
+class ClosedConnectionHandlerTest {
     /** More than the kernel buffers. */
-    private static final int ANSWER_BYTES = 32 * 1024 * 1024;
+    private static final int RESPONSE_BYTES = 32 * 1024 * 1024;
 
     @Test
     void anAnswerWhoseConnectionTheServerClosesFailsAsIfTheClientHadLeft() throws Exception {
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
-        ClosedConnections handler = new ClosedConnections();
+        ClosedConnectionHandler handler = new ClosedConnectionHandler();
         handler.setHandler(new Handler.Abstract() {
             @Override
             public boolean handle(Request request, Response response, Callback callback) {
-                response.write(true, ByteBuffer.allocate(ANSWER_BYTES), Callback.from(callback, failure::complete));
+                response.write(true, ByteBuffer.allocate(RESPONSE_BYTES), Callback.from(callback, failure::complete));
                 request.getConnectionMetaData().getConnection().getEndPoint().close();
                 return true;
             }

@@ -11,26 +11,26 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**
- * The threads of the HTTP front: a few for each CPU, and one more for each answer that its client does not read.
+ * The threads of the HTTP front: a few for each CPU, and one more for each response that its client does not read.
  *
  * <p>Jetty starts all the threads that it may as soon as requests queue up. Hundreds of them would leave the engine's
- * thread so little CPU time that it answers no client in time. Thread-safe.
+ * thread so little CPU time that it serves no client in time. Thread-safe.
  */
-final class RequestThreads extends Handler.Wrapper {
+final class HttpThreadPool extends Handler.Wrapper {
     private static final int MIN_THREADS = 8;
     private static final int THREADS_PER_CPU = 2;
 
-    private final int usual = Math.min(
+    private final int baseThreads = Math.min(
             HttpLimits.MAX_THREADS / 2,
             MIN_THREADS + THREADS_PER_CPU * Runtime.getRuntime().availableProcessors());
 
     // Jetty's default queue loads the JDK's management classes, which takes a tenth of the server's start time.
-    private final QueuedThreadPool pool = new QueuedThreadPool(usual, MIN_THREADS, new LinkedBlockingQueue<>());
+    private final QueuedThreadPool pool = new QueuedThreadPool(baseThreads, MIN_THREADS, new LinkedBlockingQueue<>());
 
     /** Guarded by this. */
     private int blocked;
 
-    RequestThreads() {
+    HttpThreadPool() {
         pool.setName("claviger-http");
         pool.setDaemon(true);
     }
@@ -68,6 +68,6 @@ final class RequestThreads extends Handler.Wrapper {
 
     private synchronized void addBlocked(int change) {
         blocked += change;
-        pool.setMaxThreads(Math.min(HttpLimits.MAX_THREADS, usual + Math.max(0, blocked)));
+        pool.setMaxThreads(Math.min(HttpLimits.MAX_THREADS, baseThreads + Math.max(0, blocked)));
     }
 }

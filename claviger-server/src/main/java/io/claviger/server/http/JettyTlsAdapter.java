@@ -5,10 +5,10 @@ import javax.net.ssl.SSLEngine;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 
 /** Gives Jetty the TLS engines of the server's {@code Guard}, so that new connections use replaced certificates. */
-final class GuardedTls extends SslContextFactory.Server {
+final class JettyTlsAdapter extends SslContextFactory.Server {
     private final Supplier<SSLEngine> engines;
 
-    GuardedTls(Supplier<SSLEngine> engines) {
+    JettyTlsAdapter(Supplier<SSLEngine> engines) {
         this.engines = engines;
         setRenegotiationAllowed(false);
     }

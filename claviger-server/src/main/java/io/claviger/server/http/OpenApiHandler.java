@@ -17,7 +17,7 @@ import java.util.Objects;
  *
  * @param console whether the port has all three APIs, or only LDLM's
  */
-record ApiDescription(boolean console) implements Handler {
+record OpenApiHandler(boolean console) implements Handler {
     @Override
     public void handle(Context context) throws IOException {
         JsonObject description = read("openapi.json");
@@ -42,7 +42,7 @@ record ApiDescription(boolean console) implements Handler {
     }
 
     private static JsonObject read(String resource) throws IOException {
-        try (InputStream file = ApiDescription.class.getResourceAsStream(resource)) {
+        try (InputStream file = OpenApiHandler.class.getResourceAsStream(resource)) {
             Reader text = new InputStreamReader(Objects.requireNonNull(file), StandardCharsets.UTF_8);
             return JsonParser.parseReader(text).getAsJsonObject();
         }

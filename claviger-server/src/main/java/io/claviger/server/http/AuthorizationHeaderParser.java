@@ -5,12 +5,12 @@ import java.util.Arrays;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the password with which a request proves its identity. */
-final class Credentials {
+/** Reads the password with which a request authenticates. */
+final class AuthorizationHeaderParser {
     private static final String BASIC = "Basic ";
     private static final String BEARER = "Bearer ";
 
-    private Credentials() {}
+    private AuthorizationHeaderParser() {}
 
     /**
      * Returns the password from the value of a header {@code Authorization}; null if there is none. The scheme Basic

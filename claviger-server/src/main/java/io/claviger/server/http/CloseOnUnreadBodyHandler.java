@@ -8,11 +8,11 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Adds {@code Connection: close} to an answer that leaves before the request's body has arrived, such as a refusal.
- * Jetty closes such a connection, but decides that after it has sent an answer of known length. Without the header, a
+ * Adds {@code Connection: close} to a response that is sent before the request's body has arrived, such as a refusal.
+ * Jetty closes such a connection, but decides that after it has sent a response of known length. Without the header, a
  * client or a proxy would send its next call there, and lose it.
  */
-final class UnreadBodies extends Handler.Wrapper {
+final class CloseOnUnreadBodyHandler extends Handler.Wrapper {
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
         Response announcing = new Response.Wrapper(request, response) {

@@ -6,7 +6,7 @@ import io.claviger.server.ServerConfig;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class UnreadBodiesTest {
+class CloseOnUnreadBodyHandlerTest {
     /** Refusals of each API, and answers that need no body. */
     private static final List<String> CALLS = List.of(
             "POST /v1/lock", "POST /session", "POST /api/v1/none", "PATCH /api/v1/requests/a", "GET /openapi.json");

@@ -13,11 +13,11 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Writes the answers to requests that Jetty itself rejects or aborts, such as invalid HTTP, without internal details.
+ * Writes the responses to requests that Jetty itself rejects or aborts, such as invalid HTTP, without internal details.
  *
  * @param isClosing returns whether the front closes, as when its node no longer leads
  */
-record PlainErrors(Routes routes, BooleanSupplier isClosing) implements Request.Handler {
+record JettyErrorHandler(RouteTable routes, BooleanSupplier isClosing) implements Request.Handler {
     private static final int INVALID_ARGUMENT = 3;
     private static final int UNAVAILABLE = 14;
 
@@ -29,13 +29,13 @@ record PlainErrors(Routes routes, BooleanSupplier isClosing) implements Request.
         }
         int status = response.getStatus();
         int code = status < 500 ? INVALID_ARGUMENT : UNAVAILABLE;
-        Answer answer = Answer.status(status, code, HttpStatus.getMessage(status));
+        Answer error = Answer.status(status, code, HttpStatus.getMessage(status));
         if (status == HttpStatus.BAD_REQUEST_400 || status == HttpStatus.SERVICE_UNAVAILABLE_503) {
             String path = Objects.requireNonNullElse(request.getHttpURI().getPath(), "");
-            answer = routes.find(path).api().refusal(status < 500 ? Refusal.MALFORMED : Refusal.CLOSING);
+            error = routes.find(path).api().refusal(status < 500 ? Refusal.MALFORMED : Refusal.CLOSING);
         }
-        response.getHeaders().put(HttpHeader.CONTENT_TYPE, answer.contentType());
-        response.write(true, ByteBuffer.wrap(answer.body().getBytes(StandardCharsets.UTF_8)), callback);
+        response.getHeaders().put(HttpHeader.CONTENT_TYPE, error.contentType());
+        response.write(true, ByteBuffer.wrap(error.body().getBytes(StandardCharsets.UTF_8)), callback);
         return true;
     }
 }

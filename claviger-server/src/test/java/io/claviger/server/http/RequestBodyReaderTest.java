@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the memory limits of a body while it arrives, while the server works on it, and while its request waits. */
-class BodiesTest {
+class RequestBodyReaderTest {
     private static final int LIMIT_BYTES = 120_000;
 
     /** There is room to work on one such body, but not on two. */

@@ -13,11 +13,11 @@ import org.eclipse.jetty.util.Callback;
  * Makes each write to a closed connection fail with an {@link EofException}. Javalin logs any other failure as an error
  * with a stack trace.
  */
-final class ClosedConnections extends Handler.Wrapper {
+final class ClosedConnectionHandler extends Handler.Wrapper {
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
         EndPoint client = request.getConnectionMetaData().getConnection().getEndPoint();
-        Response explained = new Response.Wrapper(request, response) {
+        Response translating = new Response.Wrapper(request, response) {
             @Override
             public void write(boolean last, ByteBuffer content, Callback written) {
                 super.write(
@@ -26,13 +26,13 @@ final class ClosedConnections extends Handler.Wrapper {
                         Callback.from(
                                 written.getInvocationType(),
                                 written::succeeded,
-                                failure -> written.failed(explain(failure, client))));
+                                failure -> written.failed(translate(failure, client))));
             }
         };
-        return super.handle(request, explained, callback);
+        return super.handle(request, translating, callback);
     }
 
-    private static Throwable explain(Throwable failure, EndPoint client) {
+    private static Throwable translate(Throwable failure, EndPoint client) {
         return failure instanceof IOException && client.isOutputShutdown() ? new EofException(failure) : failure;
     }
 }

@@ -11,29 +11,32 @@ import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and drops the body of a request that will be refused. Many clients read no answer before they have sent their whole
- * body, so they would miss one that closes the connection earlier. {@link HttpLimits#ARRIVAL} limits the time.
+ * Reads and drops the body of a request that will be refused. Many clients read no response before they have sent their
+ * whole body, so they would miss one that closes the connection earlier. {@link HttpLimits#ARRIVAL} limits the time.
  */
-final class DiscardedBody {
+final class RequestBodyDrainer {
     private final Request request;
-    private final Backlog.Part part;
+    private final Backlog.Part usage;
     private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
     private long bytes;
 
-    private DiscardedBody(Request request, Backlog backlog) {
+    private RequestBodyDrainer(Request request, Backlog backlog) {
         EndPoint client = request.getConnectionMetaData().getConnection().getEndPoint();
         Executor threads = request.getContext();
         this.request = request;
-        this.part = backlog.of(client.getRemoteSocketAddress(), () -> threads.execute(client::close));
+        this.usage = backlog.of(client.getRemoteSocketAddress(), () -> threads.execute(client::close));
     }
 
-    /** Completes when the body has ended, or is longer than any route allows. Never asks a client for its body. */
-    static CompletableFuture<?> of(Request request, Backlog backlog) {
+    /**
+     * Completes when the body has ended, or is longer than any route allows. Never requests the body from a client that
+     * expects {@code 100 Continue}.
+     */
+    static CompletableFuture<?> drain(Request request, Backlog backlog) {
         if (request.getHeaders().contains(HttpHeader.EXPECT) || request.getLength() > HttpLimits.MAX_BODY_BYTES) {
             return CompletableFuture.completedFuture(null);
         }
-        DiscardedBody body = new DiscardedBody(request, backlog);
-        Request.addCompletionListener(request, failure -> body.part.set(0));
+        RequestBodyDrainer body = new RequestBodyDrainer(request, backlog);
+        Request.addCompletionListener(request, failure -> body.usage.set(0));
         body.read();
         return body.ended;
     }
@@ -47,7 +50,7 @@ final class DiscardedBody {
                 return;
             }
         }
-        part.set(HttpLimits.UNFINISHED_BYTES);
+        usage.set(HttpLimits.UNFINISHED_BYTES);
         request.demand(this::read);
     }
 }

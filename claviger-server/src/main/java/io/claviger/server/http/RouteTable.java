@@ -27,29 +27,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The table of routes. It is the only code that decides to which API a path belongs. Javalin matches the routes. */
-final class Routes {
-    private static final Logger log = LoggerFactory.getLogger(Routes.class);
+final class RouteTable {
+    private static final Logger log = LoggerFactory.getLogger(RouteTable.class);
 
     private final List<Route> all = new ArrayList<>();
-    private final Map<String, Target> byPath = new HashMap<>();
-    private final List<Target> byLongestPrefix;
+    private final Map<String, PathTarget> byPath = new HashMap<>();
+    private final List<PathTarget> byLongestPrefix;
 
     /** The API and the checks of a path. */
-    record Target(Api api, Access access) {}
+    record PathTarget(Api api, Access access) {}
 
     /** @param apis one of them has the empty prefix */
-    Routes(List<Api> apis) {
+    RouteTable(List<Api> apis) {
         for (Api api : apis) {
             api.routes().forEach(route -> add(api, route));
         }
         byLongestPrefix = apis.stream()
                 .sorted(Comparator.comparing(api -> -api.prefix().length()))
-                .map(api -> new Target(api, api.access()))
+                .map(api -> new PathTarget(api, api.access()))
                 .toList();
     }
 
     private void add(Api api, Route route) {
-        Target target = new Target(api, route.access());
+        PathTarget target = new PathTarget(api, route.access());
         if (!byPath.computeIfAbsent(route.path(), path -> target).equals(target)) {
             throw new IllegalArgumentException("the routes of " + route.path() + " differ in their API or access");
         }
@@ -57,8 +57,8 @@ final class Routes {
     }
 
     /** Returns the API and the checks of any path, also of one without a route. */
-    Target find(String path) {
-        Target exact = byPath.get(path);
+    PathTarget find(String path) {
+        PathTarget exact = byPath.get(path);
         if (exact != null) {
             return exact;
         }
@@ -68,7 +68,7 @@ final class Routes {
                 .orElseThrow();
     }
 
-    /** Passes the routes to Javalin, with the answers to their failures. */
+    /** Passes the routes to Javalin, with the responses to their failures. */
     void register(RoutesConfig javalin) {
         javalin.before(context -> api(context).before(context));
         all.forEach(route -> javalin.addHttpHandler(route.method(), route.path(), route.handler()));
@@ -77,7 +77,7 @@ final class Routes {
         javalin.exception(
                 RequestDeniedException.class,
                 (denied, context) -> Answer.denied(denied).answer(context));
-        javalin.exception(MethodNotAllowedResponse.class, Routes::wrongMethod);
+        javalin.exception(MethodNotAllowedResponse.class, RouteTable::wrongMethod);
         javalin.exception(
                 HttpResponseException.class,
                 (none, context) -> api(context).refusal(Refusal.UNKNOWN_PATH).answer(context));
@@ -99,7 +99,7 @@ final class Routes {
         ServletRequest inner =
                 context.req() instanceof ServletRequestWrapper wrapper ? wrapper.getRequest() : context.req();
         if (inner instanceof ServletApiRequest request && request.getRequest() == null) {
-            // The client has disconnected before it got the answer.
+            // The client has disconnected before it got the response.
             return;
         }
         Api api = find(context.path()).api();

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the answers of the HTTP front count in the {@link Backlog}. */
-class UnreadAnswersTest {
+class UnreadResponseTrackerTest {
     @Test
     void aLongAnswerCounts_andAShortOneDoesNot() throws Exception {
         try (LoneFront front = new LoneFront(VolatileSequencer::new, false).open();

@@ -19,22 +19,23 @@ import org.jspecify.annotations.Nullable;
  * equal. Without a password, a listener on loopback therefore accepts requests of pages only under names that always
  * mean loopback.
  */
-final class CrossSite {
+final class CrossSiteRequestCheck {
     private static final Pattern LOOPBACK_V4 = Pattern.compile("127(\\.[0-9]{1,3}){3}");
 
-    private final boolean passwordAsked;
+    private final boolean passwordRequired;
 
-    CrossSite(boolean passwordAsked) {
-        this.passwordAsked = passwordAsked;
+    CrossSiteRequestCheck(boolean passwordRequired) {
+        this.passwordRequired = passwordRequired;
     }
 
     /**
      * Returns why the request is refused; empty if it is allowed.
      *
      * @param local the address that the client has connected to; null if it is unknown
-     * @param secret whether even the answer to a GET is not for pages of others. Browsers name no origin in a GET
+     * @param isPrivate whether even the response to a GET must be hidden from pages of other sites. Browsers name no
+     *     origin in a GET
      */
-    Optional<Refusal> refusal(HttpServletRequest request, @Nullable SocketAddress local, boolean secret) {
+    Optional<Refusal> refusal(HttpServletRequest request, @Nullable SocketAddress local, boolean isPrivate) {
         String origin = request.getHeader("Origin");
         String host = request.getHeader("Host");
         boolean changes = origin != null
@@ -44,8 +45,8 @@ final class CrossSite {
             return Optional.of(Refusal.FOREIGN_ORIGIN);
         }
         // Behind a proxy that replaces the host, only the origin has the name of the page.
-        if ((changes || secret)
-                && !passwordAsked
+        if ((changes || isPrivate)
+                && !passwordRequired
                 && isLoopback(local)
                 && (host == null
                         || !isLoopbackName(host)
@@ -56,7 +57,7 @@ final class CrossSite {
     }
 
     /** Returns whether a request has the header that the console adds. */
-    static boolean isOfConsole(HttpServletRequest request) {
+    static boolean isFromConsole(HttpServletRequest request) {
         return "claviger-console".equals(request.getHeader("X-Requested-With"));
     }
 
@@ -67,11 +68,11 @@ final class CrossSite {
      */
     private static boolean isSameOrigin(HttpServletRequest request, String origin, @Nullable String host) {
         String verdict = request.getHeader("Sec-Fetch-Site");
-        return (host != null && isOf(origin, host))
-                || (verdict == null ? isOfConsole(request) : verdict.equals("same-origin"));
+        return (host != null && matchesHost(origin, host))
+                || (verdict == null ? isFromConsole(request) : verdict.equals("same-origin"));
     }
 
-    private static boolean isOf(String origin, String host) {
+    private static boolean matchesHost(String origin, String host) {
         try {
             URI page = new URI(origin);
             URI here = new URI(page.getScheme() + "://" + host);

@@ -28,47 +28,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses requests over the connection limit, requests of foreign web pages, and requests without the right password
- * or certificate. Finds the {@link Caller} of each other request, because clients may share a proxy's connection.
- * The pages are refused before the password is checked. Otherwise they could guess passwords through a user's browser.
+ * Refuses requests over the connection limit, requests from web pages of other sites, and requests without the right
+ * password or certificate. Finds the {@link Caller} of each other request, because clients may share a proxy's
+ * connection. The pages are refused before the password is checked. Otherwise they could guess passwords through a
+ * user's browser.
  */
-final class RequestFilter {
-    private static final Logger log = LoggerFactory.getLogger(RequestFilter.class);
+final class HttpAccessFilter {
+    private static final Logger log = LoggerFactory.getLogger(HttpAccessFilter.class);
 
-    /** The attribute of a connection with the client that has last proved its identity on it. */
-    private static final String PROVED_BY = "claviger.provedBy";
+    /** The attribute of a connection with the client that has last authenticated on it. */
+    private static final String AUTHENTICATED_CLIENT = "claviger.provedBy";
 
-    private final Routes routes;
+    private final RouteTable routes;
     private final Backlog backlog;
     private final TrustedProxies proxies;
-    private final Optional<PasswordCheck> password;
-    private final CrossSite crossSite;
-    private final boolean identities;
+    private final Optional<PasswordCheck> authenticator;
+    private final CrossSiteRequestCheck crossSite;
+    private final boolean hasAccessFile;
 
-    RequestFilter(Routes routes, Guard guard, TrustedProxies proxies) {
+    HttpAccessFilter(RouteTable routes, Guard guard, TrustedProxies proxies) {
         this.proxies = proxies;
         this.routes = routes;
         this.backlog = guard.backlog();
-        this.password = guard.password();
-        this.identities = guard.access().isPresent();
-        this.crossSite = new CrossSite(password.isPresent());
+        this.authenticator = guard.password();
+        this.hasAccessFile = guard.access().isPresent();
+        this.crossSite = new CrossSiteRequestCheck(authenticator.isPresent());
     }
 
     void register(RoutesConfig javalin) {
         javalin.before(this::begin);
-        javalin.before(RequestFilter::checkPlace);
+        javalin.before(HttpAccessFilter::checkSlot);
         javalin.before(this::checkSite);
         javalin.before(this::checkPassword);
-        javalin.before(this::challengeStranger);
+        javalin.before(this::challengeUnauthenticated);
     }
 
     private void begin(Context context) {
-        Routes.Target target = routes.find(context.path());
+        RouteTable.PathTarget target = routes.find(context.path());
         ConnectionMetaData connection = connection(context);
         InetAddress client = forwarded(context).orElseGet(() -> peer(connection));
-        Places.Place place = HttpConnections.placeOf(connection);
-        boolean fits = place != null && place.countFor(new InetSocketAddress(client, 0));
-        new Call(target.api(), target.access(), client, fits ? place : null).attachTo(context);
+        Places.Place slot = LimitedHttpConnectionFactory.slotOf(connection);
+        boolean fits = slot != null && slot.countFor(new InetSocketAddress(client, 0));
+        new Call(target.api(), target.access(), client, fits ? slot : null).attachTo(context);
         target.api().headers().forEach(context::header);
     }
 
@@ -83,8 +84,8 @@ final class RequestFilter {
         return RelayedClients.find(remote).orElseGet(remote::getAddress);
     }
 
-    /** A connection over the limit gets one answer. */
-    private static void checkPlace(Context context) {
+    /** A connection over the limit gets one response. */
+    private static void checkSlot(Context context) {
         Call call = Call.of(context);
         if (!call.hasPlace()) {
             context.header("Connection", "close");
@@ -102,43 +103,43 @@ final class RequestFilter {
     }
 
     private void checkPassword(Context context) {
-        if (password.isEmpty()) {
+        if (authenticator.isEmpty()) {
             Call.of(context).identified(Caller.UNRESTRICTED);
         } else if (Call.of(context).access().needsPassword()) {
-            identify(context, password.get());
+            identify(context, authenticator.get());
         }
     }
 
     /** A header without the right password never falls through to the certificate. */
-    private void identify(Context context, PasswordCheck check) {
+    private void identify(Context context, PasswordCheck clientAuthenticator) {
         String header = context.header("Authorization");
         if (header == null) {
-            check.byCertificate(ClientCertificates.of(connection(context)))
+            clientAuthenticator.byCertificate(ClientCertificates.of(connection(context)))
                     .ifPresent(caller -> accept(context, caller));
             return;
         }
-        byte[] attempt = Credentials.password(header, identities || isPrivate(context));
+        byte[] attempt = AuthorizationHeaderParser.password(header, hasAccessFile || isPrivate(context));
         if (attempt == null) {
             return;
         }
         // Once a connection has sent the right password, wrong attempts of other clients do not delay its requests.
         // A proxy may give the connection to another client, which must not guess without a delay.
         Call call = Call.of(context);
-        check.recognize(call.place(), attempt)
-                .filter(caller -> call.client().equals(connection(context).getAttribute(PROVED_BY)))
-                .ifPresentOrElse(caller -> accept(context, caller), () -> judge(context, check, attempt));
+        clientAuthenticator.recognize(call.place(), attempt)
+                .filter(caller -> call.client().equals(connection(context).getAttribute(AUTHENTICATED_CLIENT)))
+                .ifPresentOrElse(caller -> accept(context, caller), () -> authenticate(context, clientAuthenticator, attempt));
     }
 
-    private void judge(Context context, PasswordCheck check, byte[] attempt) {
-        Judgement judgement = check.judge(Call.of(context).client(), attempt);
+    private void authenticate(Context context, PasswordCheck clientAuthenticator, byte[] attempt) {
+        Judgement result = clientAuthenticator.judge(Call.of(context).client(), attempt);
         Executor later =
-                CompletableFuture.delayedExecutor(judgement.delayNanos(), TimeUnit.NANOSECONDS, Call.threads(context));
-        context.future(() -> CompletableFuture.runAsync(() -> reveal(context, judgement), later));
+                CompletableFuture.delayedExecutor(result.delayNanos(), TimeUnit.NANOSECONDS, Call.threads(context));
+        context.future(() -> CompletableFuture.runAsync(() -> applyResult(context, result), later));
     }
 
-    private static void reveal(Context context, Judgement judgement) {
-        switch (judgement.verdict()) {
-            case RIGHT -> accept(context, judgement.caller());
+    private static void applyResult(Context context, Judgement result) {
+        switch (result.verdict()) {
+            case RIGHT -> accept(context, result.caller());
             case TOO_MANY -> refuse(context, Refusal.TOO_MANY_ATTEMPTS);
             case WRONG -> log.warn("Wrong password from {}", Call.of(context).ip());
         }
@@ -150,15 +151,15 @@ final class RequestFilter {
             return;
         }
         Call.of(context).identified(caller);
-        connection(context).setAttribute(PROVED_BY, Call.of(context).client());
+        connection(context).setAttribute(AUTHENTICATED_CLIENT, Call.of(context).client());
     }
 
-    /** Refuses each request that needs an identity, and has proved none. */
-    private void challengeStranger(Context context) {
+    /** Refuses each request that needs an identity, and is not authenticated. */
+    private void challengeUnauthenticated(Context context) {
         Call call = Call.of(context);
         if (call.access().needsPassword() && !call.isIdentified()) {
             context.header("WWW-Authenticate", challenge(context));
-            context.future(() -> DiscardedBody.of(Call.jetty(context), backlog)
+            context.future(() -> RequestBodyDrainer.drain(Call.jetty(context), backlog)
                     .thenRun(() -> refuse(context, Refusal.UNAUTHORIZED)));
         }
     }
@@ -169,7 +170,7 @@ final class RequestFilter {
             return "Basic realm=\"Restricted\"";
         }
         // The console has its own form for the password. The scheme Basic would make the browser show another.
-        return CrossSite.isOfConsole(context.req())
+        return CrossSiteRequestCheck.isFromConsole(context.req())
                 ? "Bearer realm=\"Restricted\""
                 : "Basic realm=\"Restricted\", charset=\"UTF-8\"";
     }

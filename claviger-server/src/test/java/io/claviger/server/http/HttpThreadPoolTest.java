@@ -19,8 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the limit of threads follows the answers that their clients do not read. */
-class RequestThreadsTest {
-    private final RequestThreads threads = new RequestThreads();
+class HttpThreadPoolTest {
+    private final HttpThreadPool threads = new HttpThreadPool();
     private final int usual = threads.pool().getMaxThreads();
     private final List<Callback> unread = new ArrayList<>();
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests watches on a running server with an access file, over HTTP and over the native protocol. */
 @Tag("full")
-class ChangeApiTest {
+class LongPollApiTest {
     private static final String OPS = identity("ops", "*=admin");
 
     private static final String LONG_PREFIX = "a/" + "x".repeat(10_000);
@@ -52,17 +52,17 @@ class ChangeApiTest {
     }
 
     private JsonObject get(int status, String query) {
-        HttpResponse<String> answer = RouteRow.client(server, "team").send("GET", "/api/v1/changes?" + query, "");
-        assertThat(answer.statusCode()).as("%s: %s", query, answer.body()).isEqualTo(status);
-        return RestClient.json(answer);
+        HttpResponse<String> response = RouteRow.client(server, "team").send("GET", "/api/v1/changes?" + query, "");
+        assertThat(response.statusCode()).as("%s: %s", query, response.body()).isEqualTo(status);
+        return RestClient.json(response);
     }
 
     private JsonObject after(JsonObject previous, String query) {
         return get(200, query + "&after=" + previous.get("position").getAsString());
     }
 
-    private static List<String> column(JsonObject answer, String list, String field) {
-        return answer.getAsJsonArray(list).asList().stream()
+    private static List<String> column(JsonObject response, String list, String field) {
+        return response.getAsJsonArray(list).asList().stream()
                 .map(each -> each.getAsJsonObject().get(field).getAsString())
                 .toList();
     }
@@ -154,12 +154,12 @@ class ChangeApiTest {
     }
 
     private static Response nextEvent(TestConnection client, WatchSelection selection) {
-        Response answer = client.next();
-        if (answer instanceof Response.Changes progress && progress.batch().isEmpty()) {
+        Response response = client.next();
+        if (response instanceof Response.Changes progress && progress.batch().isEmpty()) {
             askAgain(client, selection, progress);
             return nextEvent(client, selection);
         }
-        return answer;
+        return response;
     }
 
     @Test
