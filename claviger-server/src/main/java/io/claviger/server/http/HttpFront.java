@@ -165,7 +165,7 @@ public final class HttpFront implements Front {
     }
 
     private boolean isLocalPage(String path) {
-        return console.isPresent() && AdminApi.OWN_PAGES.contains(path);
+        return console.isPresent() && AdminApi.LOCAL_PAGES.contains(path);
     }
 
     private void start(InetSocketAddress bound) {

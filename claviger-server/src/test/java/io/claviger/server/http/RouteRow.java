@@ -3,7 +3,7 @@ package io.claviger.server.http;
 import static io.claviger.server.AccessServer.identity;
 
 import io.claviger.server.AccessServer;
-import io.claviger.server.http.admin.ConsoleFiles;
+import io.claviger.server.http.admin.ConsoleAssetHandler;
 import io.claviger.server.http.route.Answer;
 import java.net.URI;
 import java.net.http.HttpResponse;
@@ -100,7 +100,7 @@ record RouteRow(String route, int status, Set<String> allowed, String query, Str
                 row("HEAD /api/v1/record", 404, READ, "?key=NAME"),
                 new RouteRow("PUT /api/v1/record", 204, WRITE, "?key=NAME", "value"),
                 row("DELETE /api/v1/record", 404, WRITE, "?key=NAME")));
-        ConsoleFiles.PATHS.forEach(file -> all.add(row("GET " + file, 200, PUBLIC, "")));
+        ConsoleAssetHandler.PATHS.forEach(file -> all.add(row("GET " + file, 200, PUBLIC, "")));
         return all;
     }
 

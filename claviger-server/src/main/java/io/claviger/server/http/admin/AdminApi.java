@@ -52,22 +52,22 @@ public final class AdminApi implements Api {
     private static final String OPEN_METRICS = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
 
-    /** The paths that each node answers itself, in every role. */
-    public static final Set<String> OWN_PAGES = Set.of(LIVE, NodePages.READY, NodePages.METRICS);
+    /** The paths that each node serves itself, in every role. */
+    public static final Set<String> LOCAL_PAGES = Set.of(LIVE, NodeStatusEndpoints.READY, NodeStatusEndpoints.METRICS);
 
     private static final Logger log = LoggerFactory.getLogger(AdminApi.class);
 
     private final AdminConsoleService console;
-    private final JsonAnswers json;
-    private final boolean identities;
-    private final NodePages node;
+    private final JsonResponseWriter json;
+    private final boolean hasAccessFile;
+    private final NodeStatusEndpoints node;
 
     /** Creates the API of a server. */
     public AdminApi(AdminConsoleService console, Guard guard) {
-        this.json = new JsonAnswers(guard.backlog());
+        this.json = new JsonResponseWriter(guard.backlog());
         this.console = console;
-        this.identities = guard.access().isPresent();
-        this.node = new NodePages(console, guard);
+        this.hasAccessFile = guard.access().isPresent();
+        this.node = new NodeStatusEndpoints(console, guard);
     }
 
     @Override
@@ -85,19 +85,19 @@ public final class AdminApi implements Api {
         if (reason != Refusal.UNAUTHORIZED) {
             return reason.inLdlmForm();
         }
-        String more = identities ? ", \"identities\": true" : "";
+        String more = hasAccessFile ? ", \"identities\": true" : "";
         return new Answer(401, Answer.JSON, "{\"error\": \"the password is missing or wrong\"" + more + "}");
     }
 
     @Override
     public Optional<Answer> withoutLeader(Context context, String reason) {
-        if (context.path().equals(NodePages.METRICS)) {
+        if (context.path().equals(NodeStatusEndpoints.METRICS)) {
             return Optional.empty();
         }
         if (!Call.of(context).access().needsPassword()) {
             Map<String, Answer> probes =
-                    Map.of(LIVE, Health.LIVE, READY, Health.NOT_READY, SERVING, Health.NOT_SERVING);
-            return Optional.ofNullable(probes.get(context.path())).map(probe -> Health.because(probe, reason));
+                    Map.of(LIVE, HealthCheckHandler.LIVE, READY, HealthCheckHandler.NOT_READY, SERVING, HealthCheckHandler.NOT_SERVING);
+            return Optional.ofNullable(probes.get(context.path())).map(probe -> HealthCheckHandler.withMessage(probe, reason));
         }
         JsonObject body = new JsonObject();
         body.addProperty("error", reason);
@@ -107,18 +107,19 @@ public final class AdminApi implements Api {
 
     @Override
     public List<Route> routes() {
-        Health health = new Health(console);
-        Handler ready = probe(health::ready, Health.NOT_READY);
-        Handler serving = probe(health::serving, Health.NOT_SERVING);
+        HealthCheckHandler health = new HealthCheckHandler(console);
+        Handler ready = probe(health::ready, HealthCheckHandler.NOT_READY);
+        Handler serving = probe(health::serving, HealthCheckHandler.NOT_SERVING);
         List<Route> routes = new ArrayList<>(List.of(
-                new Route(GET, LIVE, Access.PROBE, Health.LIVE::answer),
+                new Route(GET, LIVE, Access.PROBE, HealthCheckHandler.LIVE::answer),
                 new Route(GET, READY, Access.PUBLIC, ready),
                 new Route(GET, SERVING, Access.PROBE, serving),
-                // Some load balancers send HEAD. By default, Javalin answers that with 200 and asks nobody.
+                // Some load balancers send HEAD. By default, Javalin responds to that with 200 without calling a
+                // handler.
                 new Route(HEAD, READY, Access.PUBLIC, ready),
                 new Route(HEAD, SERVING, Access.PROBE, serving),
                 new Route(GET, METRICS, Access.PRIVATE, this::metrics)));
-        ConsoleFiles.PATHS.forEach(path -> routes.add(new Route(GET, path, Access.PUBLIC, ConsoleFiles::send)));
+        ConsoleAssetHandler.PATHS.forEach(path -> routes.add(new Route(GET, path, Access.PUBLIC, ConsoleAssetHandler::send)));
         routes.addAll(node.routes());
         routes.addAll(dataRoutes());
         return routes;
@@ -130,37 +131,37 @@ public final class AdminApi implements Api {
 
     private List<Route> dataRoutes() {
         return List.of(
-                get("identity", context -> answer(context, 200, console.identity(caller(context)))),
+                get("identity", context -> respond(context, 200, console.identity(caller(context)))),
                 get(
                         "server",
-                        asked(context ->
+                        queryHandler(context ->
                                 console.server(caller(context), number(context, "rates_after", 0), threads(context)))),
                 get(
                         "overview",
-                        asked(context -> console.overview(
+                        queryHandler(context -> console.overview(
                                 caller(context), number(context, "rates_after", 0), threads(context)))),
                 get(
                         "locks",
-                        asked(context -> console.locks(
+                        queryHandler(context -> console.locks(
                                 caller(context),
                                 text(context, "q"),
                                 constant(context, "show", LockFilter.ALL),
                                 constant(context, "sort", LockSortOrder.WAITERS),
                                 page(context),
                                 threads(context)))),
-                get("lock", asked(context -> console.lock(caller(context), required(context, "name")))),
+                get("lock", queryHandler(context -> console.lock(caller(context), required(context, "name")))),
                 new Route(
                         POST,
                         API + "unlock",
                         Access.PRIVATE,
-                        asked(context -> console.unlock(
+                        queryHandler(context -> console.unlock(
                                 caller(context),
                                 required(context, "name"),
                                 number(context, "token", -1),
                                 "the console at " + Call.of(context).ip()))),
                 get(
                         "sessions",
-                        asked(context -> console.sessions(
+                        queryHandler(context -> console.sessions(
                                 caller(context),
                                 text(context, "q"),
                                 isSet(context, "waiting"),
@@ -168,15 +169,15 @@ public final class AdminApi implements Api {
                                 threads(context)))),
                 get(
                         "jobs",
-                        scanned(context -> console.jobs(caller(context), text(context, "q"), text(context, "after")))),
-                get("job-states", scanned(this::jobStates)),
+                        scanHandler(context -> console.jobs(caller(context), text(context, "q"), text(context, "after")))),
+                get("job-states", scanHandler(this::jobStates)),
                 get(
                         "records",
-                        scanned(context ->
+                        scanHandler(context ->
                                 console.records(caller(context), text(context, "q"), text(context, "after")))),
                 get(
                         "events",
-                        context -> answer(
+                        context -> respond(
                                 context,
                                 200,
                                 console.events(
@@ -189,10 +190,10 @@ public final class AdminApi implements Api {
 
     // ------------------------------------------------------------------------------------------ health and metrics
 
-    private static Handler probe(Supplier<CompletionStage<Answer>> check, Answer withoutAnswer) {
-        return context -> context.future(() -> within(check.get())
-                .exceptionally(failure -> withoutAnswer)
-                .thenAcceptAsync(answer -> answer.answer(context), threads(context)));
+    private static Handler probe(Supplier<CompletionStage<Answer>> check, Answer fallback) {
+        return context -> context.future(() -> withTimeout(check.get())
+                .exceptionally(failure -> fallback)
+                .thenAcceptAsync(response -> response.answer(context), threads(context)));
     }
 
     private CompletableFuture<Object> jobStates(Context context) {
@@ -213,25 +214,25 @@ public final class AdminApi implements Api {
         Executor threads = threads(context);
         CompletionStage<String> page = console.metrics(caller(context), type, threads);
         // The thread that has written a page also sends it, so that no pages pile up in a queue.
-        context.future(() -> within(page).thenAccept(text -> new Answer(200, type, text).answer(context)));
+        context.future(() -> withTimeout(page).thenAccept(text -> new Answer(200, type, text).answer(context)));
     }
 
     // ------------------------------------------------------------------------------------------ the API
 
-    /** Asks the console. */
-    private interface Question {
-        CompletionStage<Object> ask(Context context);
+    /** A query to the console service. */
+    private interface ConsoleQuery {
+        CompletionStage<Object> run(Context context);
     }
 
     /** Returns an endpoint that waits for the engine without a thread. */
-    private Handler asked(Question question) {
+    private Handler queryHandler(ConsoleQuery query) {
         return context -> {
-            CompletionStage<Object> asked = question.ask(context);
-            context.future(() -> within(asked)
+            CompletionStage<Object> pending = query.run(context);
+            context.future(() -> withTimeout(pending)
                     .handleAsync(
                             (found, failure) -> {
                                 if (failure == null) {
-                                    answer(context, 200, found);
+                                    respond(context, 200, found);
                                 } else {
                                     fail(context, failure);
                                 }
@@ -241,9 +242,9 @@ public final class AdminApi implements Api {
         };
     }
 
-    /** Returns an endpoint whose scan learns of the timeout, so that it ends. */
-    private Handler scanned(Function<Context, CompletableFuture<Object>> scan) {
-        return asked(context -> scan.apply(context).orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS));
+    /** Returns an endpoint that propagates the timeout to its scan, so that the scan ends. */
+    private Handler scanHandler(Function<Context, CompletableFuture<Object>> scan) {
+        return queryHandler(context -> scan.apply(context).orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     private static void fail(Context context, Throwable failure) {
@@ -261,11 +262,11 @@ public final class AdminApi implements Api {
         Answer.error(503, "the server did not answer in time. try again later").answer(context);
     }
 
-    private void answer(Context context, int status, Object value) {
+    private void respond(Context context, int status, Object value) {
         json.send(context, status, value);
     }
 
-    private static <T> CompletableFuture<T> within(CompletionStage<T> stage) {
+    private static <T> CompletableFuture<T> withTimeout(CompletionStage<T> stage) {
         return stage.toCompletableFuture().copy().orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS);
     }
 
@@ -282,7 +283,7 @@ public final class AdminApi implements Api {
     private static String required(Context context, String parameter) {
         String text = text(context, parameter);
         if (text.isEmpty()) {
-            throw bad(parameter + " is missing");
+            throw badRequest(parameter + " is missing");
         }
         return text;
     }
@@ -299,29 +300,29 @@ public final class AdminApi implements Api {
     private static int page(Context context) {
         long page = number(context, "page", 1);
         if (page < 1 || page > 100_000) {
-            throw bad("page must be a number from 1 to 100000");
+            throw badRequest("page must be a number from 1 to 100000");
         }
         return (int) page;
     }
 
-    /** Returns a number from 0. Without a negative default, the parameter is optional. */
-    private static long number(Context context, String parameter, long otherwise) {
-        String text = otherwise < 0 ? required(context, parameter) : text(context, parameter);
+    /** Returns a number from 0. The parameter is required if the default is negative. */
+    private static long number(Context context, String parameter, long defaultValue) {
+        String text = defaultValue < 0 ? required(context, parameter) : text(context, parameter);
         if (text.isEmpty()) {
-            return otherwise;
+            return defaultValue;
         }
         if (!text.matches("[0-9]{1,18}")) {
-            throw bad(parameter + " must be a whole number");
+            throw badRequest(parameter + " must be a whole number");
         }
         return Long.parseLong(text);
     }
 
-    private static <E extends Enum<E>> E constant(Context context, String parameter, E otherwise) {
+    private static <E extends Enum<E>> E constant(Context context, String parameter, E defaultValue) {
         String text = text(context, parameter);
         if (text.isEmpty()) {
-            return otherwise;
+            return defaultValue;
         }
-        E[] all = otherwise.getDeclaringClass().getEnumConstants();
+        E[] all = defaultValue.getDeclaringClass().getEnumConstants();
         StringBuilder allowed = new StringBuilder();
         for (E each : all) {
             String name = each.name().toLowerCase(Locale.ROOT);
@@ -330,10 +331,10 @@ public final class AdminApi implements Api {
             }
             allowed.append(allowed.length() == 0 ? "" : ", ").append(name);
         }
-        throw bad(parameter + " must be one of: " + allowed);
+        throw badRequest(parameter + " must be one of: " + allowed);
     }
 
-    private static BadBodyException bad(String problem) {
+    private static BadBodyException badRequest(String problem) {
         return new BadBodyException(Answer.error(400, problem));
     }
 }

@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.Set;
 
 /** Serves the files of the console. They contain no data, so they need no password. */
-public final class ConsoleFiles {
+public final class ConsoleAssetHandler {
     private static final String CONSOLE_FILES = "/io/claviger/server/console/";
 
     /** The paths of the files. */
@@ -39,11 +39,11 @@ public final class ConsoleFiles {
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
                     + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-    private ConsoleFiles() {}
+    private ConsoleAssetHandler() {}
 
     static void send(Context context) throws IOException {
         String name = context.path().equals("/") ? "index.html" : context.path().substring(1);
-        try (InputStream file = ConsoleFiles.class.getResourceAsStream(CONSOLE_FILES + name)) {
+        try (InputStream file = ConsoleAssetHandler.class.getResourceAsStream(CONSOLE_FILES + name)) {
             byte[] content = Objects.requireNonNull(file).readAllBytes();
             context.header("Content-Security-Policy", CONTENT_POLICY);
             context.header("X-Content-Type-Options", "nosniff");

@@ -10,12 +10,12 @@ import java.net.http.HttpResponse;
 import org.junit.jupiter.api.Test;
 
 /** Tests the limit of the admin API's answers. */
-class JsonAnswersTest {
+class JsonResponseWriterTest {
     private static final int MAX_CHARACTERS = 20_000;
 
     @Test
     void anAnswerAboveTheLimitIsRefused_andOneAtTheLimitIsSentWhole() {
-        JsonAnswers json = new JsonAnswers(Backlogs.limitedTo(Character.BYTES * MAX_CHARACTERS));
+        JsonResponseWriter json = new JsonResponseWriter(Backlogs.limitedTo(Character.BYTES * MAX_CHARACTERS));
         String longest = "x".repeat(MAX_CHARACTERS - 2);
         Javalin app = Javalin.create(config -> {
                     config.routes.get("/longest", context -> json.send(context, 200, longest));

@@ -18,11 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the answers of the admin API as JSON. A page of long names can take many megabytes. So a long answer is never in
- * memory as a whole, and its names count in the {@link Backlog} until the client has read them. Thread-safe.
+ * Sends the responses of the admin API as JSON. A page of long names can take many megabytes. So a long response is
+ * never in memory as a whole, and its names count in the {@link Backlog} until the client has read them. Thread-safe.
  */
-final class JsonAnswers {
-    private static final Logger log = LoggerFactory.getLogger(JsonAnswers.class);
+final class JsonResponseWriter {
+    private static final Logger log = LoggerFactory.getLogger(JsonResponseWriter.class);
 
     private final Backlog backlog;
     private final Gson json = new GsonBuilder()
@@ -30,14 +30,14 @@ final class JsonAnswers {
             .disableHtmlEscaping()
             .create();
 
-    JsonAnswers(Backlog backlog) {
+    JsonResponseWriter(Backlog backlog) {
         this.backlog = backlog;
     }
 
-    /** Sends a value. <b>Blocks</b> while the client does not read a long answer. */
+    /** Sends a value. <b>Blocks</b> while the client does not read a long response. */
     void send(Context context, int status, Object value) {
         context.header("Cache-Control", "no-store");
-        Length length = new Length(backlog.limitBytes() / Character.BYTES);
+        CountingWriter length = new CountingWriter(backlog.limitBytes() / Character.BYTES);
         try {
             json.toJson(value, length);
         } catch (JsonIOException tooLong) {
@@ -60,18 +60,18 @@ final class JsonAnswers {
             Writer out = new BufferedWriter(new OutputStreamWriter(context.outputStream(), StandardCharsets.UTF_8));
             json.toJson(value, out);
             out.flush();
-        } catch (IOException | JsonIOException gone) {
-            log.debug("{} did not read its answer", context.ip(), gone);
+        } catch (IOException | JsonIOException disconnected) {
+            log.debug("{} did not read its answer", context.ip(), disconnected);
         }
     }
 
     /** Counts characters, and fails above a limit. */
-    private static final class Length extends Writer {
-        private final long most;
+    private static final class CountingWriter extends Writer {
+        private final long max;
         long characters;
 
-        Length(long most) {
-            this.most = most;
+        CountingWriter(long max) {
+            this.max = max;
         }
 
         @Override
@@ -86,8 +86,8 @@ final class JsonAnswers {
 
         private void add(int length) throws IOException {
             characters += length;
-            if (characters > most) {
-                throw new IOException("more than " + most + " characters");
+            if (characters > max) {
+                throw new IOException("more than " + max + " characters");
             }
         }
 

@@ -13,34 +13,34 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Answers the health checks. They need no password, so an answer names no client and no lock. */
-record Health(AdminConsoleService console) {
-    static final Answer LIVE = answer(200, "live", List.of());
-    static final Answer READY = answer(200, "ready", List.of());
-    static final Answer NOT_READY = answer(503, "not ready", List.of());
-    static final Answer NOT_SERVING = answer(503, "not serving", List.of());
+/** Handles the health checks. They need no password, so a response names no client and no lock. */
+record HealthCheckHandler(AdminConsoleService console) {
+    static final Answer LIVE = response(200, "live", List.of());
+    static final Answer READY = response(200, "ready", List.of());
+    static final Answer NOT_READY = response(503, "not ready", List.of());
+    static final Answer NOT_SERVING = response(503, "not serving", List.of());
 
-    /** Says whether the server takes new work: nothing is full for all hosts, and it confirms a change. */
+    /** Reports whether the server accepts new work: nothing is full for all hosts, and it confirms a change. */
     CompletionStage<Answer> ready() {
         return console.shortages()
                 .thenCompose(full -> full.stream().noneMatch(Shortage::affectsAllHosts)
-                        ? console.confirmChange().thenApply(confirmed -> answer(200, "ready", full))
-                        : CompletableFuture.completedFuture(answer(503, "not ready", full)));
+                        ? console.confirmChange().thenApply(confirmed -> response(200, "ready", full))
+                        : CompletableFuture.completedFuture(response(503, "not ready", full)));
     }
 
-    /** Says whether the server answers clients. A full server does, so that holders can renew and release. */
+    /** Reports whether the server serves clients. A full server does, so that holders can renew and release. */
     CompletionStage<Answer> serving() {
-        return console.shortages().thenApply(full -> answer(200, "serving", full));
+        return console.shortages().thenApply(full -> response(200, "serving", full));
     }
 
-    /** Adds a message to the answer of a health check. */
-    static Answer because(Answer plain, String message) {
+    /** Adds a message to the response of a health check. */
+    static Answer withMessage(Answer plain, String message) {
         JsonObject body = JsonParser.parseString(plain.body()).getAsJsonObject();
         body.addProperty("message", message);
         return new Answer(plain.status(), Answer.JSON, body.toString());
     }
 
-    private static Answer answer(int status, String text, List<Shortage> full) {
+    private static Answer response(int status, String text, List<Shortage> full) {
         String body = "{\"status\": \"" + text + "\"";
         if (!full.isEmpty()) {
             JsonArray words = new JsonArray();

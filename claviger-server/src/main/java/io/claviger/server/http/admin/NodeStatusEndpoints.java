@@ -12,8 +12,11 @@ import io.javalin.http.HandlerType;
 import java.util.List;
 import java.util.function.Function;
 
-/** The pages about the node that a client has connected to. They need neither a leader nor the engine. */
-record NodePages(AdminConsoleService console, Guard guard) {
+/**
+ * The readiness and metrics endpoints of the node that a client has connected to. They need neither a leader nor the
+ * engine.
+ */
+record NodeStatusEndpoints(AdminConsoleService console, Guard guard) {
     static final String READY = "/node/ready";
     static final String METRICS = "/node/metrics";
 
@@ -22,17 +25,17 @@ record NodePages(AdminConsoleService console, Guard guard) {
             "this node relays its connections to the leader, and has no pages of its own. Give all nodes the same version and TLS options");
 
     private static final Answer DISK_FULL =
-            Health.because(Health.READY, "disk full: this node still serves renewals and releases. Free some space");
+            HealthCheckHandler.withMessage(HealthCheckHandler.READY, "disk full: this node still serves renewals and releases. Free some space");
 
     List<Route> routes() {
         return List.of(
-                own(HandlerType.GET, READY, Access.PROBE, context -> ready()),
-                own(HandlerType.HEAD, READY, Access.PROBE, context -> ready()),
-                own(HandlerType.GET, METRICS, Access.PRIVATE, this::metrics));
+                localRoute(HandlerType.GET, READY, Access.PROBE, context -> ready()),
+                localRoute(HandlerType.HEAD, READY, Access.PROBE, context -> ready()),
+                localRoute(HandlerType.GET, METRICS, Access.PRIVATE, this::metrics));
     }
 
-    /** The client of a relayed connection means another node. */
-    private static Route own(HandlerType method, String path, Access access, Function<Context, Answer> page) {
+    /** The client of a relayed connection has connected to another node. */
+    private static Route localRoute(HandlerType method, String path, Access access, Function<Context, Answer> page) {
         return new Route(method, path, access, context -> {
             boolean isRelayed = NodeConnector.isRelayed(Call.jetty(context).getConnectionMetaData());
             (isRelayed ? RELAYED : page.apply(context)).answer(context);
@@ -41,8 +44,8 @@ record NodePages(AdminConsoleService console, Guard guard) {
 
     private Answer ready() {
         return console.nodeNotReadyReason()
-                .map(reason -> Health.because(Health.NOT_READY, reason))
-                .orElseGet(() -> console.isNodeDiskFull() ? DISK_FULL : Health.READY);
+                .map(reason -> HealthCheckHandler.withMessage(HealthCheckHandler.NOT_READY, reason))
+                .orElseGet(() -> console.isNodeDiskFull() ? DISK_FULL : HealthCheckHandler.READY);
     }
 
     private Answer metrics(Context context) {
