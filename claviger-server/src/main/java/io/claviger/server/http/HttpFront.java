@@ -7,8 +7,8 @@ import io.claviger.server.cluster.relay.RoutingClientPort;
 import io.claviger.server.cluster.relay.LeaderRoute;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.http.admin.AdminApi;
-import io.claviger.server.http.ldlm.RestApi;
-import io.claviger.server.http.ldlm.RestSessions;
+import io.claviger.server.http.ldlm.LdlmRestApi;
+import io.claviger.server.http.ldlm.LdlmRestSessionRegistry;
 import io.claviger.server.http.locks.RequestsApi;
 import io.claviger.server.http.node.ClientCertificates;
 import io.claviger.server.http.node.Forwarding;
@@ -67,7 +67,7 @@ public final class HttpFront implements Front {
     private final AuthorizationGate gate;
     private final Optional<AdminConsoleService> console;
     private final LdlmSessions ldlm;
-    private final RestSessions sessions;
+    private final LdlmRestSessionRegistry sessions;
     private final MachineLoop loop;
     private final LockRequests requests;
     private final CompletableFuture<WebApp> web = new CompletableFuture<>();
@@ -101,7 +101,7 @@ public final class HttpFront implements Front {
         this.ldlm = ldlm;
         this.loop = new MachineLoop(machineLoop);
         this.requests = new LockRequests(gate, loop, guard.memory());
-        this.sessions = new RestSessions(loop, ldlm, config.ldlm().restSessionIdle());
+        this.sessions = new LdlmRestSessionRegistry(loop, ldlm, config.ldlm().restSessionIdle());
     }
 
     /**
@@ -213,7 +213,7 @@ public final class HttpFront implements Front {
     private RouteTable table() {
         Bodies bodies = new Bodies(guard.backlog(), guard.memory().bodies(), HttpLimits.ENGINE);
         List<Api> apis = new ArrayList<>();
-        apis.add(new RestApi(config, sessions, bodies, new OpenApiHandler(console.isPresent())));
+        apis.add(new LdlmRestApi(config, sessions, bodies, new OpenApiHandler(console.isPresent())));
         console.ifPresent(data -> {
             apis.add(new AdminApi(data, guard));
             apis.add(new RequestsApi(

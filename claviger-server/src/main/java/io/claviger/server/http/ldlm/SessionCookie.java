@@ -38,14 +38,14 @@ final class SessionCookie {
     }
 
     /** Returns the header that sets the cookie or extends its time. */
-    String give(String id, Instant now) {
+    String setHeader(String id, Instant now) {
         // Round up to the next second, so that no client drops the cookie before the session expires.
         Instant expires = now.plus(idle).plusMillis(999);
         return NAME + "=" + id + "; Path=/; Expires=" + DATE.format(expires) + attributes;
     }
 
     /** Returns the header that deletes the content of the cookie. */
-    String empty() {
+    String clearHeader() {
         return NAME + "=; Path=/" + attributes;
     }
 }

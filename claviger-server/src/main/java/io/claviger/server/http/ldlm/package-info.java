@@ -1,5 +1,5 @@
 /**
- * LDLM's REST API, which {@link io.claviger.server.ldlm} implements. Start with {@code RestApi}.
+ * LDLM's REST API, which {@link io.claviger.server.ldlm} implements. Start with {@code LdlmRestApi}.
  *
  * <p>Internal; may change in any release.
  */

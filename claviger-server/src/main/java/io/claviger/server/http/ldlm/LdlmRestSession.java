@@ -4,7 +4,7 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.ldlm.LdlmSession;
 
 /** A session of the REST API. It expires when it is idle, but not while one of its requests is pending. Thread-safe. */
-final class RestSession {
+final class LdlmRestSession {
     private final String id;
     private final Caller owner;
     private final LdlmSession ldlm;
@@ -13,7 +13,7 @@ final class RestSession {
     private long lastUseNanos;
     private boolean ended;
 
-    RestSession(String id, Caller owner, LdlmSession ldlm, long idleNanos, long nowNanos) {
+    LdlmRestSession(String id, Caller owner, LdlmSession ldlm, long idleNanos, long nowNanos) {
         this.id = id;
         this.owner = owner;
         this.ldlm = ldlm;

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the expiry of REST sessions without a real clock. */
-class RestSessionTest {
+class LdlmRestSessionTest {
     private static final long IDLE = 100;
 
     private final DefaultEventExecutor executor = new DefaultEventExecutor();
@@ -44,7 +44,7 @@ class RestSessionTest {
     private final LdlmSessions ldlm = new LdlmSessions(
             new AuthorizationGate(unused(), new LockEventHistory()), loop, () -> 1, () -> new OwnerKey(1, 1), LdlmConfig.DEFAULT);
 
-    private final RestSession session = new RestSession(
+    private final LdlmRestSession session = new LdlmRestSession(
             "id", Caller.UNRESTRICTED, ldlm.newSession(Caller.UNRESTRICTED, "test", "", () -> {}), IDLE, 0);
 
     @AfterEach
@@ -97,8 +97,8 @@ class RestSessionTest {
                 ids::incrementAndGet,
                 () -> new OwnerKey(1, ids.get()),
                 LdlmConfig.DEFAULT);
-        RestSessions sessions = new RestSessions(loop, working, Duration.ofMinutes(10));
-        List<RestSession> first =
+        LdlmRestSessionRegistry sessions = new LdlmRestSessionRegistry(loop, working, Duration.ofMinutes(10));
+        List<LdlmRestSession> first =
                 Stream.generate(() -> created(sessions)).limit(3).toList();
         lock(sessions, first.get(0));
         for (int i = first.size(); i < HttpLimits.MAX_SESSIONS; i++) {
@@ -108,7 +108,7 @@ class RestSessionTest {
 
         created(sessions);
 
-        assertThat(first).extracting(RestSession::isEnded).containsExactly(false, false, true);
+        assertThat(first).extracting(LdlmRestSession::isEnded).containsExactly(false, false, true);
         sequencer.close();
     }
 
@@ -119,7 +119,7 @@ class RestSessionTest {
                         folder.resolve("access.yaml"), AccessServer.identity("billing") + AccessServer.identity("hr")),
                 false);
         try (Sequencer sequencer = new VolatileSequencer(executor)) {
-            RestSessions sessions = new RestSessions(
+            LdlmRestSessionRegistry sessions = new LdlmRestSessionRegistry(
                     loop,
                     new LdlmSessions(
                             new AuthorizationGate(sequencer, new LockEventHistory()),
@@ -128,40 +128,40 @@ class RestSessionTest {
                             new OwnerKeys()::next,
                             LdlmConfig.DEFAULT),
                     Duration.ofMinutes(10));
-            Function<String, RestSession> create = name -> sessions.create(
+            Function<String, LdlmRestSession> create = name -> sessions.create(
                             Caller.of(access, rules -> rules.byName(name)).orElseThrow(), "192.0.2.1")
                     .toCompletableFuture()
                     .join()
                     .orElseThrow();
-            RestSession ofHr = create.apply("hr");
-            RestSession ofBilling = create.apply("billing");
+            LdlmRestSession ofHr = create.apply("hr");
+            LdlmRestSession ofBilling = create.apply("billing");
             for (int i = 0; i < HttpLimits.MAX_SESSIONS * 9 / 10; i++) {
                 assertThat(create.apply("billing").identity()).isEqualTo("billing");
             }
             assertThat(List.of(ofBilling, ofHr, create.apply("hr")))
-                    .extracting(RestSession::isEnded)
+                    .extracting(LdlmRestSession::isEnded)
                     .containsExactly(true, false, false);
         }
     }
 
-    private static RestSession created(RestSessions sessions) {
+    private static LdlmRestSession created(LdlmRestSessionRegistry sessions) {
         return sessions.create(Caller.UNRESTRICTED, "test")
                 .toCompletableFuture()
                 .join()
                 .orElseThrow();
     }
 
-    private void lock(RestSessions sessions, RestSession owner) {
-        Answer answer = sessions.<LockResponse>ask(
+    private void lock(LdlmRestSessionRegistry sessions, LdlmRestSession owner) {
+        Answer response = sessions.<LockResponse>execute(
                         owner,
                         (ldlmSession, reply) -> {
                             ldlmSession.tryLock(
                                     TryLockRequest.newBuilder().setName("a").build(), reply);
                             return () -> {};
                         },
-                        JsonText::of,
+                        LdlmJsonFormatter::of,
                         executor)
                 .join();
-        assertThat(answer.body()).contains("\"locked\":true");
+        assertThat(response.body()).contains("\"locked\":true");
     }
 }

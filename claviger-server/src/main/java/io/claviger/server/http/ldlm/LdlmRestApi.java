@@ -13,7 +13,7 @@ import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.http.ldlm.RestSessions.Question;
+import io.claviger.server.http.ldlm.LdlmRestSessionRegistry.SessionRequest;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.Api;
@@ -38,42 +38,42 @@ import org.eclipse.jetty.server.Request;
 /**
  * The endpoints of LDLM's REST API and of its OpenAPI description. No thread waits for the engine or for a slow client.
  */
-public final class RestApi implements Api {
+public final class LdlmRestApi implements Api {
     private static final String SESSION = "claviger.session";
     private static final String SET_COOKIE = "Set-Cookie";
     private static final Set<String> WITHOUT_SESSION =
             Set.of("POST /session", "DELETE /session", "GET /openapi.json", "HEAD /openapi.json");
     private static final Bodies.Rules BODY_RULES = new Bodies.Rules(
             HttpLimits.MAX_BODY_BYTES,
-            RestAnswers.TOO_LARGE,
+            LdlmRestResponses.TOO_LARGE,
             Answer.status(400, 3, "the body is truncated"),
-            RestAnswers.TOO_MUCH_WAITS);
+            LdlmRestResponses.TOO_MANY_PENDING);
 
-    private final RestSessions sessions;
+    private final LdlmRestSessionRegistry sessions;
     private final SessionCookie cookie;
     private final Bodies bodies;
-    private final Set<Field> lockFields;
+    private final Set<LdlmJsonField> lockFields;
     private final Handler description;
 
     /** @param description sends the OpenAPI description of the port */
-    public RestApi(ServerConfig config, RestSessions sessions, Bodies bodies, Handler description) {
+    public LdlmRestApi(ServerConfig config, LdlmRestSessionRegistry sessions, Bodies bodies, Handler description) {
         this.sessions = sessions;
         this.cookie = new SessionCookie(
                 config.ldlm().restSessionIdle(), config.security().encrypts());
         this.bodies = bodies;
         // Without the console, the server stands in for the original, in which no request waits.
-        this.lockFields = config.console() ? Field.OF_WAITING_LOCK : Field.OF_LOCK;
+        this.lockFields = config.console() ? LdlmJsonField.WAITING_LOCK_FIELDS : LdlmJsonField.LOCK_FIELDS;
         this.description = description;
     }
 
     @Override
     public List<Route> routes() {
-        Handler renew = engine(Field.OF_RENEW, RestApi::renew, JsonText::of);
+        Handler renew = engine(LdlmJsonField.RENEW_FIELDS, LdlmRestApi::renew, LdlmJsonFormatter::of);
         return List.of(
                 new Route(POST, "/session", Access.LDLM, this::openSession),
                 new Route(DELETE, "/session", Access.LDLM, this::endSession),
                 new Route(POST, "/v1/lock", Access.LDLM, endpoint(lockFields, this::lock)),
-                new Route(POST, "/v1/unlock", Access.LDLM, engine(Field.OF_UNLOCK, RestApi::unlock, JsonText::of)),
+                new Route(POST, "/v1/unlock", Access.LDLM, engine(LdlmJsonField.UNLOCK_FIELDS, LdlmRestApi::unlock, LdlmJsonFormatter::of)),
                 new Route(POST, "/v1/renew", Access.LDLM, renew),
                 // LDLM before version 1.2 calls renew by this name.
                 new Route(POST, "/v1/refreshlock", Access.LDLM, renew),
@@ -108,78 +108,78 @@ public final class RestApi implements Api {
             return;
         }
         String id = SessionCookie.of(context);
-        RestSession session = id == null ? null : sessions.find(Call.of(context).caller(), id);
+        LdlmRestSession session = id == null ? null : sessions.find(Call.of(context).caller(), id);
         if (session != null && session.begin()) {
             context.attribute(SESSION, session);
             Request.addCompletionListener(Call.jetty(context), failure -> session.finish(System.nanoTime()));
         } else {
-            (id == null ? RestAnswers.NO_COOKIE : RestAnswers.BAD_COOKIE).refuse(context);
+            (id == null ? LdlmRestResponses.NO_COOKIE : LdlmRestResponses.BAD_COOKIE).refuse(context);
         }
     }
 
     /**
-     * Sends the cookie again with every answer in a session, because each request restarts the time to live of the
+     * Sends the cookie again with every response in a session, because each request restarts the time to live of the
      * session.
      */
     @Override
     public void after(Context context) {
-        RestSession session = context.attribute(SESSION);
+        LdlmRestSession session = context.attribute(SESSION);
         if (session != null && !session.isEnded()) {
-            context.header(SET_COOKIE, cookie.give(session.id(), Instant.now()));
+            context.header(SET_COOKIE, cookie.setHeader(session.id(), Instant.now()));
         }
     }
 
     private void openSession(Context context) {
-        CompletionStage<Optional<RestSession>> opening =
+        CompletionStage<Optional<LdlmRestSession>> opening =
                 sessions.create(Call.of(context).caller(), Call.of(context).ip());
         context.future(() -> opening.thenAccept(created -> created.ifPresentOrElse(
                         session -> {
-                            context.header(SET_COOKIE, cookie.give(session.id(), Instant.now()));
-                            RestAnswers.session(201, session.id()).answer(context);
+                            context.header(SET_COOKIE, cookie.setHeader(session.id(), Instant.now()));
+                            LdlmRestResponses.session(201, session.id()).answer(context);
                         },
-                        () -> RestAnswers.TOO_MANY_SESSIONS.answer(context)))
+                        () -> LdlmRestResponses.TOO_MANY_SESSIONS.answer(context)))
                 .toCompletableFuture());
     }
 
-    /** Ends the session. Sends the answer after its locks are released. */
+    /** Ends the session. Sends the response after its locks are released. */
     private void endSession(Context context) {
         String id = SessionCookie.of(context);
-        RestSession session = id == null ? null : sessions.find(Call.of(context).caller(), id);
+        LdlmRestSession session = id == null ? null : sessions.find(Call.of(context).caller(), id);
         if (session == null) {
-            (id == null ? RestAnswers.NO_COOKIE : RestAnswers.NO_SESSION).answer(context);
+            (id == null ? LdlmRestResponses.NO_COOKIE : LdlmRestResponses.NO_SESSION).answer(context);
             return;
         }
-        context.header(SET_COOKIE, cookie.empty());
+        context.header(SET_COOKIE, cookie.clearHeader());
         context.future(() -> sessions.end(session)
-                .thenApply(first -> first ? RestAnswers.session(200, "") : RestAnswers.NO_SESSION)
-                .completeOnTimeout(RestAnswers.LATE, HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS)
-                .thenAcceptAsync(answer -> answer.answer(context), threads(context)));
+                .thenApply(first -> first ? LdlmRestResponses.session(200, "") : LdlmRestResponses.NO_SESSION)
+                .completeOnTimeout(LdlmRestResponses.TIMED_OUT, HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS)
+                .thenAcceptAsync(response -> response.answer(context), threads(context)));
     }
 
     /** Locks if the lock is free. With {@code wait_timeout_seconds}, which the original ignores, waits for it. */
-    private CompletableFuture<Answer> lock(Context context, RestSession session, JsonBody body) {
-        String name = body.text(Field.NAME);
-        int size = Objects.requireNonNullElse(body.number(Field.SIZE), 1);
-        int lease = Objects.requireNonNullElse(body.number(Field.LOCK_TIMEOUT), 0);
-        Integer wait = body.number(Field.WAIT_TIMEOUT);
+    private CompletableFuture<Answer> lock(Context context, LdlmRestSession session, LdlmJsonRequestBody body) {
+        String name = body.text(LdlmJsonField.NAME);
+        int size = Objects.requireNonNullElse(body.number(LdlmJsonField.SIZE), 1);
+        int lease = Objects.requireNonNullElse(body.number(LdlmJsonField.LOCK_TIMEOUT), 0);
+        Integer wait = body.number(LdlmJsonField.WAIT_TIMEOUT);
         if (wait != null) {
             LockRequest.Builder request = LockRequest.newBuilder().setName(name).setSize(size);
             request.setLockTimeoutSeconds(lease).setWaitTimeoutSeconds(wait);
-            return RestWait.lock(context, sessions, session, request.build());
+            return WaitingRestLockRequest.lock(context, sessions, session, request.build());
         }
         TryLockRequest request = TryLockRequest.newBuilder()
                 .setName(name)
                 .setSize(size)
                 .setLockTimeoutSeconds(lease)
                 .build();
-        Question<LockResponse> question = (ldlm, reply) -> ldlm.tryLock(request, reply)::cancelled;
-        return sessions.ask(session, question, JsonText::of, threads(context));
+        SessionRequest<LockResponse> sessionRequest = (ldlm, reply) -> ldlm.tryLock(request, reply)::cancelled;
+        return sessions.execute(session, sessionRequest, LdlmJsonFormatter::of, threads(context));
     }
 
-    private static Question<UnlockResponse> unlock(JsonBody body) {
+    private static SessionRequest<UnlockResponse> unlock(LdlmJsonRequestBody body) {
         UnlockRequest request = UnlockRequest.newBuilder()
-                .setName(body.text(Field.NAME))
-                .setKey(body.text(Field.KEY))
+                .setName(body.text(LdlmJsonField.NAME))
+                .setKey(body.text(LdlmJsonField.KEY))
                 .build();
         return (session, reply) -> {
             session.unlock(request, reply);
@@ -187,11 +187,11 @@ public final class RestApi implements Api {
         };
     }
 
-    private static Question<LockResponse> renew(JsonBody body) {
-        Integer lease = body.number(Field.LOCK_TIMEOUT);
+    private static SessionRequest<LockResponse> renew(LdlmJsonRequestBody body) {
+        Integer lease = body.number(LdlmJsonField.LOCK_TIMEOUT);
         RenewRequest request = RenewRequest.newBuilder()
-                .setName(body.text(Field.NAME))
-                .setKey(body.text(Field.KEY))
+                .setName(body.text(LdlmJsonField.NAME))
+                .setKey(body.text(LdlmJsonField.KEY))
                 .setLockTimeoutSeconds(lease == null ? 0 : lease)
                 .build();
         return (session, reply) -> {
@@ -201,23 +201,23 @@ public final class RestApi implements Api {
     }
 
     /** Returns an endpoint that passes requests with the given fields to the engine. */
-    private <T> Handler engine(Set<Field> fields, Function<JsonBody, Question<T>> question, Function<T, Answer> form) {
+    private <T> Handler engine(Set<LdlmJsonField> fields, Function<LdlmJsonRequestBody, SessionRequest<T>> sessionRequest, Function<T, Answer> formatter) {
         return endpoint(
                 fields,
-                (context, session, body) -> sessions.ask(session, question.apply(body), form, threads(context)));
+                (context, session, body) -> sessions.execute(session, sessionRequest.apply(body), formatter, threads(context)));
     }
 
-    /** Answers a request whose body has arrived. */
+    /** Handles a request whose body has arrived. */
     private interface Endpoint {
-        CompletableFuture<Answer> answer(Context context, RestSession session, JsonBody body);
+        CompletableFuture<Answer> handle(Context context, LdlmRestSession session, LdlmJsonRequestBody body);
     }
 
-    private Handler endpoint(Set<Field> fields, Endpoint endpoint) {
+    private Handler endpoint(Set<LdlmJsonField> fields, Endpoint endpoint) {
         return context -> {
-            RestSession session = Objects.requireNonNull(context.attribute(SESSION));
+            LdlmRestSession session = Objects.requireNonNull(context.attribute(SESSION));
             context.future(() -> bodies.read(Call.jetty(context), BODY_RULES)
-                    .thenCompose(utf8 -> endpoint.answer(context, session, JsonBody.read(utf8, fields)))
-                    .thenAccept(answer -> answer.answer(context)));
+                    .thenCompose(utf8 -> endpoint.handle(context, session, LdlmJsonRequestBody.read(utf8, fields)))
+                    .thenAccept(response -> response.answer(context)));
         };
     }
 }

@@ -13,9 +13,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests Protobuf's rules for JSON, which LDLM's gateway follows. */
-class JsonBodyTest {
-    private static JsonBody read(String json) throws BadBodyException {
-        return JsonBody.read(json.getBytes(StandardCharsets.UTF_8), Field.OF_LOCK);
+class LdlmJsonRequestBodyTest {
+    private static LdlmJsonRequestBody read(String json) throws BadBodyException {
+        return LdlmJsonRequestBody.read(json.getBytes(StandardCharsets.UTF_8), LdlmJsonField.LOCK_FIELDS);
     }
 
     private static void assertBad(String json, String message) {
@@ -32,16 +32,16 @@ class JsonBodyTest {
     @ParameterizedTest
     @ValueSource(strings = {"", " \r\n\t", "{}", "{\"name\":null,\"size\":null}", "{\"other\":[{}, 1e400]}"})
     void whatIsAbsentHasItsDefault(String json) throws BadBodyException {
-        JsonBody body = read(json);
-        assertThat(body.text(Field.NAME)).isEmpty();
-        assertThat(body.number(Field.SIZE)).isNull();
-        assertThat(body.number(Field.LOCK_TIMEOUT)).isNull();
+        LdlmJsonRequestBody body = read(json);
+        assertThat(body.text(LdlmJsonField.NAME)).isEmpty();
+        assertThat(body.number(LdlmJsonField.SIZE)).isNull();
+        assertThat(body.number(LdlmJsonField.LOCK_TIMEOUT)).isNull();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"lock_timeout_seconds", "lockTimeoutSeconds", "lock\\u005ftimeout_seconds"})
     void fieldsHaveTwoNames(String name) throws BadBodyException {
-        assertThat(read("{\"" + name + "\":7}").number(Field.LOCK_TIMEOUT)).isEqualTo(7);
+        assertThat(read("{\"" + name + "\":7}").number(LdlmJsonField.LOCK_TIMEOUT)).isEqualTo(7);
     }
 
     @ParameterizedTest
@@ -58,7 +58,7 @@ class JsonBodyTest {
         "\"-2147483648\",-2147483648"
     })
     void numbersMayBeInQuotes(String json, int expected) throws BadBodyException {
-        assertThat(read("{\"size\":" + json + "}").number(Field.SIZE)).isEqualTo(expected);
+        assertThat(read("{\"size\":" + json + "}").number(LdlmJsonField.SIZE)).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -151,15 +151,15 @@ class JsonBodyTest {
 
     @Test
     void onlyUtf8IsRead() {
-        assertThatThrownBy(() -> JsonBody.read(new byte[] {'{', (byte) 0xff, '}'}, Field.OF_LOCK))
+        assertThatThrownBy(() -> LdlmJsonRequestBody.read(new byte[] {'{', (byte) 0xff, '}'}, LdlmJsonField.LOCK_FIELDS))
                 .hasMessageContaining("the body is not UTF-8");
     }
 
     @Test
     void aFieldOfAnotherMessageIsNoField() throws BadBodyException {
-        JsonBody body =
-                JsonBody.read("{\"size\":\"x\",\"name\":\"a\"}".getBytes(StandardCharsets.UTF_8), Field.OF_UNLOCK);
-        assertThat(body.text(Field.NAME)).isEqualTo("a");
+        LdlmJsonRequestBody body =
+                LdlmJsonRequestBody.read("{\"size\":\"x\",\"name\":\"a\"}".getBytes(StandardCharsets.UTF_8), LdlmJsonField.UNLOCK_FIELDS);
+        assertThat(body.text(LdlmJsonField.NAME)).isEqualTo("a");
     }
 
     @Test
@@ -170,7 +170,7 @@ class JsonBodyTest {
         }
         String name = all + "\u2028\ud83d\udd12";
         String body =
-                JsonText.of(LockResponse.newBuilder().setName(name).build()).body();
+                LdlmJsonFormatter.of(LockResponse.newBuilder().setName(name).build()).body();
         assertThat(JsonParser.parseString(body).getAsJsonObject().get("name").getAsString())
                 .isEqualTo(name);
         assertThat(body.chars()).noneMatch(c -> c < ' ');

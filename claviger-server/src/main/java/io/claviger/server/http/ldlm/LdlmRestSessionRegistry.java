@@ -34,10 +34,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Manages the sessions of the REST API, and passes their requests to the engine. Thread-safe. */
-public final class RestSessions {
+public final class LdlmRestSessionRegistry {
     private static final int ID_BYTES = 16;
 
-    /** How many of the longest unused sessions are searched for one without locks, which a new session replaces. */
+    /**
+     * How many of the least recently used sessions are searched for one without locks, which a new session replaces.
+     */
     private static final int MAX_SEARCHED = 100;
 
     private final MachineLoop loop;
@@ -45,7 +47,7 @@ public final class RestSessions {
     private final long idleNanos;
 
     /** The sessions by id, in the order of their last use. */
-    private final Map<String, RestSession> open = Collections.synchronizedMap(new LinkedHashMap<>(16, 0.75f, true));
+    private final Map<String, LdlmRestSession> open = Collections.synchronizedMap(new LinkedHashMap<>(16, 0.75f, true));
 
     /** The number of sessions of each identity. Guarded by {@link #open}. */
     private final Map<String, Integer> counts = new HashMap<>();
@@ -54,23 +56,23 @@ public final class RestSessions {
     private volatile @Nullable Future<?> checks;
 
     /** @param idle how long a session lasts without a request */
-    public RestSessions(MachineLoop loop, LdlmSessions ldlm, Duration idle) {
+    public LdlmRestSessionRegistry(MachineLoop loop, LdlmSessions ldlm, Duration idle) {
         this.loop = loop;
         this.ldlm = ldlm;
         this.idleNanos = idle.toNanos();
     }
 
     /** A request to a session of LDLM. It runs on the engine's thread. */
-    interface Question<T> {
+    interface SessionRequest<T> {
         /** Submits the request. Returns an action that withdraws it. */
-        Runnable ask(LdlmSession session, LdlmReply<T> reply);
+        Runnable submit(LdlmSession session, LdlmReply<T> reply);
     }
 
     /** Starts to check every second for expired sessions. */
     public void start() {
         checks = loop.executor()
                 .scheduleWithFixedDelay(
-                        () -> longestUnused(any -> true, Integer.MAX_VALUE).forEach(this::endIfExpired),
+                        () -> leastRecentlyUsed(any -> true, Integer.MAX_VALUE).forEach(this::endIfExpired),
                         1,
                         1,
                         TimeUnit.SECONDS);
@@ -91,20 +93,20 @@ public final class RestSessions {
      *
      * @param ip the client's IP address, not its host name
      */
-    CompletionStage<Optional<RestSession>> create(Caller caller, String ip) {
+    CompletionStage<Optional<LdlmRestSession>> create(Caller caller, String ip) {
         synchronized (open) {
             int free = HttpLimits.MAX_SESSIONS - open.size();
             if (free > 0 && (!caller.isNamed() || FairShareReserve.isLeft(count(caller.name()), free))) {
                 return CompletableFuture.completedFuture(Optional.of(add(caller, ip)));
             }
         }
-        List<RestSession> candidates = Stream.concat(
-                        longestUnused(session -> session.belongsTo(caller), MAX_SEARCHED).stream(),
-                        longestUnused(session -> count(session.identity()) > count(caller.name()), MAX_SEARCHED)
+        List<LdlmRestSession> candidates = Stream.concat(
+                        leastRecentlyUsed(session -> session.belongsTo(caller), MAX_SEARCHED).stream(),
+                        leastRecentlyUsed(session -> count(session.identity()) > count(caller.name()), MAX_SEARCHED)
                                 .stream())
                 .toList();
-        return ldlm.firstWithoutLocks(candidates, RestSession::ldlm)
-                .thenApply(found -> found.filter(RestSession::endIfUnused).map(replaced -> {
+        return ldlm.firstWithoutLocks(candidates, LdlmRestSession::ldlm)
+                .thenApply(found -> found.filter(LdlmRestSession::endIfUnused).map(replaced -> {
                     release(replaced);
                     return add(caller, ip);
                 }));
@@ -114,20 +116,20 @@ public final class RestSessions {
         return counts.getOrDefault(identity, 0);
     }
 
-    private List<RestSession> longestUnused(Predicate<RestSession> wanted, int most) {
+    private List<LdlmRestSession> leastRecentlyUsed(Predicate<LdlmRestSession> filter, int max) {
         synchronized (open) {
-            return open.values().stream().filter(wanted).limit(most).toList();
+            return open.values().stream().filter(filter).limit(max).toList();
         }
     }
 
-    private RestSession add(Caller caller, String ip) {
+    private LdlmRestSession add(Caller caller, String ip) {
         byte[] id = new byte[ID_BYTES];
         random.nextBytes(id);
         String address = Network.of(new InetSocketAddress(ip, 0));
-        // There is no connection to close: if the outcome of a request is unknown, the method ask ends the session.
+        // There is no connection to close: if the outcome of a request is unknown, the method execute ends the session.
         LdlmSession session = ldlm.newSession(caller, ProtocolTexts.ldlmRestLabel(ip), address, () -> {});
-        RestSession opened =
-                new RestSession(HexFormat.of().formatHex(id), caller, session, idleNanos, System.nanoTime());
+        LdlmRestSession opened =
+                new LdlmRestSession(HexFormat.of().formatHex(id), caller, session, idleNanos, System.nanoTime());
         synchronized (open) {
             open.put(opened.id(), opened);
             counts.merge(caller.name(), 1, Integer::sum);
@@ -141,8 +143,8 @@ public final class RestSessions {
      * @throws RequestDeniedException if it belongs to another identity (A2)
      */
     @Nullable
-    RestSession find(Caller caller, String id) {
-        RestSession session = open.get(id);
+    LdlmRestSession find(Caller caller, String id) {
+        LdlmRestSession session = open.get(id);
         if (session == null || endIfExpired(session)) {
             return null;
         }
@@ -152,7 +154,7 @@ public final class RestSessions {
         return session;
     }
 
-    private boolean endIfExpired(RestSession session) {
+    private boolean endIfExpired(LdlmRestSession session) {
         boolean expired = session.endIfExpired(System.nanoTime());
         if (expired) {
             release(session);
@@ -163,11 +165,11 @@ public final class RestSessions {
     /**
      * Ends a session. The result completes when its locks are released. It is false if the session had already ended.
      */
-    CompletableFuture<Boolean> end(RestSession session) {
+    CompletableFuture<Boolean> end(LdlmRestSession session) {
         return session.end() ? release(session) : CompletableFuture.completedFuture(false);
     }
 
-    private CompletableFuture<Boolean> release(RestSession session) {
+    private CompletableFuture<Boolean> release(LdlmRestSession session) {
         CompletableFuture<Boolean> released = new CompletableFuture<>();
         synchronized (open) {
             open.remove(session.id());
@@ -178,71 +180,71 @@ public final class RestSessions {
     }
 
     /**
-     * Passes a request to the engine, and answers within {@link HttpLimits#ENGINE}. If the outcome is unknown by then,
-     * the answer says so, and the session ends, which releases its locks.
+     * Passes a request to the engine, and responds within {@link HttpLimits#ENGINE}. If the outcome is unknown by then,
+     * the response states that, and the session ends, which releases its locks.
      *
-     * @param form converts LDLM's answer
+     * @param formatter converts LDLM's response
      * @param threads runs the callbacks of the result
      */
-    <T> CompletableFuture<Answer> ask(
-            RestSession session, Question<T> question, Function<T, Answer> form, Executor threads) {
-        Asked<T> asked = start(session, question);
-        asked.response().orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS);
-        return answer(session, asked, form, threads);
+    <T> CompletableFuture<Answer> execute(
+            LdlmRestSession session, SessionRequest<T> request, Function<T, Answer> formatter, Executor threads) {
+        SubmittedRequest<T> submitted = start(session, request);
+        submitted.response().orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS);
+        return toResponse(session, submitted, formatter, threads);
     }
 
     /**
      * A request that was passed to the engine.
      *
-     * @param withdraw withdraws it, or gives its grant back. Any thread may run this
+     * @param withdraw withdraws it, or releases its grant. Any thread may run this
      */
-    record Asked<T>(CompletableFuture<T> response, Runnable withdraw) {}
+    record SubmittedRequest<T>(CompletableFuture<T> response, Runnable withdraw) {}
 
     /** Passes a request to the engine, without a time limit. */
-    <T> Asked<T> start(RestSession session, Question<T> question) {
+    <T> SubmittedRequest<T> start(LdlmRestSession session, SessionRequest<T> request) {
         CompletableFuture<T> response = new CompletableFuture<>();
         CompletableFuture<Runnable> withdrawal = new CompletableFuture<>();
-        loop.run(() -> withdrawal.complete(question.ask(session.ldlm(), new LdlmReply<>() {
+        loop.run(() -> withdrawal.complete(request.submit(session.ldlm(), new LdlmReply<>() {
             @Override
-            public void answer(T answer) {
-                response.complete(answer);
+            public void answer(T result) {
+                response.complete(result);
             }
 
             @Override
-            public void unavailable(String why) {
-                response.completeExceptionally(new IllegalStateException(why));
+            public void unavailable(String reason) {
+                response.completeExceptionally(new IllegalStateException(reason));
             }
 
             @Override
-            public void denied(Event.Rejected refusal) {
-                response.completeExceptionally(new RequestDeniedException(refusal));
+            public void denied(Event.Rejected rejection) {
+                response.completeExceptionally(new RequestDeniedException(rejection));
             }
         })));
-        return new Asked<>(response, () -> withdrawal.thenAccept(loop::run));
+        return new SubmittedRequest<>(response, () -> withdrawal.thenAccept(loop::run));
     }
 
-    /** Returns the answer to a request. If its outcome is unknown, the session ends. */
-    <T> CompletableFuture<Answer> answer(
-            RestSession session, Asked<T> asked, Function<T, Answer> form, Executor threads) {
-        return asked.response()
+    /** Returns the response to a request. If its outcome is unknown, the session ends. */
+    <T> CompletableFuture<Answer> toResponse(
+            LdlmRestSession session, SubmittedRequest<T> submitted, Function<T, Answer> formatter, Executor threads) {
+        return submitted.response()
                 .handleAsync(
-                        (answer, failure) -> {
+                        (result, failure) -> {
                             if (session.isEnded()) {
-                                return RestAnswers.BAD_COOKIE;
+                                return LdlmRestResponses.BAD_COOKIE;
                             }
                             if (failure == null) {
-                                return form.apply(answer);
+                                return formatter.apply(result);
                             }
                             if (failure instanceof RequestDeniedException denied) {
                                 return Answer.denied(denied);
                             }
                             // Withdraw the request first, because the server may be configured to keep the locks of
                             // ended sessions.
-                            asked.withdraw().run();
+                            submitted.withdraw().run();
                             end(session);
                             return failure instanceof TimeoutException
-                                    ? RestAnswers.LATE
-                                    : RestAnswers.unknown(String.valueOf(failure.getMessage()));
+                                    ? LdlmRestResponses.TIMED_OUT
+                                    : LdlmRestResponses.unknownOutcome(String.valueOf(failure.getMessage()));
                         },
                         threads);
     }

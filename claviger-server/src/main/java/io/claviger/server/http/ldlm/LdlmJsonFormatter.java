@@ -7,11 +7,11 @@ import io.claviger.protocol.ldlm.UnlockResponse;
 import io.claviger.server.http.route.Answer;
 
 /**
- * Writes LDLM's answers as JSON. All scalar fields are present; the field {@code error} is present only if there is an
- * error.
+ * Writes LDLM's responses as JSON. All scalar fields are present; the field {@code error} is present only if there is
+ * an error.
  */
-final class JsonText {
-    private JsonText() {}
+final class LdlmJsonFormatter {
+    private LdlmJsonFormatter() {}
 
     static Answer of(LockResponse response) {
         JsonObject json = new JsonObject();

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * Each field may appear once, under either of its names, and null means absent. Numbers are integers and may be in
  * quotes. Unknown fields are ignored. Protobuf's own {@code JsonFormat} is not used, because it accepts duplicates.
  */
-final class JsonBody {
-    private final Set<Field> known;
-    private final Map<Field, String> texts = new EnumMap<>(Field.class);
-    private final Map<Field, Integer> numbers = new EnumMap<>(Field.class);
+final class LdlmJsonRequestBody {
+    private final Set<LdlmJsonField> known;
+    private final Map<LdlmJsonField, String> texts = new EnumMap<>(LdlmJsonField.class);
+    private final Map<LdlmJsonField, Integer> numbers = new EnumMap<>(LdlmJsonField.class);
 
-    private JsonBody(Set<Field> known) {
+    private LdlmJsonRequestBody(Set<LdlmJsonField> known) {
         this.known = known;
     }
 
@@ -33,8 +33,8 @@ final class JsonBody {
      * @param known the fields to read
      * @throws BadBodyException if the body violates these rules; the message is for the client
      */
-    static JsonBody read(byte[] utf8, Set<Field> known) throws BadBodyException {
-        JsonBody body = new JsonBody(known);
+    static LdlmJsonRequestBody read(byte[] utf8, Set<LdlmJsonField> known) throws BadBodyException {
+        LdlmJsonRequestBody body = new LdlmJsonRequestBody(known);
         String text = JsonSyntax.decode(utf8).orElseThrow(() -> new BadBodyException("the body is not UTF-8"));
         if (!text.isBlank()) {
             JsonReader reader = new JsonReader(new StringReader(text));
@@ -49,13 +49,13 @@ final class JsonBody {
     }
 
     /** Returns the text of a field; empty if it is absent. */
-    String text(Field field) {
+    String text(LdlmJsonField field) {
         return texts.getOrDefault(field, "");
     }
 
     /** Returns the number in a field; null if it is absent. */
     @Nullable
-    Integer number(Field field) {
+    Integer number(LdlmJsonField field) {
         return numbers.get(field);
     }
 
@@ -66,7 +66,7 @@ final class JsonBody {
         reader.beginObject();
         while (reader.hasNext()) {
             String name = reader.nextName();
-            Field field = field(name);
+            LdlmJsonField field = field(name);
             if (field == null || reader.peek() == JsonToken.NULL) {
                 reader.skipValue();
             } else {
@@ -79,16 +79,16 @@ final class JsonBody {
         }
     }
 
-    private @Nullable Field field(String name) {
-        for (Field field : known) {
-            if (field.isCalled(name)) {
+    private @Nullable LdlmJsonField field(String name) {
+        for (LdlmJsonField field : known) {
+            if (field.hasName(name)) {
                 return field;
             }
         }
         return null;
     }
 
-    private void readField(JsonReader reader, Field field) throws IOException, BadBodyException {
+    private void readField(JsonReader reader, LdlmJsonField field) throws IOException, BadBodyException {
         if (texts.containsKey(field) || numbers.containsKey(field)) {
             throw new BadBodyException(field + " is there twice");
         }
@@ -102,9 +102,9 @@ final class JsonBody {
         }
     }
 
-    private static int int32(Field field, String spelled) throws BadBodyException {
+    private static int int32(LdlmJsonField field, String literal) throws BadBodyException {
         try {
-            return JsonSyntax.number(spelled)
+            return JsonSyntax.number(literal)
                     .orElseThrow(ArithmeticException::new)
                     .intValueExact();
         } catch (ArithmeticException outOfRange) {
@@ -113,7 +113,7 @@ final class JsonBody {
     }
 
     /** Rejects text with half a surrogate pair, which an escape sequence can contain. */
-    private static String wellFormed(Field field, String text) throws BadBodyException {
+    private static String wellFormed(LdlmJsonField field, String text) throws BadBodyException {
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
             throw new BadBodyException(field + " has an unpaired surrogate");
         }

@@ -14,70 +14,70 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.BufferUtil;
 
 /**
- * A request of LDLM's REST API that waits for its lock, without a thread. Jetty does not notice a client that leaves, so
- * this class reads from the connection each second, and before the answer. Thread-safe.
+ * A request of LDLM's REST API that waits for its lock, without a thread. Jetty does not notice a client that
+ * disconnects, so this class reads from the connection each second, and before the response. Thread-safe.
  */
-final class RestWait {
-    private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
+final class WaitingRestLockRequest {
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private final Request request;
-    private final RestSession session;
-    private final RestSessions.Asked<LockResponse> asked;
-    private boolean isOver;
+    private final LdlmRestSession session;
+    private final LdlmRestSessionRegistry.SubmittedRequest<LockResponse> submitted;
+    private boolean isFinished;
 
     /** Whether a check has read a part of the next request, which the client must then send on a new connection. */
     private boolean hasReadAhead;
 
-    private RestWait(Request request, RestSession session, RestSessions.Asked<LockResponse> asked) {
+    private WaitingRestLockRequest(Request request, LdlmRestSession session, LdlmRestSessionRegistry.SubmittedRequest<LockResponse> submitted) {
         this.request = request;
         this.session = session;
-        this.asked = asked;
+        this.submitted = submitted;
     }
 
-    /** Requests a lock, and returns the answer after the wait. */
+    /** Requests a lock, and returns the response after the wait. */
     static CompletableFuture<Answer> lock(
-            Context context, RestSessions sessions, RestSession session, LockRequest lock) {
+            Context context, LdlmRestSessionRegistry sessions, LdlmRestSession session, LockRequest lock) {
         if (!WaitingCall.admission(context).getAsBoolean()) {
-            return CompletableFuture.completedFuture(RestAnswers.TOO_MUCH_WAITS);
+            return CompletableFuture.completedFuture(LdlmRestResponses.TOO_MANY_PENDING);
         }
         Request request = Call.jetty(context);
         request.addIdleTimeoutListener(timeout -> false);
-        RestWait wait = new RestWait(
+        WaitingRestLockRequest wait = new WaitingRestLockRequest(
                 request, session, sessions.start(session, (ldlm, reply) -> ldlm.lock(lock, reply)::cancelled));
         wait.checkLater();
-        return sessions.answer(session, wait.asked, JsonText::of, request.getContext())
-                .thenApply(answer -> wait.finish(answer, context));
+        return sessions.toResponse(session, wait.submitted, LdlmJsonFormatter::of, request.getContext())
+                .thenApply(response -> wait.finish(response, context));
     }
 
     private void checkLater() {
-        request.getComponents().getScheduler().schedule(this::check, CHECK_EVERY);
+        request.getComponents().getScheduler().schedule(this::check, CHECK_INTERVAL);
     }
 
     private synchronized void check() {
-        if (isOver) {
+        if (isFinished) {
             return;
         }
-        if (session.isEnded() || hasLeft()) {
-            asked.response().complete(LockResponse.getDefaultInstance());
-            asked.withdraw().run();
+        if (session.isEnded() || hasDisconnected()) {
+            submitted.response().complete(LockResponse.getDefaultInstance());
+            submitted.withdraw().run();
         } else {
             checkLater();
         }
     }
 
-    private synchronized Answer finish(Answer answer, Context context) {
-        isOver = true;
-        if (hasLeft()) {
-            asked.withdraw().run();
+    private synchronized Answer finish(Answer response, Context context) {
+        isFinished = true;
+        if (hasDisconnected()) {
+            submitted.withdraw().run();
             return Answer.status(400, 1, "the client has closed its connection, so the request was withdrawn");
         }
         if (hasReadAhead) {
             context.header("Connection", "close");
         }
-        return answer;
+        return response;
     }
 
-    private boolean hasLeft() {
+    private boolean hasDisconnected() {
         EndPoint client = request.getConnectionMetaData().getConnection().getEndPoint();
         try {
             int read = client.fill(BufferUtil.allocate(1));
