@@ -119,7 +119,7 @@ class ReferenceTest {
     void theErrorCodesAreThoseOfTheServer() throws Exception {
         // These two are states of a waiting request.
         List<String> codes = new ArrayList<>(List.of("429 queued", "429 ready"));
-        Class<?> problems = Class.forName("io.claviger.server.http.locks.Problem");
+        Class<?> problems = Class.forName("io.claviger.server.http.locks.ApiErrorCode");
         Field status = problems.getDeclaredField("status");
         status.setAccessible(true);
         for (Object problem : problems.getEnumConstants()) {

@@ -9,7 +9,7 @@ import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.http.admin.AdminApi;
 import io.claviger.server.http.ldlm.LdlmRestApi;
 import io.claviger.server.http.ldlm.LdlmRestSessionRegistry;
-import io.claviger.server.http.locks.RequestsApi;
+import io.claviger.server.http.locks.LockAndRecordApi;
 import io.claviger.server.http.node.ClientCertificates;
 import io.claviger.server.http.node.Forwarding;
 import io.claviger.server.http.node.NodeConnector;
@@ -216,7 +216,7 @@ public final class HttpFront implements Front {
         apis.add(new LdlmRestApi(config, sessions, bodies, new OpenApiHandler(console.isPresent())));
         console.ifPresent(data -> {
             apis.add(new AdminApi(data, guard));
-            apis.add(new RequestsApi(
+            apis.add(new LockAndRecordApi(
                     requests,
                     new RecordRequests(gate, loop),
                     new ChangeRequests(gate, loop),

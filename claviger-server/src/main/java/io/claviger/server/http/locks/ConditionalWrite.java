@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
  * A write under {@code If-Match} (H10). The engine compares only one version. So for {@code *} or a list, the first attempt
  * names an impossible one, and each further attempt the version that the previous one has found. That needs no role to read.
  *
- * <p>Each attempt has an idempotency key of its own. A repeated call thus gets the same results, attempt by attempt (H6).
+ * <p>Each attempt has an idempotency key of its own. A retried call thus gets the same results, attempt by attempt
+ * (H6).
  *
  * @param write its own expected version is ignored
  */
@@ -29,7 +30,7 @@ record ConditionalWrite(
 
     private CompletableFuture<Outcome> attempt(int number, long version) {
         if (number > MAX_ATTEMPTS) {
-            throw Problem.OVERLOADED.because("other writes keep changing the record. " + ProtocolTexts.NOTHING_CHANGED
+            throw ApiErrorCode.OVERLOADED.exception("other writes keep changing the record. " + ProtocolTexts.NOTHING_CHANGED
                     + ". Repeat the call," + " with a new Idempotency-Key if it has one");
         }
         RecordWrite exact = new RecordWrite(write.key(), write.value(), write.ttlNanos(), version, write.guard());

@@ -38,32 +38,32 @@ final class LockApi {
 
     private static final long DEFAULT_TTL_SECONDS = 30;
 
-    /** The longest lease and minimum time: a week. */
+    /** The upper limit of a lease and of a minimum hold time: a week. */
     private static final long MAX_TTL_SECONDS = 604_800;
 
-    /** The longest wait of one call. It is below the 60 s after which proxies usually give up. */
+    /** The maximum wait of one call. It is below the 60 s after which proxies usually give up. */
     private static final long MAX_WAIT_SECONDS = 30;
 
-    /** The longest label and actor. */
+    /** The maximum length of a label and of an actor. */
     private static final int MAX_LABEL_LENGTH = 256;
 
     private final LockRequests requests;
-    private final Calls calls;
+    private final ApiHandlerFactory handlers;
 
-    LockApi(LockRequests requests, Calls calls) {
+    LockApi(LockRequests requests, ApiHandlerFactory handlers) {
         this.requests = requests;
-        this.calls = calls;
+        this.handlers = handlers;
     }
 
     List<Route> routes() {
-        // The variable with the id was empty.
+        // These routes match if the client's variable with the id was empty.
         Handler withoutId = context -> {
             throw invalidId();
         };
         return List.of(
                 route(PUT, "", this::put),
                 route(GET, "", this::get),
-                // By default, Javalin answers HEAD with 200 and asks nobody.
+                // By default, Javalin responds to HEAD with 200 without calling a handler.
                 route(HEAD, "", this::get),
                 route(DELETE, "", this::delete),
                 route(POST, RENEW, this::renew),
@@ -71,23 +71,23 @@ final class LockApi {
                 new Route(DELETE, PATH + "/", Access.PRIVATE, withoutId));
     }
 
-    private Route route(HandlerType method, String afterId, Calls.Endpoint endpoint) {
-        Handler handler = calls.handler("body", HttpLimits.MAX_BODY_BYTES, endpoint);
+    private Route route(HandlerType method, String afterId, ApiHandlerFactory.Endpoint endpoint) {
+        Handler handler = handlers.handler("body", HttpLimits.MAX_BODY_BYTES, endpoint);
         return new Route(method, PATH + "/{id}" + afterId, Access.PRIVATE, handler);
     }
 
     private CompletableFuture<Outcome> put(Context context, Requester from, byte[] body) {
         String id = id(context);
-        Fields.ofQuery(context.queryString(), List.of());
-        Fields fields = json(context, body, FIELDS);
-        Terms terms = terms(fields);
-        if (isMadeOf(id, terms.name())) {
-            throw Problem.INVALID_ID.in(
+        RequestFields.ofQuery(context.queryString(), List.of());
+        RequestFields fields = json(context, body, FIELDS);
+        Terms parameters = parameters(fields);
+        if (isMadeOf(id, parameters.name())) {
+            throw ApiErrorCode.INVALID_ID.fieldException(
                     "id",
                     "the id in the path is the name of the lock, so all jobs that use it would hold the lock together."
                             + " Use a new UUID for each request");
         }
-        return requests.put(from, id, terms, wait(context, fields, "wait_seconds"));
+        return requests.put(from, id, parameters, wait(context, fields, "wait_seconds"));
     }
 
     /** Returns whether an id is a name, perhaps in another case or with other punctuation. */
@@ -128,30 +128,30 @@ final class LockApi {
     }
 
     private static BadBodyException invalidId() {
-        return Problem.INVALID_ID.in(
+        return ApiErrorCode.INVALID_ID.fieldException(
                 "id",
                 "the id in the path must have 16 to 128 letters, digits, - and _. Use a new UUID for each request, and"
                         + " put the name of the lock into the body");
     }
 
     /** Returns the parameters of a call that has no fields in its body. */
-    private static Fields query(Context context, byte[] body, String... known) {
+    private static RequestFields query(Context context, byte[] body, String... known) {
         json(context, body, List.of());
-        return Fields.ofQuery(context.queryString(), List.of(known));
+        return RequestFields.ofQuery(context.queryString(), List.of(known));
     }
 
-    private static Fields json(Context context, byte[] body, List<String> known) {
+    private static RequestFields json(Context context, byte[] body, List<String> known) {
         String type = body.length == 0 ? null : context.header("Content-Type");
         if (type != null && type.toLowerCase(Locale.ROOT).contains("form")) {
-            throw Problem.UNSUPPORTED_MEDIA_TYPE.in(
+            throw ApiErrorCode.UNSUPPORTED_MEDIA_TYPE.fieldException(
                     "Content-Type",
                     "the body is sent as a form, but must be JSON. Set Content-Type: application/json, or use --json"
                             + " instead of -d with curl");
         }
-        return Fields.ofJson(body, known);
+        return RequestFields.ofJson(body, known);
     }
 
-    private static Terms terms(Fields fields) {
+    private static Terms parameters(RequestFields fields) {
         String name = fields.required("name", EngineLimits.MAX_NAME_LENGTH);
         int capacity = fields.count("capacity", Integer.MAX_VALUE);
         int permits = fields.count("permits", capacity);
@@ -159,7 +159,7 @@ final class LockApi {
         if (mode.isPresent()) {
             // Generated clients send the defaults of the fields that their caller has left out.
             if (capacity != 1) {
-                throw Problem.INVALID_VALUE.in(
+                throw ApiErrorCode.INVALID_VALUE.fieldException(
                         "mode",
                         "mode is for readers and writers, and capacity and permits are for semaphores. Omit one");
             }
@@ -176,7 +176,7 @@ final class LockApi {
                 fields.text("actor", MAX_LABEL_LENGTH));
     }
 
-    static Wait wait(Context context, Fields fields, String field) {
+    static Wait wait(Context context, RequestFields fields, String field) {
         long nanos = fields.nanos(field, 0, MAX_WAIT_SECONDS, 0);
         return nanos == 0 ? Wait.NONE : new Wait(nanos, WaitingCall.admission(context));
     }

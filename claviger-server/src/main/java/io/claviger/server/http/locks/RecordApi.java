@@ -50,11 +50,11 @@ final class RecordApi {
     private static final long MAX_TTL_SECONDS = TimeUnit.NANOSECONDS.toSeconds(EngineLimits.MAX_LEASE_NANOS);
 
     private final RecordRequests records;
-    private final Calls calls;
+    private final ApiHandlerFactory handlers;
 
-    RecordApi(RecordRequests records, Calls calls) {
+    RecordApi(RecordRequests records, ApiHandlerFactory handlers) {
         this.records = records;
-        this.calls = calls;
+        this.handlers = handlers;
     }
 
     List<Route> routes() {
@@ -62,24 +62,24 @@ final class RecordApi {
                 route(GET, this::get), route(HEAD, this::get), route(PUT, this::put), route(DELETE, this::delete));
     }
 
-    private Route route(HandlerType method, Calls.Endpoint endpoint) {
-        return new Route(method, PATH, Access.PRIVATE, calls.handler("value", EngineLimits.MAX_VALUE_BYTES, endpoint));
+    private Route route(HandlerType method, ApiHandlerFactory.Endpoint endpoint) {
+        return new Route(method, PATH, Access.PRIVATE, handlers.handler("value", EngineLimits.MAX_VALUE_BYTES, endpoint));
     }
 
     private CompletableFuture<Outcome> get(Context context, Requester from, byte[] body) {
-        return records.read(from, key(Fields.ofQuery(context.queryString(), List.of("key"))));
+        return records.read(from, key(RequestFields.ofQuery(context.queryString(), List.of("key"))));
     }
 
     private CompletableFuture<Outcome> put(Context context, Requester from, byte[] body) {
-        Fields query = Fields.ofQuery(context.queryString(), List.of("key", "ttl"));
+        RequestFields query = RequestFields.ofQuery(context.queryString(), List.of("key", "ttl"));
         long ttlNanos = query.nanos("ttl", 0, MAX_TTL_SECONDS, 0);
         if (ttlNanos == 0 && query.has("ttl")) {
-            throw Problem.INVALID_VALUE.in("ttl", "ttl must be above 0. Omit it for a record that never expires");
+            throw ApiErrorCode.INVALID_VALUE.fieldException("ttl", "ttl must be above 0. Omit it for a record that never expires");
         }
         long expected = Command.ANY_VERSION;
         if (header(context, IF_NONE_MATCH).isPresent()) {
             if (!header(context, IF_NONE_MATCH).equals(Optional.of("*")) || context.header(IF_MATCH) != null) {
-                throw Problem.INVALID_VALUE.in(IF_NONE_MATCH, "If-None-Match must be *, and excludes If-Match");
+                throw ApiErrorCode.INVALID_VALUE.fieldException(IF_NONE_MATCH, "If-None-Match must be *, and excludes If-Match");
             }
             expected = Command.ABSENT;
         }
@@ -88,10 +88,10 @@ final class RecordApi {
     }
 
     private CompletableFuture<Outcome> delete(Context context, Requester from, byte[] body) {
-        String key = key(Fields.ofQuery(context.queryString(), List.of("key")));
-        Fields.ofJson(body, List.of());
+        String key = key(RequestFields.ofQuery(context.queryString(), List.of("key")));
+        RequestFields.ofJson(body, List.of());
         if (header(context, IF_NONE_MATCH).isPresent()) {
-            throw Problem.INVALID_VALUE.in(IF_NONE_MATCH, "a deletion takes no If-None-Match. Use If-Match");
+            throw ApiErrorCode.INVALID_VALUE.fieldException(IF_NONE_MATCH, "a deletion takes no If-None-Match. Use If-Match");
         }
         return write(context, from, new RecordWrite(key, Optional.empty(), 0, Command.ANY_VERSION, guard(context)));
     }
@@ -100,14 +100,14 @@ final class RecordApi {
         Call.jetty(context).getHeaders().forEach(RecordApi::refuseIfIgnored);
         Optional<String> key = header(context, IDEMPOTENCY_KEY);
         if (key.isPresent() && !KEY.matcher(key.get()).matches()) {
-            throw Problem.INVALID_VALUE.in(
+            throw ApiErrorCode.INVALID_VALUE.fieldException(
                     IDEMPOTENCY_KEY, "Idempotency-Key must have 1 to 255 printable ASCII characters, such as a UUID");
         }
         if (context.header(IF_MATCH) == null) {
             return key.isEmpty() ? records.write(from, write) : records.writeOnce(from, write, key.get());
         }
         EntityTags tags = EntityTags.in(context, IF_MATCH)
-                .orElseThrow(() -> Problem.INVALID_VALUE.in(
+                .orElseThrow(() -> ApiErrorCode.INVALID_VALUE.fieldException(
                         IF_MATCH, "If-Match must be *, or ETags of the record, such as \"42\""));
         return new ConditionalWrite(records, from, write, tags, key).run();
     }
@@ -119,7 +119,7 @@ final class RecordApi {
         if (!changesNothing
                 && MEANT_FOR_WRITE.matcher(header.getName()).matches()
                 && WRITE_HEADERS.stream().noneMatch(header::is)) {
-            throw Problem.UNKNOWN_FIELD.in(
+            throw ApiErrorCode.UNKNOWN_FIELD.fieldException(
                     header.getName(),
                     "a write does not support the header " + header.getName() + ". It takes "
                             + String.join(", ", WRITE_HEADERS) + ", the parameter ttl, and the whole value as it is."
@@ -127,18 +127,18 @@ final class RecordApi {
         }
     }
 
-    private static String key(Fields query) {
+    private static String key(RequestFields query) {
         return query.required("key", EngineLimits.MAX_RECORD_KEY_LENGTH);
     }
 
     private static Optional<RecordWriteGuard> guard(Context context) {
         return header(context, FENCE).map(text -> {
             List<String> parts = new ArrayList<>();
-            Fields.decode(text, FENCE, (name, token) -> Collections.addAll(parts, name, token));
+            RequestFields.decode(text, FENCE, (name, token) -> Collections.addAll(parts, name, token));
             if (parts.size() != 2
                     || parts.get(0).isEmpty()
                     || !TOKEN.matcher(parts.get(1)).matches()) {
-                throw Problem.INVALID_VALUE.in(FENCE, "Claviger-Fence must be one name=token, such as orders%2F7=42");
+                throw ApiErrorCode.INVALID_VALUE.fieldException(FENCE, "Claviger-Fence must be one name=token, such as orders%2F7=42");
             }
             return new RecordWriteGuard(parts.get(0), Long.parseLong(parts.get(1)));
         });
@@ -148,7 +148,7 @@ final class RecordApi {
     private static Optional<String> header(Context context, String name) {
         List<String> values = Call.jetty(context).getHeaders().getValuesList(name);
         if (values.size() > 1) {
-            throw Problem.DUPLICATE_FIELD.in(name, name + " is given twice. Give it once");
+            throw ApiErrorCode.DUPLICATE_FIELD.fieldException(name, name + " is given twice. Give it once");
         }
         return values.stream().findFirst();
     }

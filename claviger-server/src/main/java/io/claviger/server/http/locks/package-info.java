@@ -1,6 +1,6 @@
 /**
  * The HTTP API for locks and records, which {@link io.claviger.server.requests} implements. Start with
- * {@code RequestsApi}.
+ * {@code LockAndRecordApi}.
  *
  * <p>Internal; may change in any release.
  */

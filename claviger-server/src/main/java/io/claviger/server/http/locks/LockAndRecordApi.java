@@ -17,19 +17,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The HTTP API for locks and records. Its errors have the form of {@link Problem}. */
-public final class RequestsApi implements Api {
+/** The HTTP API for locks and records. Its errors have the form of {@link ApiErrorCode}. */
+public final class LockAndRecordApi implements Api {
     private final LockApi locks;
     private final RecordApi records;
-    private final ChangeApi changes;
+    private final LongPollApi changes;
 
     /** Creates the API. */
-    public RequestsApi(
+    public LockAndRecordApi(
             LockRequests locks, RecordRequests records, ChangeRequests changes, UnreadAnswers unread, Bodies bodies) {
-        Calls calls = new Calls(bodies);
-        this.locks = new LockApi(locks, calls);
-        this.records = new RecordApi(records, calls);
-        this.changes = new ChangeApi(changes, unread);
+        ApiHandlerFactory handlers = new ApiHandlerFactory(bodies);
+        this.locks = new LockApi(locks, handlers);
+        this.records = new RecordApi(records, handlers);
+        this.changes = new LongPollApi(changes, unread);
     }
 
     @Override
@@ -49,7 +49,7 @@ public final class RequestsApi implements Api {
         return Access.PRIVATE;
     }
 
-    /** Keeps proxies and browsers from storing any answer. */
+    /** Keeps proxies and browsers from storing any response. */
     @Override
     public Map<String, String> headers() {
         return Map.of("Cache-Control", "no-store");
@@ -58,27 +58,27 @@ public final class RequestsApi implements Api {
     @Override
     public Answer refusal(Refusal reason) {
         return switch (reason) {
-            case MALFORMED -> Problem.MALFORMED_REQUEST.answer("Bad Request");
-            case TOO_MANY_CONNECTIONS -> Problem.OVERLOADED.answer(Refusals.MESSAGE);
+            case MALFORMED -> ApiErrorCode.MALFORMED_REQUEST.response("Bad Request");
+            case TOO_MANY_CONNECTIONS -> ApiErrorCode.OVERLOADED.response(Refusals.MESSAGE);
             case FOREIGN_ORIGIN, FOREIGN_HOST ->
-                Problem.CROSS_SITE.answer("the call may come from a page of another site. Send no header Origin,"
+                ApiErrorCode.CROSS_SITE.response("the call may come from a page of another site. Send no header Origin,"
                         + " and use the host name localhost or set a password."
                         + " A proxy needs no password if it is a --trusted-proxy and sends X-Forwarded-For");
-            case UNAUTHORIZED -> Problem.UNAUTHORIZED.answer("the password is missing or wrong");
-            case TOO_MANY_ATTEMPTS -> Problem.TOO_MANY_ATTEMPTS.answer("too many wrong passwords. Try again later");
-            case UNKNOWN_PATH -> Problem.UNKNOWN_PATH.answer("unknown path. See /openapi.json");
-            case CLOSING -> Problem.UNAVAILABLE.answer("Service Unavailable");
-            case INTERNAL -> Problem.INTERNAL.answer("internal error");
+            case UNAUTHORIZED -> ApiErrorCode.UNAUTHORIZED.response("the password is missing or wrong");
+            case TOO_MANY_ATTEMPTS -> ApiErrorCode.TOO_MANY_ATTEMPTS.response("too many wrong passwords. Try again later");
+            case UNKNOWN_PATH -> ApiErrorCode.UNKNOWN_PATH.response("unknown path. See /openapi.json");
+            case CLOSING -> ApiErrorCode.UNAVAILABLE.response("Service Unavailable");
+            case INTERNAL -> ApiErrorCode.INTERNAL.response("internal error");
         };
     }
 
     @Override
     public Answer wrongMethod(String allowed) {
-        return Problem.METHOD_NOT_ALLOWED.answer("this path takes only " + allowed);
+        return ApiErrorCode.METHOD_NOT_ALLOWED.response("this path takes only " + allowed);
     }
 
     @Override
     public Optional<Answer> withoutLeader(Context context, String reason) {
-        return Optional.of(Problem.NO_LEADER.answer(reason));
+        return Optional.of(ApiErrorCode.NO_LEADER.response(reason));
     }
 }

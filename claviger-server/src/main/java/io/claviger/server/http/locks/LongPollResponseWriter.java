@@ -27,39 +27,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the answers of polls. As JSON, a snapshot has several times its size, so it is written in pages. The calls that get the
- * same snapshot share these pages, and one part of the {@link Backlog}. Thread-safe.
+ * Writes the responses of polls. As JSON, a snapshot has several times its size, so it is written in pages. The calls
+ * that get the same snapshot share these pages, and count once in the {@link Backlog}. Thread-safe.
  */
-final class ChangeAnswers {
-    private static final Logger log = LoggerFactory.getLogger(ChangeAnswers.class);
+final class LongPollResponseWriter {
+    private static final Logger log = LoggerFactory.getLogger(LongPollResponseWriter.class);
     private static final int PAGE_BYTES = 16 * 1024;
 
     private final Backlog backlog;
 
     /** Guarded by this. */
-    private final IdentityHashMap<List<WatchedChange>, Body> underWay = new IdentityHashMap<>();
+    private final IdentityHashMap<List<WatchedChange>, SharedBody> inFlight = new IdentityHashMap<>();
 
-    ChangeAnswers(Backlog backlog) {
+    LongPollResponseWriter(Backlog backlog) {
         this.backlog = backlog;
     }
 
     /**
-     * Writes an answer. <b>Blocks</b> while the client does not read.
+     * Writes a response. <b>Blocks</b> while the client does not read.
      *
      * @param withText whether a value is also written as text
      */
     void write(Response.Changes found, boolean withText, Context context) {
         EndPoint client =
                 Call.jetty(context).getConnectionMetaData().getConnection().getEndPoint();
-        Body body = join(found.batch(), client);
+        SharedBody body = join(found.batch(), client);
         try {
-            body.part.set(body.bytes > HttpLimits.SHORT_ANSWER ? body.bytes : 0);
+            body.usage.set(body.bytes > HttpLimits.SHORT_ANSWER ? body.bytes : 0);
             context.contentType(Answer.JSON);
-            // Javalin's stream compresses. For many readers at once, that would keep the threads from renewals.
+            // Javalin's stream compresses. For many readers at once, that would leave no threads for renewals.
             OutputStream out = body.readers.size() == 1
                     ? context.outputStream()
                     : context.res().getOutputStream();
-            // The length of the first write decides whether the answer is compressed.
+            // The length of the first write decides whether the response is compressed.
             ByteArrayOutputStream start = new ByteArrayOutputStream();
             start.writeBytes(head(found).getBytes(StandardCharsets.UTF_8));
             start.writeBytes(body.page(0, withText));
@@ -69,8 +69,8 @@ final class ChangeAnswers {
             }
             out.write("]}\n".getBytes(StandardCharsets.UTF_8));
             out.flush();
-        } catch (IOException gone) {
-            log.debug("A client did not read its changes", gone);
+        } catch (IOException disconnected) {
+            log.debug("A client did not read its changes", disconnected);
         } finally {
             leave(body, client);
         }
@@ -83,37 +83,37 @@ final class ChangeAnswers {
                 + (batch.isSnapshot() ? "\"snapshot\":[" : "\"changes\":[");
     }
 
-    private synchronized Body join(ChangeBatch batch, EndPoint client) {
-        Body body = underWay.computeIfAbsent(batch.changes(), changes -> new Body(batch, client));
+    private synchronized SharedBody join(ChangeBatch batch, EndPoint client) {
+        SharedBody body = inFlight.computeIfAbsent(batch.changes(), changes -> new SharedBody(batch, client));
         body.readers.add(client);
         return body;
     }
 
-    private synchronized void leave(Body body, EndPoint client) {
+    private synchronized void leave(SharedBody body, EndPoint client) {
         body.readers.remove(client);
         if (body.readers.isEmpty()) {
-            underWay.remove(body.batch.changes());
-            body.part.set(0);
+            inFlight.remove(body.batch.changes());
+            body.usage.set(0);
         }
     }
 
-    /** The list in an answer, and the clients that are reading it. */
-    private final class Body {
+    /** The list in a response, and the clients that are reading it. */
+    private final class SharedBody {
         final ChangeBatch batch;
         final long bytes;
         final Set<EndPoint> readers = ConcurrentHashMap.newKeySet();
-        final Backlog.Part part;
+        final Backlog.Part usage;
 
-        /** Has at least one page, and only an empty answer has an empty one. */
+        /** Has at least one page, and only an empty response has an empty one. */
         final List<List<WatchedChange>> pages = new ArrayList<>();
 
         /** Guarded by this. The references are weak, so only the pages that are being written need memory. */
-        private final Map<Form, WeakReference<byte[]>> written = new HashMap<>();
+        private final Map<PageKey, WeakReference<byte[]>> written = new HashMap<>();
 
-        Body(ChangeBatch batch, EndPoint first) {
+        SharedBody(ChangeBatch batch, EndPoint first) {
             this.batch = batch;
             this.bytes = batch.bytes();
-            this.part = backlog.of(first.getRemoteSocketAddress(), () -> readers.forEach(EndPoint::close));
+            this.usage = backlog.of(first.getRemoteSocketAddress(), () -> readers.forEach(EndPoint::close));
             List<WatchedChange> changes = batch.changes();
             int start = 0;
             long length = 0;
@@ -129,20 +129,20 @@ final class ChangeAnswers {
         }
 
         synchronized byte[] page(int number, boolean withText) {
-            Form form = new Form(number, withText);
-            return Optional.ofNullable(written.get(form))
+            PageKey key = new PageKey(number, withText);
+            return Optional.ofNullable(written.get(key))
                     .map(WeakReference::get)
                     .orElseGet(() -> {
                         byte[] json = pages.get(number).stream()
-                                .map(change -> ChangeJson.of(change, !batch.isSnapshot(), withText)
+                                .map(change -> ChangeJsonFormatter.of(change, !batch.isSnapshot(), withText)
                                         .toString())
                                 .collect(Collectors.joining(",", number == 0 ? "" : ",", ""))
                                 .getBytes(StandardCharsets.UTF_8);
-                        written.put(form, new WeakReference<>(json));
+                        written.put(key, new WeakReference<>(json));
                         return json;
                     });
         }
     }
 
-    private record Form(int page, boolean withText) {}
+    private record PageKey(int page, boolean withText) {}
 }

@@ -22,8 +22,8 @@ import java.util.regex.Pattern;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Request;
 
-/** The long poll for changes of records and locks. */
-final class ChangeApi {
+/** The endpoint of long polls for changes of records and locks. */
+final class LongPollApi {
     private static final String PATH = Departure.LONG_POLL;
     private static final List<String> PARAMETERS = List.of("of", "name", "prefix", "after", "wait");
 
@@ -31,11 +31,11 @@ final class ChangeApi {
     private static final Pattern POSITION = Pattern.compile("([0-9]{1,18})(?:-([0-9a-f]{1,16}))?");
 
     private final ChangeRequests changes;
-    private final ChangeAnswers answers;
+    private final LongPollResponseWriter writer;
 
-    ChangeApi(ChangeRequests changes, UnreadAnswers unread) {
+    LongPollApi(ChangeRequests changes, UnreadAnswers unread) {
         this.changes = changes;
-        this.answers = new ChangeAnswers(unread.backlog());
+        this.writer = new LongPollResponseWriter(unread.backlog());
     }
 
     List<Route> routes() {
@@ -45,11 +45,11 @@ final class ChangeApi {
     }
 
     private void poll(Context context) {
-        Fields query = Fields.ofQuery(context.queryString(), PARAMETERS);
+        RequestFields query = RequestFields.ofQuery(context.queryString(), PARAMETERS);
         WatchSelection selection = selection(query);
         Matcher after = POSITION.matcher(query.has("after") ? query.text("after", Integer.MAX_VALUE) : "0");
         if (!after.matches()) {
-            throw Problem.INVALID_VALUE.in(
+            throw ApiErrorCode.INVALID_VALUE.fieldException(
                     "after",
                     "after must be the position of an earlier answer, without quotes. Omit it to get a snapshot");
         }
@@ -61,26 +61,26 @@ final class ChangeApi {
         context.future(() -> {
             ChangeRequests.Poll poll = changes.poll(Call.of(context).caller(), request, wait, client::close);
             Request.addCompletionListener(call, failure -> poll.close());
-            Optional<Departure> departure =
+            Optional<Departure> disconnectMonitor =
                     wait.nanos() == 0 ? Optional.empty() : Optional.of(Departure.observe(call, poll::abandon));
             return poll.result()
                     .thenAcceptAsync(
                             outcome -> {
-                                departure.ifPresent(Departure::cancel);
+                                disconnectMonitor.ifPresent(Departure::cancel);
                                 send(outcome, context);
                             },
                             Call.threads(context));
         });
     }
 
-    private static WatchSelection selection(Fields query) {
+    private static WatchSelection selection(RequestFields query) {
         boolean ofLocks = query.choice("of", "records", "locks")
                 .orElseThrow(
-                        () -> Problem.MISSING_FIELD.in("of", "the parameter of is missing. Add of=records or of=locks"))
+                        () -> ApiErrorCode.MISSING_FIELD.fieldException("of", "the parameter of is missing. Add of=records or of=locks"))
                 .equals("locks");
         if (query.has("name") == query.has("prefix")) {
-            Problem problem = query.has("name") ? Problem.INVALID_VALUE : Problem.MISSING_FIELD;
-            throw problem.in("name", "give either name or prefix. An empty prefix selects everything");
+            ApiErrorCode error = query.has("name") ? ApiErrorCode.INVALID_VALUE : ApiErrorCode.MISSING_FIELD;
+            throw error.fieldException("name", "give either name or prefix. An empty prefix selects everything");
         }
         int maxLength = ofLocks ? EngineLimits.MAX_NAME_LENGTH : EngineLimits.MAX_RECORD_KEY_LENGTH;
         return query.has("name")
@@ -93,16 +93,16 @@ final class ChangeApi {
             if (outcome == Outcome.Plain.NO_TURN) {
                 context.header("Retry-After", "1");
             }
-            Outcomes.send(outcome, context);
+            OutcomeResponseWriter.send(outcome, context);
         } else if (watched.answer() instanceof Response.Changes found) {
-            answers.write(found, !prefersMinimal(context), context);
+            writer.write(found, !prefersMinimal(context), context);
         } else if (watched.answer() instanceof Response.WatchRefused refused) {
-            Answer answer = switch (refused.reason()) {
-                case NOT_ALLOWED -> Problem.NOT_ALLOWED.answer(refused.message());
-                case TOO_MANY -> Outcomes.atLimit(refused.message(), context);
-                case TOO_LARGE -> Problem.SNAPSHOT_TOO_LARGE.answer(refused.message());
+            Answer response = switch (refused.reason()) {
+                case NOT_ALLOWED -> ApiErrorCode.NOT_ALLOWED.response(refused.message());
+                case TOO_MANY -> OutcomeResponseWriter.atLimit(refused.message(), context);
+                case TOO_LARGE -> ApiErrorCode.SNAPSHOT_TOO_LARGE.response(refused.message());
             };
-            answer.answer(context);
+            response.answer(context);
         }
     }
 

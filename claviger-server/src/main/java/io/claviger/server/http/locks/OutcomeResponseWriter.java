@@ -16,14 +16,16 @@ import java.math.BigDecimal;
 import java.util.List;
 
 /** Sends the outcome of a call for a lock or a record. For a lock, only the status 200 means that it is held. */
-final class Outcomes {
+final class OutcomeResponseWriter {
     private static final String ETAG = "ETag";
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** Unlike a queued request, one at a limit has no place. A client that repeats it must not do so at once. */
-    private static final String LIMIT_PAUSE_SECONDS = "5";
+    /**
+     * Unlike a queued request, one at a limit has no queue position. A client that retries it must not do so at once.
+     */
+    private static final String LIMIT_RETRY_AFTER_SECONDS = "5";
 
-    private Outcomes() {}
+    private OutcomeResponseWriter() {}
 
     static void send(Outcome outcome, Context context) {
         if (outcome instanceof Outcome.Held held) {
@@ -71,7 +73,7 @@ final class Outcomes {
     }
 
     private static Answer busy(Outcome.Busy busy) {
-        JsonObject body = Problem.BUSY.body("the lock is taken. To wait for it, set wait_seconds");
+        JsonObject body = ApiErrorCode.BUSY.body("the lock is taken. To wait for it, set wait_seconds");
         body.addProperty("state", "busy");
         body.addProperty("name", busy.name());
         JsonArray holders = new JsonArray();
@@ -85,7 +87,7 @@ final class Outcomes {
         }
         body.add("holders", holders);
         body.addProperty("waiting", busy.lock().map(LockView::waiting).orElse(0));
-        return Problem.BUSY.answer(body);
+        return ApiErrorCode.BUSY.response(body);
     }
 
     private static void send(RecordView record, Context context) {
@@ -115,12 +117,12 @@ final class Outcomes {
     }
 
     private static Answer mismatch(long version) {
-        JsonObject body = Problem.VERSION_MISMATCH.body(
+        JsonObject body = ApiErrorCode.VERSION_MISMATCH.body(
                 version == Command.ABSENT
                         ? "the record does not exist. " + ProtocolTexts.NOTHING_CHANGED
                         : "the record has the version " + version + ". " + ProtocolTexts.NOTHING_CHANGED);
         body.addProperty("version", version);
-        return Problem.VERSION_MISMATCH.answer(body);
+        return ApiErrorCode.VERSION_MISMATCH.response(body);
     }
 
     private static void noContent(Context context) {
@@ -129,25 +131,25 @@ final class Outcomes {
 
     private static Answer failure(Outcome.Plain outcome) {
         return switch (outcome) {
-            case LOST -> Problem.LOST.answer("the request has expired, or never existed. Stop the work under its lock");
+            case LOST -> ApiErrorCode.LOST.response("the request has expired, or never existed. Stop the work under its lock");
             case REVOKED ->
-                Problem.REVOKED.answer("an administrator has revoked the lock. Stop the work, then DELETE the request");
-            case RELEASED -> Problem.RELEASED.answer("the request was deleted. Use a new id for each request");
-            case NOT_HELD -> Problem.NOT_HELD.answer("the request does not hold its lock yet. Repeat its PUT");
+                ApiErrorCode.REVOKED.response("an administrator has revoked the lock. Stop the work, then DELETE the request");
+            case RELEASED -> ApiErrorCode.RELEASED.response("the request was deleted. Use a new id for each request");
+            case NOT_HELD -> ApiErrorCode.NOT_HELD.response("the request does not hold its lock yet. Repeat its PUT");
             case OTHER_TERMS ->
-                Problem.OTHER_FIELDS.answer("this id belongs to a request with other fields. Only wait_seconds may"
+                ApiErrorCode.OTHER_FIELDS.response("this id belongs to a request with other fields. Only wait_seconds may"
                         + " change. Use a new id for each request");
-            case NO_RECORD -> Problem.NO_RECORD.answer("the record does not exist");
+            case NO_RECORD -> ApiErrorCode.NO_RECORD.response("the record does not exist");
             case OTHER_WRITE ->
-                Problem.KEY_REUSED.answer(
+                ApiErrorCode.KEY_REUSED.response(
                         "this Idempotency-Key belongs to another write. Use a new key for each write");
             case TOO_MANY_WAITING ->
-                Problem.OVERLOADED.answer("too many calls are waiting. The request stays as it is. Repeat the call");
+                ApiErrorCode.OVERLOADED.response("too many calls are waiting. The request stays as it is. Repeat the call");
             case NO_TURN ->
-                Problem.OVERLOADED.answer(
+                ApiErrorCode.OVERLOADED.response(
                         "many watches are getting long answers, and must take turns. Repeat the call");
             case UNANSWERED ->
-                Problem.UNAVAILABLE.answer(
+                ApiErrorCode.UNAVAILABLE.response(
                         "the server could not finish the call, which has perhaps taken effect. Repeat it");
             case DONE -> throw new IllegalArgumentException("not a failure");
         };
@@ -159,7 +161,7 @@ final class Outcomes {
         }
         Event.Rejected rejected = (Event.Rejected) reply;
         if (rejected.isNotAllowed()) {
-            return Problem.NOT_ALLOWED.answer(rejected.denial());
+            return ApiErrorCode.NOT_ALLOWED.response(rejected.denial());
         }
         if (rejected.isAtLimit()) {
             return atLimit(rejected.denial(), context);
@@ -167,27 +169,27 @@ final class Outcomes {
         Rejection reason = rejected.reason();
         return switch (reason) {
             case CAPACITY_MISMATCH ->
-                Problem.OTHER_CAPACITY.answer(
+                ApiErrorCode.OTHER_CAPACITY.response(
                         "the lock is in use with another capacity or mode. All requests for a name must agree on it");
             case NOT_HOLDING ->
-                Problem.NOT_HOLDING.answer(
+                ApiErrorCode.NOT_HOLDING.response(
                         "the lock in Claviger-Fence is not held with this token. " + ProtocolTexts.NOTHING_CHANGED);
-            case NO_STORAGE -> Problem.DISK_FULL.answer(EngineErrorTranslator.describe(reason));
-            case NO_MEMORY, TOO_MANY_RECORDS -> Problem.MEMORY_FULL.answer(EngineErrorTranslator.describe(reason));
-            case TOO_MANY_SESSIONS, TOO_MANY_CLAIMS -> Problem.OVERLOADED.answer(EngineErrorTranslator.describe(reason));
-            case TOO_MANY_WAITERS -> Problem.OVERLOADED.answer("the queue of the lock is full. Try again later");
-            default -> Problem.INVALID_VALUE.answer("the request was refused: " + EngineErrorTranslator.describe(reason));
+            case NO_STORAGE -> ApiErrorCode.DISK_FULL.response(EngineErrorTranslator.describe(reason));
+            case NO_MEMORY, TOO_MANY_RECORDS -> ApiErrorCode.MEMORY_FULL.response(EngineErrorTranslator.describe(reason));
+            case TOO_MANY_SESSIONS, TOO_MANY_CLAIMS -> ApiErrorCode.OVERLOADED.response(EngineErrorTranslator.describe(reason));
+            case TOO_MANY_WAITERS -> ApiErrorCode.OVERLOADED.response("the queue of the lock is full. Try again later");
+            default -> ApiErrorCode.INVALID_VALUE.response("the request was refused: " + EngineErrorTranslator.describe(reason));
         };
     }
 
     static Answer atLimit(String message, Context context) {
-        context.header("Retry-After", LIMIT_PAUSE_SECONDS);
-        return Problem.LIMIT_REACHED.answer(message);
+        context.header("Retry-After", LIMIT_RETRY_AFTER_SECONDS);
+        return ApiErrorCode.LIMIT_REACHED.response(message);
     }
 
     private static Answer deadlock(List<Event.Wait> cycle) {
         JsonObject body =
-                Problem.DEADLOCK.body("the request would wait forever. Take locks in the same order in all jobs");
+                ApiErrorCode.DEADLOCK.body("the request would wait forever. Take locks in the same order in all jobs");
         JsonArray waits = new JsonArray();
         for (Event.Wait wait : cycle) {
             JsonObject step = new JsonObject();
@@ -196,7 +198,7 @@ final class Outcomes {
             waits.add(step);
         }
         body.add("cycle", waits);
-        return Problem.DEADLOCK.answer(body);
+        return ApiErrorCode.DEADLOCK.response(body);
     }
 
     /** Returns seconds, rounded down to milliseconds, without needless zeros. */

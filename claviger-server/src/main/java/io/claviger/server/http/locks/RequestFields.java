@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The fields of a JSON body or the parameters of a query, in the API for locks and records. Nothing is ignored: a lock
  * with a misspelt time to live would end too early. Every method throws a {@link BadBodyException} that names the field.
  */
-final class Fields {
+final class RequestFields {
     private static final int MAX_SHOWN = 64;
     private static final int NANO_DIGITS = 9;
 
@@ -36,17 +36,17 @@ final class Fields {
     /** @param type the type in JSON; null for a parameter, which has none */
     private record Value(@Nullable JsonToken type, String text) {}
 
-    private Fields(List<String> known, String kind) {
+    private RequestFields(List<String> known, String kind) {
         this.known = known;
         this.kind = kind;
     }
 
     /** Reads a JSON object. An empty body has no fields, and null means absent. */
-    static Fields ofJson(byte[] utf8, List<String> known) {
-        Fields fields = new Fields(known, "field");
-        String text = JsonSyntax.decode(utf8).orElseThrow(() -> Problem.INVALID_JSON.because("the body is not UTF-8"));
+    static RequestFields ofJson(byte[] utf8, List<String> known) {
+        RequestFields fields = new RequestFields(known, "field");
+        String text = JsonSyntax.decode(utf8).orElseThrow(() -> ApiErrorCode.INVALID_JSON.exception("the body is not UTF-8"));
         if (text.startsWith("\uFEFF")) {
-            throw Problem.INVALID_JSON.because("the body starts with a byte order mark. Save it as UTF-8 without one");
+            throw ApiErrorCode.INVALID_JSON.exception("the body starts with a byte order mark. Save it as UTF-8 without one");
         }
         if (!text.isBlank()) {
             JsonReader reader = new JsonReader(new StringReader(text));
@@ -54,37 +54,37 @@ final class Fields {
             try {
                 fields.readObject(reader);
             } catch (IOException | IllegalStateException broken) {
-                throw Problem.INVALID_JSON.because(JsonSyntax.describe(broken));
+                throw ApiErrorCode.INVALID_JSON.exception(JsonSyntax.describe(broken));
             }
         }
         return fields;
     }
 
     /** Reads the query of a URL; null if it has none. */
-    static Fields ofQuery(@Nullable String query, List<String> known) {
-        Fields fields = new Fields(known, "parameter");
+    static RequestFields ofQuery(@Nullable String query, List<String> known) {
+        RequestFields fields = new RequestFields(known, "parameter");
         if (query != null) {
             decode(query, "the query", (name, value) -> fields.add(name, new Value(null, value)));
         }
         return fields;
     }
 
-    /** Passes on the pairs of a text such as {@code a=1&b=2}. */
+    /** Passes to a consumer the pairs of a text such as {@code a=1&b=2}. */
     static void decode(String encoded, String what, BiConsumer<String, String> pairs) {
         try {
-            // Jetty puts this character in the place of bytes that are not UTF-8.
+            // Jetty substitutes this character for bytes that are not UTF-8.
             if (encoded.indexOf('\uFFFD') >= 0) {
                 throw new IllegalArgumentException("not UTF-8");
             }
             UrlEncoded.decodeTo(encoded, pairs, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException malformed) {
-            throw Problem.MALFORMED_REQUEST.because(what + " is not percent-encoded UTF-8. Write % as %25");
+            throw ApiErrorCode.MALFORMED_REQUEST.exception(what + " is not percent-encoded UTF-8. Write % as %25");
         }
     }
 
     private void readObject(JsonReader reader) throws IOException {
         if (reader.peek() != JsonToken.BEGIN_OBJECT) {
-            throw Problem.INVALID_JSON.because("the body must be a JSON object");
+            throw ApiErrorCode.INVALID_JSON.exception("the body must be a JSON object");
         }
         reader.beginObject();
         while (reader.hasNext()) {
@@ -110,10 +110,10 @@ final class Fields {
                     .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                     .toString();
             String allowed = known.isEmpty() ? "This call takes none" : "Use: " + String.join(", ", known);
-            throw Problem.UNKNOWN_FIELD.in(shown, "unknown " + kind + " '" + shown + "'. " + allowed);
+            throw ApiErrorCode.UNKNOWN_FIELD.fieldException(shown, "unknown " + kind + " '" + shown + "'. " + allowed);
         }
         if (values.put(name, value) != null) {
-            throw Problem.DUPLICATE_FIELD.in(name, name + " is given twice. Give it once");
+            throw ApiErrorCode.DUPLICATE_FIELD.fieldException(name, name + " is given twice. Give it once");
         }
     }
 
@@ -125,11 +125,11 @@ final class Fields {
     /** Returns a text that must be there, and must not be empty. */
     String required(String field, int maxLength) {
         if (!has(field)) {
-            throw Problem.MISSING_FIELD.in(field, "the " + kind + " " + field + " is missing");
+            throw ApiErrorCode.MISSING_FIELD.fieldException(field, "the " + kind + " " + field + " is missing");
         }
         String text = text(field, maxLength);
         if (text.isEmpty()) {
-            throw Problem.INVALID_VALUE.in(field, field + " must not be empty");
+            throw ApiErrorCode.INVALID_VALUE.fieldException(field, field + " must not be empty");
         }
         return text;
     }
@@ -138,10 +138,10 @@ final class Fields {
     String text(String field, int maxLength) {
         String text = find(field, JsonToken.STRING, "a string").orElse("");
         if (text.length() > maxLength) {
-            throw Problem.INVALID_VALUE.in(field, field + " is longer than " + maxLength + " characters");
+            throw ApiErrorCode.INVALID_VALUE.fieldException(field, field + " is longer than " + maxLength + " characters");
         }
         if (!EngineLimits.isWellFormed(text, maxLength)) {
-            throw Problem.INVALID_VALUE.in(field, field + " has an unpaired surrogate. Send well-formed Unicode");
+            throw ApiErrorCode.INVALID_VALUE.fieldException(field, field + " has an unpaired surrogate. Send well-formed Unicode");
         }
         return text;
     }
@@ -150,25 +150,25 @@ final class Fields {
     Optional<String> choice(String field, String... words) {
         Optional<String> word = find(field, JsonToken.STRING, "a string");
         if (word.isPresent() && !List.of(words).contains(word.get())) {
-            throw Problem.INVALID_VALUE.in(field, field + " must be " + String.join(" or ", words));
+            throw ApiErrorCode.INVALID_VALUE.fieldException(field, field + " must be " + String.join(" or ", words));
         }
         return word;
     }
 
     /** Returns a whole number from 1; 1 if it is absent. */
-    int count(String field, int most) {
-        String range = "a whole number from 1 to " + most;
-        BigDecimal number = number(field, 1, most, range).orElse(BigDecimal.ONE);
+    int count(String field, int max) {
+        String range = "a whole number from 1 to " + max;
+        BigDecimal number = number(field, 1, max, range).orElse(BigDecimal.ONE);
         if (number.stripTrailingZeros().scale() > 0) {
-            throw Problem.INVALID_VALUE.in(field, field + " must be " + range);
+            throw ApiErrorCode.INVALID_VALUE.fieldException(field, field + " must be " + range);
         }
         return number.intValue();
     }
 
     /** Returns a number of seconds as nanoseconds, rounded up. */
-    long nanos(String field, long leastSeconds, long mostSeconds, long defaultSeconds) {
-        String range = "a number of seconds from " + leastSeconds + " to " + mostSeconds;
-        BigDecimal seconds = number(field, leastSeconds, mostSeconds, range).orElse(BigDecimal.valueOf(defaultSeconds));
+    long nanos(String field, long minSeconds, long maxSeconds, long defaultSeconds) {
+        String range = "a number of seconds from " + minSeconds + " to " + maxSeconds;
+        BigDecimal seconds = number(field, minSeconds, maxSeconds, range).orElse(BigDecimal.valueOf(defaultSeconds));
         // Rounding takes time in proportion to the exponent, which can be a billion.
         return seconds.signum() == 0
                 ? 0
@@ -178,12 +178,12 @@ final class Fields {
                         .longValueExact();
     }
 
-    private Optional<BigDecimal> number(String field, long least, long most, String range) {
+    private Optional<BigDecimal> number(String field, long min, long max, String range) {
         return find(field, JsonToken.NUMBER, range + ", without quotes")
                 .map(text -> JsonSyntax.number(text)
-                        .filter(number -> number.compareTo(BigDecimal.valueOf(least)) >= 0
-                                && number.compareTo(BigDecimal.valueOf(most)) <= 0)
-                        .orElseThrow(() -> Problem.INVALID_VALUE.in(field, field + " must be " + range)));
+                        .filter(number -> number.compareTo(BigDecimal.valueOf(min)) >= 0
+                                && number.compareTo(BigDecimal.valueOf(max)) <= 0)
+                        .orElseThrow(() -> ApiErrorCode.INVALID_VALUE.fieldException(field, field + " must be " + range)));
     }
 
     private Optional<String> find(String field, JsonToken type, String expected) {
@@ -192,7 +192,7 @@ final class Fields {
             return Optional.empty();
         }
         if (value.type() != null && value.type() != type) {
-            throw Problem.WRONG_TYPE.in(field, field + " must be " + expected);
+            throw ApiErrorCode.WRONG_TYPE.fieldException(field, field + " must be " + expected);
         }
         return Optional.of(value.text());
     }

@@ -8,8 +8,8 @@ import java.util.Base64;
 import java.util.Locale;
 
 /** Writes a change, or an entry of a snapshot, as JSON. */
-final class ChangeJson {
-    private ChangeJson() {}
+final class ChangeJsonFormatter {
+    private ChangeJsonFormatter() {}
 
     static JsonObject of(WatchedChange change, boolean withType, boolean withText) {
         JsonObject json = new JsonObject();
@@ -27,7 +27,7 @@ final class ChangeJson {
             json.addProperty("type", "ended");
             addGrant(end.grant(), json);
             json.addProperty("cause", end.cause().name().toLowerCase(Locale.ROOT));
-            json.addProperty("held_seconds", Outcomes.seconds(end.heldNanos()));
+            json.addProperty("held_seconds", OutcomeResponseWriter.seconds(end.heldNanos()));
             json.addProperty("free", end.free());
         }
         if (!withType) {
@@ -45,7 +45,7 @@ final class ChangeJson {
         }
         json.addProperty("value_base64", Base64.getEncoder().encodeToString(value));
         if (record.leftNanos() != Long.MAX_VALUE) {
-            json.addProperty("ttl_seconds", Outcomes.seconds(record.leftNanos()));
+            json.addProperty("ttl_seconds", OutcomeResponseWriter.seconds(record.leftNanos()));
         }
     }
 

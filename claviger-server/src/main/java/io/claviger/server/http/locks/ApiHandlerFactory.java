@@ -10,8 +10,11 @@ import io.javalin.http.Handler;
 import java.util.concurrent.CompletableFuture;
 import org.eclipse.jetty.server.Request;
 
-/** Runs the calls of {@link LockApi} and {@link RecordApi}. No thread waits for a body, the engine or a lock. */
-final class Calls {
+/**
+ * Creates the handlers that run the calls of {@link LockApi} and {@link RecordApi}. No thread waits for a body, the
+ * engine or a lock.
+ */
+final class ApiHandlerFactory {
     private final Bodies bodies;
 
     /** Reads a call and passes it to the engine. */
@@ -20,27 +23,27 @@ final class Calls {
         CompletableFuture<Outcome> call(Context context, Requester from, byte[] body);
     }
 
-    Calls(Bodies bodies) {
+    ApiHandlerFactory(Bodies bodies) {
         this.bodies = bodies;
     }
 
     /**
      * Returns the handler of an endpoint.
      *
-     * @param field what the body is, for the answer if it is too long
+     * @param field what the body is, for the response if it is too long
      */
     Handler handler(String field, int maxBytes, Endpoint endpoint) {
         String tooLarge = "the " + field + " is longer than " + maxBytes + " bytes, the most allowed";
         Bodies.Rules rules = new Bodies.Rules(
                 maxBytes,
-                Problem.TOO_LARGE.in(field, tooLarge).answer(),
-                Problem.MALFORMED_REQUEST.answer("the body is truncated"),
-                Problem.OVERLOADED.answer("too many calls are unfinished. Repeat this one"));
+                ApiErrorCode.TOO_LARGE.fieldException(field, tooLarge).answer(),
+                ApiErrorCode.MALFORMED_REQUEST.response("the body is truncated"),
+                ApiErrorCode.OVERLOADED.response("too many calls are unfinished. Repeat this one"));
         return context -> {
             Request request = Call.jetty(context);
             context.future(() -> bodies.read(request, rules)
                     .thenCompose(body -> endpoint.call(context, requester(context), body))
-                    .thenAcceptAsync(outcome -> Outcomes.send(outcome, context), request.getContext()));
+                    .thenAcceptAsync(outcome -> OutcomeResponseWriter.send(outcome, context), request.getContext()));
         };
     }
 

@@ -5,8 +5,8 @@ import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.BadBodyException;
 import java.util.Locale;
 
-/** The errors of the API for locks and records. The name in lower case is the stable {@code code} of an answer. */
-enum Problem {
+/** The errors of the API for locks and records. The name in lower case is the stable {@code code} of a response. */
+enum ApiErrorCode {
     MALFORMED_REQUEST(400),
     INVALID_ID(400),
     INVALID_JSON(400),
@@ -46,11 +46,11 @@ enum Problem {
 
     private final int status;
 
-    Problem(int status) {
+    ApiErrorCode(int status) {
         this.status = status;
     }
 
-    /** Returns the body of an answer, to which the caller may add fields. */
+    /** Returns the body of a response, to which the caller may add fields. */
     JsonObject body(String message) {
         JsonObject body = new JsonObject();
         body.addProperty("code", name().toLowerCase(Locale.ROOT));
@@ -58,23 +58,23 @@ enum Problem {
         return body;
     }
 
-    Answer answer(JsonObject body) {
+    Answer response(JsonObject body) {
         return new Answer(status, Answer.JSON, body + "\n");
     }
 
-    Answer answer(String message) {
-        return answer(body(message));
+    Answer response(String message) {
+        return response(body(message));
     }
 
     /** Returns the exception for bad input that is not in one field. */
-    BadBodyException because(String message) {
-        return new BadBodyException(answer(message));
+    BadBodyException exception(String message) {
+        return new BadBodyException(response(message));
     }
 
     /** Returns the exception for a bad field, parameter or header. */
-    BadBodyException in(String field, String message) {
+    BadBodyException fieldException(String field, String message) {
         JsonObject body = body(message);
         body.addProperty("field", field);
-        return new BadBodyException(answer(body));
+        return new BadBodyException(response(body));
     }
 }
