@@ -1,7 +1,7 @@
 package io.claviger.server.http;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.http.node.ClientCertificates;
+import io.claviger.server.http.node.ForwardedCertificateHandler;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Call;
 import io.claviger.server.http.route.Refusal;
@@ -114,7 +114,7 @@ final class HttpAccessFilter {
     private void identify(Context context, PasswordCheck clientAuthenticator) {
         String header = context.header("Authorization");
         if (header == null) {
-            clientAuthenticator.byCertificate(ClientCertificates.of(connection(context)))
+            clientAuthenticator.byCertificate(ForwardedCertificateHandler.of(connection(context)))
                     .ifPresent(caller -> accept(context, caller));
             return;
         }

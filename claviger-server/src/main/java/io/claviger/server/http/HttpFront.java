@@ -10,9 +10,9 @@ import io.claviger.server.http.admin.AdminApi;
 import io.claviger.server.http.ldlm.LdlmRestApi;
 import io.claviger.server.http.ldlm.LdlmRestSessionRegistry;
 import io.claviger.server.http.locks.LockAndRecordApi;
-import io.claviger.server.http.node.ClientCertificates;
-import io.claviger.server.http.node.Forwarding;
-import io.claviger.server.http.node.NodeConnector;
+import io.claviger.server.http.node.ForwardedCertificateHandler;
+import io.claviger.server.http.node.LeaderForwardingHandler;
+import io.claviger.server.http.node.NodeJettyConnector;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Api;
 import io.claviger.server.http.route.Bodies;
@@ -146,12 +146,12 @@ public final class HttpFront implements Front {
         Server server = web.join().connector().getServer();
         if (ldlm.outage().isPresent()) {
             leader = port.route();
-            server.insertHandler(new Forwarding(port.route(), node, this::isServedLocally, LimitedHttpConnectionFactory::slotOf));
+            server.insertHandler(new LeaderForwardingHandler(port.route(), node, this::isServedLocally, LimitedHttpConnectionFactory::slotOf));
         }
         server.insertHandler(
-                new ClientCertificates(node, guard.relayed().orElseThrow().key()));
+                new ForwardedCertificateHandler(node, guard.relayed().orElseThrow().key()));
         start(port.address());
-        return ((NodeConnector) web.join().connector())::serve;
+        return ((NodeJettyConnector) web.join().connector())::serve;
     }
 
     /**
@@ -258,7 +258,7 @@ public final class HttpFront implements Front {
         http.setHeaderCacheSize(0);
         LimitedHttpConnectionFactory connections = new LimitedHttpConnectionFactory(http, guard.places(), guard.backlog(), HttpLimits.ARRIVAL);
         ServerConnector connector = guard.relayed()
-                .<ServerConnector>map(clients -> new NodeConnector(server, connections, clients))
+                .<ServerConnector>map(clients -> new NodeJettyConnector(server, connections, clients))
                 .orElseGet(() -> new ServerConnector(server, connections));
         connector.setIdleTimeout(HttpLimits.IDLE.toMillis());
         guard.jdkEngines().ifPresent(engines -> {

@@ -1,7 +1,7 @@
 package io.claviger.server.http.admin;
 
 import io.claviger.server.admin.AdminConsoleService;
-import io.claviger.server.http.node.NodeConnector;
+import io.claviger.server.http.node.NodeJettyConnector;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.Call;
@@ -37,7 +37,7 @@ record NodeStatusEndpoints(AdminConsoleService console, Guard guard) {
     /** The client of a relayed connection has connected to another node. */
     private static Route localRoute(HandlerType method, String path, Access access, Function<Context, Answer> page) {
         return new Route(method, path, access, context -> {
-            boolean isRelayed = NodeConnector.isRelayed(Call.jetty(context).getConnectionMetaData());
+            boolean isRelayed = NodeJettyConnector.isRelayed(Call.jetty(context).getConnectionMetaData());
             (isRelayed ? RELAYED : page.apply(context)).answer(context);
         });
     }

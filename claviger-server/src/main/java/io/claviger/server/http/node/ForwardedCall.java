@@ -37,7 +37,7 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call on its way from Jetty to the leader, and its answer on the way back. Each side is read only as fast as the
+ * One call on its way from Jetty to the leader, and its response on the way back. Each side is read only as fast as the
  * other takes the bytes. Confined to the event loop of the leader's connection.
  */
 // Netty's futures need no check: a failed operation closes the channel.
@@ -48,22 +48,22 @@ final class ForwardedCall {
     private final Response response;
     private final Callback callback;
     private final Queue<ByteBuffer> unwritten = new ArrayDeque<>(2);
-    private Body body = Body.NOT_ASKED_FOR;
+    private BodyState body = BodyState.NOT_REQUESTED;
     private boolean isLast;
     private boolean hasStatus;
-    private boolean isAnswered;
+    private boolean isResponseComplete;
     private boolean isWriting;
     private boolean hasEnded;
     private @Nullable Throwable failure;
-    private @Nullable Departure departure;
+    private @Nullable Departure disconnectMonitor;
 
-    private enum Body {
-        NOT_ASKED_FOR,
+    private enum BodyState {
+        NOT_REQUESTED,
         ARRIVING,
         SENT
     }
 
-    /** @param isLast whether the client's connection ends after this call, whatever the leader says */
+    /** @param isLast whether the client's connection ends after this call, whatever the leader responds */
     ForwardedCall(Channel leader, Request request, Response response, boolean isLast, Callback callback) {
         this.leader = leader;
         this.request = request;
@@ -78,8 +78,8 @@ final class ForwardedCall {
                 DefaultHttpHeadersFactory.headersFactory().withValidation(false).newHeaders();
         request.getHeaders()
                 .forEach(field -> headers.add(field.getName(), Objects.requireNonNullElse(field.getValue(), "")));
-        headers.remove(ClientCertificates.HEADER);
-        certificates.ifPresent(value -> headers.set(ClientCertificates.HEADER, value));
+        headers.remove(ForwardedCertificateHandler.HEADER);
+        certificates.ifPresent(value -> headers.set(ForwardedCertificateHandler.HEADER, value));
         HttpRequest head = new DefaultHttpRequest(
                 HttpVersion.valueOf(request.getConnectionMetaData().getProtocol()),
                 HttpMethod.valueOf(request.getMethod()),
@@ -96,12 +96,12 @@ final class ForwardedCall {
         }
         leader.flush();
         if (Departure.LONG_POLL.equals(request.getHttpURI().getPath())) {
-            departure = Departure.observe(request, () -> leader.eventLoop().execute(this::passOnDeparture));
+            disconnectMonitor = Departure.observe(request, () -> leader.eventLoop().execute(this::propagateDisconnect));
         }
     }
 
-    /** Makes the leader end its wait. It still answers, because the client may only have closed its sending side. */
-    private void passOnDeparture() {
+    /** Makes the leader end its wait. It still responds, because the client may only have closed its sending side. */
+    private void propagateDisconnect() {
         if (!hasStatus && failure == null && leader instanceof DuplexChannel socket) {
             isLast = true;
             socket.shutdownOutput();
@@ -109,25 +109,25 @@ final class ForwardedCall {
     }
 
     private void stopObserving() {
-        if (departure != null) {
-            departure.cancel();
+        if (disconnectMonitor != null) {
+            disconnectMonitor.cancel();
         }
     }
 
     private void sendBody() {
-        body = Body.ARRIVING;
+        body = BodyState.ARRIVING;
         Content.Sink toLeader = (last, bytes, written) -> {
             ByteBuf copy = Unpooled.copiedBuffer(bytes);
             bytes.position(bytes.limit());
-            // If the leader refuses the rest, its answer says why.
+            // If the leader refuses the rest, its response states why.
             leader.writeAndFlush(last ? new DefaultLastHttpContent(copy) : new DefaultHttpContent(copy))
                     .addListener(sent -> written.succeeded());
         };
-        Content.copy(request, toLeader, step(() -> body = Body.SENT));
+        Content.copy(request, toLeader, step(() -> body = BodyState.SENT));
     }
 
-    boolean awaitsAnswer() {
-        return !isAnswered && failure == null;
+    boolean awaitsResponse() {
+        return !isResponseComplete && failure == null;
     }
 
     boolean hasEnded() {
@@ -138,19 +138,19 @@ final class ForwardedCall {
         return isLast;
     }
 
-    /** Takes a part of the answer, and releases it. */
+    /** Takes a part of the response, and releases it. */
     void received(HttpObject part) {
         if (part instanceof HttpResponse head) {
             if (!HttpStatus.isInformational(head.status().code())) {
                 begin(head);
-            } else if (body == Body.NOT_ASKED_FOR) {
+            } else if (body == BodyState.NOT_REQUESTED) {
                 sendBody();
             }
         }
         if (part instanceof HttpContent content) {
             if (hasStatus) {
                 unwritten.add(ByteBuffer.wrap(ByteBufUtil.getBytes(content.content())));
-                isAnswered = content instanceof LastHttpContent;
+                isResponseComplete = content instanceof LastHttpContent;
             }
             content.release();
             proceed();
@@ -166,21 +166,21 @@ final class ForwardedCall {
                 .remove(HttpHeader.TRANSFER_ENCODING.asString())
                 .remove(HttpHeader.DATE.asString())
                 .forEach(field -> headers.add(field.getKey(), field.getValue()));
-        isLast |= !HttpUtil.isKeepAlive(head) || body == Body.NOT_ASKED_FOR;
+        isLast |= !HttpUtil.isKeepAlive(head) || body == BodyState.NOT_REQUESTED;
         if (isLast) {
             headers.put(HttpHeader.CONNECTION, "close");
         }
     }
 
-    /** The connection to the leader has ended. Without a whole answer, the outcome of the call is unknown. */
+    /** The connection to the leader has ended. Without a whole response, the outcome of the call is unknown. */
     void leaderLost() {
-        if (awaitsAnswer()) {
+        if (awaitsResponse()) {
             failure = new HttpException.RuntimeException(HttpStatus.SERVICE_UNAVAILABLE_503);
             proceed();
         }
     }
 
-    /** Returns a callback of Jetty that goes on with this call. */
+    /** Returns a callback of Jetty that continues this call. */
     private Callback step(Runnable done) {
         Consumer<@Nullable Throwable> next = failed -> leader.eventLoop().execute(() -> {
             done.run();
@@ -196,10 +196,10 @@ final class ForwardedCall {
         if (!isWriting && failure == null && !unwritten.isEmpty()) {
             isWriting = true;
             ByteBuffer bytes = unwritten.remove();
-            response.write(isAnswered && unwritten.isEmpty(), bytes, step(() -> isWriting = false));
+            response.write(isResponseComplete && unwritten.isEmpty(), bytes, step(() -> isWriting = false));
         }
         leader.config().setAutoRead(unwritten.isEmpty());
-        if (hasEnded || isWriting || body == Body.ARRIVING || awaitsAnswer()) {
+        if (hasEnded || isWriting || body == BodyState.ARRIVING || awaitsResponse()) {
             return;
         }
         hasEnded = true;

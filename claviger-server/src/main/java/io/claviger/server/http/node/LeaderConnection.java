@@ -37,40 +37,40 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
     private static final int PLAIN_BYTES = 3 * 1024;
 
     private static final int ENCRYPTED_BYTES = 16 * 1024;
-    private static final RareMessage BAD_TLS = new RareMessage();
+    private static final RareMessage TLS_WARNING = new RareMessage();
     private static final Logger log = LoggerFactory.getLogger(LeaderConnection.class);
 
     private final LeaderRoute.LeaderChannel leader;
     private final Channel channel;
     private final ConnectionMetaData client;
-    private final @Nullable Place place;
+    private final @Nullable Place slot;
     private final NodeGuard guard;
     private boolean isStarted;
     private int bytes = PLAIN_BYTES;
     private @Nullable ForwardedCall call;
 
-    /** @param place null if the client is over the limit of connections */
-    LeaderConnection(LeaderRoute.LeaderChannel leader, ConnectionMetaData client, @Nullable Place place, NodeGuard guard) {
+    /** @param slot null if the client is over the limit of connections */
+    LeaderConnection(LeaderRoute.LeaderChannel leader, ConnectionMetaData client, @Nullable Place slot, NodeGuard guard) {
         this.leader = leader;
         this.channel = leader.channel();
         this.client = client;
-        this.place = place;
+        this.slot = slot;
         this.guard = guard;
     }
 
-    /** Sends a call, and passes its answer on. Jetty begins the next call only after that. */
+    /** Sends a call, and relays its response. Jetty begins the next call only after that. */
     void forward(Request request, Response response, Callback callback) {
         channel.eventLoop().execute(() -> {
             // A new connection reaches the front of this node directly.
-            boolean isLast = leader.isToSelf() || place == null;
+            boolean isLast = leader.isToSelf() || slot == null;
             ForwardedCall next =
                     new ForwardedCall(channel, request, response, isLast, Callback.from(this::ended, callback));
             call = next;
             try {
                 next.send(isStarted ? Optional.empty() : start());
-                if (place != null) {
-                    place.resize(HttpLimits.CONNECTION_BYTES + bytes);
-                    place.beginWait();
+                if (slot != null) {
+                    slot.resize(HttpLimits.CONNECTION_BYTES + bytes);
+                    slot.beginWait();
                 }
             } catch (RuntimeException unusable) {
                 log.debug("A call cannot be forwarded", unusable);
@@ -88,7 +88,7 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
         InetSocketAddress remote = (InetSocketAddress) client.getRemoteSocketAddress();
         InetAddress from = RelayedClients.find(remote).orElseGet(remote::getAddress);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
-        // After it has refused a long body, the leader closes. Its answer must still be read.
+        // After it has refused a long body, the leader closes. Its response must still be read.
         channel.config().setAutoClose(false);
         channel.writeAndFlush(Unpooled.wrappedBuffer(
                 guard.asksClients()
@@ -100,22 +100,22 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
         });
         channel.pipeline().addLast(new HttpClientCodec(), this);
         channel.config().setAutoRead(true);
-        NodeConnector.whenClosed(client, channel::close);
+        NodeJettyConnector.whenClosed(client, channel::close);
         return guard.asksClients()
-                ? Optional.of(ClientCertificates.header(leader.key(), ClientCertificates.of(client)))
+                ? Optional.of(ForwardedCertificateHandler.header(leader.key(), ForwardedCertificateHandler.of(client)))
                 : Optional.empty();
     }
 
     private void ended() {
-        if (place != null) {
-            place.endWait();
+        if (slot != null) {
+            slot.endWait();
         }
         if (!channel.isActive()) {
             closeClient();
         }
     }
 
-    /** Jetty itself ends a connection after an answer that says so, without cutting off that answer. */
+    /** Jetty itself ends a connection after a response that announces this, without cutting off that response. */
     private void closeClient() {
         if (call == null || !call.isLast()) {
             client.getConnection().getEndPoint().close();
@@ -125,7 +125,7 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (call != null
-                && call.awaitsAnswer()
+                && call.awaitsResponse()
                 && message instanceof HttpObject part
                 && part.decoderResult().isSuccess()) {
             leader.resultListener().accept(true);
@@ -149,7 +149,7 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
     public void exceptionCaught(ChannelHandlerContext context, Throwable lost) {
         if (lost.getCause() instanceof SSLException refused) {
             leader.resultListener().accept(false);
-            if (BAD_TLS.isDue()) {
+            if (TLS_WARNING.isDue()) {
                 log.warn(
                         "HTTP calls cannot be forwarded to the leader: {}. Compare the TLS options of the nodes",
                         refused.getMessage());

@@ -1,5 +1,5 @@
 /**
- * The HTTP port of a node of a cluster. A node that does not lead answers its own pages, and forwards all other calls to
+ * The HTTP port of a node of a cluster. A node that does not lead serves its own pages, and forwards all other calls to
  * the leader, with the client's address and certificate.
  *
  * <p>Internal; may change in any release.

@@ -26,23 +26,23 @@ import org.slf4j.LoggerFactory;
 /**
  * Carries a client's certificates from a follower to the leader.
  *
- * <p>The follower lacks the client's private key, so the leader asks it for no certificate in the handshake. Instead, the
- * first call must have a header with the leader's key for nodes, and with certificates that the leader's own client CA
- * accepts. Otherwise this handler closes the connection, as a failed handshake would.
+ * <p>The follower lacks the client's private key, so the leader requests no certificate from it in the handshake.
+ * Instead, the first call must have a header with the leader's key for nodes, and with certificates that the leader's
+ * own client CA accepts. Otherwise this handler closes the connection, as a failed handshake would.
  */
-public final class ClientCertificates extends Handler.Wrapper {
+public final class ForwardedCertificateHandler extends Handler.Wrapper {
     static final String HEADER = "Claviger-Client-Certificates";
 
-    private static final Logger log = LoggerFactory.getLogger(ClientCertificates.class);
+    private static final Logger log = LoggerFactory.getLogger(ForwardedCertificateHandler.class);
 
     private final NodeGuard guard;
     private final byte[] key;
-    private final RareMessage refusal = new RareMessage();
+    private final RareMessage refusalWarning = new RareMessage();
 
     private record Chain(List<? extends Certificate> certificates) {}
 
     /** Creates the handler of the node with this key. */
-    public ClientCertificates(NodeGuard guard, String key) {
+    public ForwardedCertificateHandler(NodeGuard guard, String key) {
         this.guard = guard;
         this.key = key.getBytes(StandardCharsets.UTF_8);
     }
@@ -80,7 +80,7 @@ public final class ClientCertificates extends Handler.Wrapper {
                         HEADER,
                         verify(Objects.requireNonNullElse(request.getHeaders().get(HEADER), "")));
             } catch (CertificateException | IllegalArgumentException refused) {
-                if (refusal.isDue()) {
+                if (refusalWarning.isDue()) {
                     log.warn(
                             "Refused the certificate of {}. Do all nodes have the same --client-ca?",
                             RelayedClients.describe(connection.getRemoteSocketAddress()));

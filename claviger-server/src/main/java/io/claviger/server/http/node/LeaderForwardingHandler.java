@@ -19,34 +19,34 @@ import org.jspecify.annotations.Nullable;
  * Forwards the calls of a standby front to the leader, which makes all checks. The front's own routes get only the node's
  * own pages, and the calls for which no leader is found. A call is never sent twice. Thread-safe.
  */
-public final class Forwarding extends Handler.Wrapper {
+public final class LeaderForwardingHandler extends Handler.Wrapper {
     private static final String LEADER = "claviger.leader";
 
     private final LeaderRoute route;
     private final NodeGuard guard;
-    private final Predicate<Request> isOwn;
-    private final Function<ConnectionMetaData, @Nullable Place> places;
+    private final Predicate<Request> isServedLocally;
+    private final Function<ConnectionMetaData, @Nullable Place> slotOf;
 
     /**
      * Creates the handler.
      *
-     * @param isOwn whether this node answers a call in every role
-     * @param places returns the place of a connection; null if it is over the limit
+     * @param isServedLocally whether this node serves a call itself, in every role
+     * @param slotOf returns the slot of a connection; null if it is over the limit
      */
-    public Forwarding(
+    public LeaderForwardingHandler(
             LeaderRoute route,
             NodeGuard guard,
-            Predicate<Request> isOwn,
-            Function<ConnectionMetaData, @Nullable Place> places) {
+            Predicate<Request> isServedLocally,
+            Function<ConnectionMetaData, @Nullable Place> slotOf) {
         this.route = route;
         this.guard = guard;
-        this.isOwn = isOwn;
-        this.places = places;
+        this.isServedLocally = isServedLocally;
+        this.slotOf = slotOf;
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
-        if (isOwn.test(request)) {
+        if (isServedLocally.test(request)) {
             return super.handle(request, response, callback);
         }
         // The leader limits how long a call may wait for a lock.
@@ -56,15 +56,15 @@ public final class Forwarding extends Handler.Wrapper {
             known.forward(request, response, callback);
             return true;
         }
-        Place place = places.apply(client);
-        if (place != null) {
-            place.passedOn();
+        Place slot = slotOf.apply(client);
+        if (slot != null) {
+            slot.passedOn();
         }
         InetAddress local = ((InetSocketAddress) client.getLocalSocketAddress()).getAddress();
-        route.openForCalls(local, NodeConnector.isRelayed(client))
+        route.openForCalls(local, NodeJettyConnector.isRelayed(client))
                 .thenAccept(found -> found.ifPresentOrElse(
                         opened -> {
-                            LeaderConnection leader = new LeaderConnection(opened, client, place, guard);
+                            LeaderConnection leader = new LeaderConnection(opened, client, slot, guard);
                             client.setAttribute(LEADER, leader);
                             leader.forward(request, response, callback);
                         },

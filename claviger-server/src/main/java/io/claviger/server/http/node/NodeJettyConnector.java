@@ -24,20 +24,20 @@ import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.IO;
 
 /**
- * The connector of a node of a cluster. It has no socket: the node's port hands it the connections. Takes the header of
- * {@link RelayedClients} from those that have one. Thread-safe.
+ * The Jetty connector of a node of a cluster. It has no socket: the node's port hands it the connections. Reads the
+ * header of {@link RelayedClients} from those that have one. Thread-safe.
  */
-public final class NodeConnector extends ServerConnector {
+public final class NodeJettyConnector extends ServerConnector {
     private final RelayedClients clients;
     private final BlockingQueue<SocketChannel> arrived = new LinkedBlockingQueue<>(HttpLimits.BACKLOG);
 
     /** Creates a connector that serves connections once it is started. */
-    public NodeConnector(Server server, ConnectionFactory connections, RelayedClients clients) {
+    public NodeJettyConnector(Server server, ConnectionFactory connections, RelayedClients clients) {
         super(server, 1, -1, connections);
         this.clients = clients;
     }
 
-    /** Returns whether another node has passed this connection on. */
+    /** Returns whether another node has relayed this connection. */
     public static boolean isRelayed(ConnectionMetaData connection) {
         return socketOf(connection) instanceof RelayedEndPoint socket && socket.isRelayed;
     }
@@ -95,7 +95,7 @@ public final class NodeConnector extends ServerConnector {
         private volatile boolean isRelayed;
 
         RelayedEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key) {
-            super(channel, selector, key, NodeConnector.this.getScheduler());
+            super(channel, selector, key, NodeJettyConnector.this.getScheduler());
         }
 
         @Override
@@ -120,7 +120,7 @@ public final class NodeConnector extends ServerConnector {
                     isRelayed = true;
                     whenClosed(clients.accept(relay, header.array()));
                     if (getConnection() instanceof SslConnection tls && clients.isVouching(header.array())) {
-                        // ClientCertificates demands the certificate instead.
+                        // ForwardedCertificateHandler demands the certificate instead.
                         tls.getSSLEngine().setNeedClientAuth(false);
                     }
                 } else if (!header.hasRemaining()) {
