@@ -1,6 +1,6 @@
 package io.claviger.server.http;
 
-import io.claviger.server.http.route.Refusal;
+import io.claviger.server.http.route.HttpRefusalReason;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -35,14 +35,14 @@ final class CrossSiteRequestCheck {
      * @param isPrivate whether even the response to a GET must be hidden from pages of other sites. Browsers name no
      *     origin in a GET
      */
-    Optional<Refusal> refusal(HttpServletRequest request, @Nullable SocketAddress local, boolean isPrivate) {
+    Optional<HttpRefusalReason> refusal(HttpServletRequest request, @Nullable SocketAddress local, boolean isPrivate) {
         String origin = request.getHeader("Origin");
         String host = request.getHeader("Host");
         boolean changes = origin != null
                 && !request.getMethod().equals("GET")
                 && !request.getMethod().equals("HEAD");
         if (changes && !isSameOrigin(request, origin, host)) {
-            return Optional.of(Refusal.FOREIGN_ORIGIN);
+            return Optional.of(HttpRefusalReason.CROSS_ORIGIN);
         }
         // Behind a proxy that replaces the host, only the origin has the name of the page.
         if ((changes || isPrivate)
@@ -51,7 +51,7 @@ final class CrossSiteRequestCheck {
                 && (host == null
                         || !isLoopbackName(host)
                         || (changes && !isLoopbackName(origin.replaceFirst("^https?://", ""))))) {
-            return Optional.of(Refusal.FOREIGN_HOST);
+            return Optional.of(HttpRefusalReason.UNTRUSTED_HOST);
         }
         return Optional.empty();
     }

@@ -2,9 +2,9 @@ package io.claviger.server.http;
 
 import io.claviger.server.access.Caller;
 import io.claviger.server.http.node.ForwardedCertificateHandler;
-import io.claviger.server.http.route.Access;
-import io.claviger.server.http.route.Call;
-import io.claviger.server.http.route.Refusal;
+import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.server.http.route.HttpCallContext;
+import io.claviger.server.http.route.HttpRefusalReason;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.Places;
 import io.claviger.server.limits.RelayedClients;
@@ -69,12 +69,12 @@ final class HttpAccessFilter {
         InetAddress client = forwarded(context).orElseGet(() -> peer(connection));
         Places.Place slot = LimitedHttpConnectionFactory.slotOf(connection);
         boolean fits = slot != null && slot.countFor(new InetSocketAddress(client, 0));
-        new Call(target.api(), target.access(), client, fits ? slot : null).attachTo(context);
+        new HttpCallContext(target.api(), target.access(), client, fits ? slot : null).attachTo(context);
         target.api().headers().forEach(context::header);
     }
 
     private Optional<InetAddress> forwarded(Context context) {
-        List<String> lines = Call.jetty(context).getHeaders().getValuesList(HttpHeader.X_FORWARDED_FOR);
+        List<String> lines = HttpCallContext.jetty(context).getHeaders().getValuesList(HttpHeader.X_FORWARDED_FOR);
         return lines.isEmpty() ? Optional.empty() : proxies.clientBehind(peer(connection(context)), lines);
     }
 
@@ -86,11 +86,11 @@ final class HttpAccessFilter {
 
     /** A connection over the limit gets one response. */
     private static void checkSlot(Context context) {
-        Call call = Call.of(context);
-        if (!call.hasPlace()) {
+        HttpCallContext call = HttpCallContext.of(context);
+        if (!call.hasSlot()) {
             context.header("Connection", "close");
-            if (call.access() != Access.PROBE) {
-                refuse(context, Refusal.TOO_MANY_CONNECTIONS);
+            if (call.access() != RouteAccessLevel.PROBE) {
+                refuse(context, HttpRefusalReason.TOO_MANY_CONNECTIONS);
             }
         }
     }
@@ -104,8 +104,8 @@ final class HttpAccessFilter {
 
     private void checkPassword(Context context) {
         if (authenticator.isEmpty()) {
-            Call.of(context).identified(Caller.UNRESTRICTED);
-        } else if (Call.of(context).access().needsPassword()) {
+            HttpCallContext.of(context).setCaller(Caller.UNRESTRICTED);
+        } else if (HttpCallContext.of(context).access().needsPassword()) {
             identify(context, authenticator.get());
         }
     }
@@ -124,43 +124,43 @@ final class HttpAccessFilter {
         }
         // Once a connection has sent the right password, wrong attempts of other clients do not delay its requests.
         // A proxy may give the connection to another client, which must not guess without a delay.
-        Call call = Call.of(context);
-        clientAuthenticator.recognize(call.place(), attempt)
+        HttpCallContext call = HttpCallContext.of(context);
+        clientAuthenticator.recognize(call.slot(), attempt)
                 .filter(caller -> call.client().equals(connection(context).getAttribute(AUTHENTICATED_CLIENT)))
                 .ifPresentOrElse(caller -> accept(context, caller), () -> authenticate(context, clientAuthenticator, attempt));
     }
 
     private void authenticate(Context context, PasswordCheck clientAuthenticator, byte[] attempt) {
-        Judgement result = clientAuthenticator.judge(Call.of(context).client(), attempt);
+        Judgement result = clientAuthenticator.judge(HttpCallContext.of(context).client(), attempt);
         Executor later =
-                CompletableFuture.delayedExecutor(result.delayNanos(), TimeUnit.NANOSECONDS, Call.threads(context));
+                CompletableFuture.delayedExecutor(result.delayNanos(), TimeUnit.NANOSECONDS, HttpCallContext.threads(context));
         context.future(() -> CompletableFuture.runAsync(() -> applyResult(context, result), later));
     }
 
     private static void applyResult(Context context, Judgement result) {
         switch (result.verdict()) {
             case RIGHT -> accept(context, result.caller());
-            case TOO_MANY -> refuse(context, Refusal.TOO_MANY_ATTEMPTS);
-            case WRONG -> log.warn("Wrong password from {}", Call.of(context).ip());
+            case TOO_MANY -> refuse(context, HttpRefusalReason.TOO_MANY_ATTEMPTS);
+            case WRONG -> log.warn("Wrong password from {}", HttpCallContext.of(context).ip());
         }
     }
 
     private static void accept(Context context, Caller caller) {
-        if (!Call.of(context).place().identified(caller)) {
-            refuse(context.header("Connection", "close"), Refusal.TOO_MANY_CONNECTIONS);
+        if (!HttpCallContext.of(context).slot().identified(caller)) {
+            refuse(context.header("Connection", "close"), HttpRefusalReason.TOO_MANY_CONNECTIONS);
             return;
         }
-        Call.of(context).identified(caller);
-        connection(context).setAttribute(AUTHENTICATED_CLIENT, Call.of(context).client());
+        HttpCallContext.of(context).setCaller(caller);
+        connection(context).setAttribute(AUTHENTICATED_CLIENT, HttpCallContext.of(context).client());
     }
 
     /** Refuses each request that needs an identity, and is not authenticated. */
     private void challengeUnauthenticated(Context context) {
-        Call call = Call.of(context);
-        if (call.access().needsPassword() && !call.isIdentified()) {
+        HttpCallContext call = HttpCallContext.of(context);
+        if (call.access().needsPassword() && !call.hasCaller()) {
             context.header("WWW-Authenticate", challenge(context));
-            context.future(() -> RequestBodyDrainer.drain(Call.jetty(context), backlog)
-                    .thenRun(() -> refuse(context, Refusal.UNAUTHORIZED)));
+            context.future(() -> RequestBodyDrainer.drain(HttpCallContext.jetty(context), backlog)
+                    .thenRun(() -> refuse(context, HttpRefusalReason.UNAUTHORIZED)));
         }
     }
 
@@ -175,15 +175,15 @@ final class HttpAccessFilter {
                 : "Basic realm=\"Restricted\", charset=\"UTF-8\"";
     }
 
-    private static void refuse(Context context, Refusal reason) {
-        Call.of(context).api().refusal(reason).refuse(context);
+    private static void refuse(Context context, HttpRefusalReason reason) {
+        HttpCallContext.of(context).api().refusal(reason).refuse(context);
     }
 
     private static boolean isPrivate(Context context) {
-        return Call.of(context).access() == Access.PRIVATE;
+        return HttpCallContext.of(context).access() == RouteAccessLevel.PRIVATE;
     }
 
     private static ConnectionMetaData connection(Context context) {
-        return Call.jetty(context).getConnectionMetaData();
+        return HttpCallContext.jetty(context).getConnectionMetaData();
     }
 }

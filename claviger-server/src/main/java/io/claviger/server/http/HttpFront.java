@@ -13,12 +13,12 @@ import io.claviger.server.http.locks.LockAndRecordApi;
 import io.claviger.server.http.node.ForwardedCertificateHandler;
 import io.claviger.server.http.node.LeaderForwardingHandler;
 import io.claviger.server.http.node.NodeJettyConnector;
-import io.claviger.server.http.route.Access;
-import io.claviger.server.http.route.Api;
-import io.claviger.server.http.route.Bodies;
-import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.server.http.route.HttpApi;
+import io.claviger.server.http.route.RequestBodyReader;
+import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.http.route.UnreadAnswers;
+import io.claviger.server.http.route.UnreadResponseTracker;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.net.Front;
 import io.claviger.server.requests.ChangeRequests;
@@ -161,7 +161,7 @@ public final class HttpFront implements Front {
     private boolean isServedLocally(Request request) {
         String path = Objects.requireNonNullElse(request.getHttpURI().getPath(), "");
         boolean isOverLimit = LimitedHttpConnectionFactory.slotOf(request.getConnectionMetaData()) == null;
-        return isLocalPage(path) || (isOverLimit && web.join().routes().find(path).access() != Access.PROBE);
+        return isLocalPage(path) || (isOverLimit && web.join().routes().find(path).access() != RouteAccessLevel.PROBE);
     }
 
     private boolean isLocalPage(String path) {
@@ -206,13 +206,13 @@ public final class HttpFront implements Front {
                 context -> context.setErrorHandler(new JettyErrorHandler(routes, () -> isClosing)));
         new HttpAccessFilter(routes, guard, config.security().trustedProxies()).register(javalin.routes);
         javalin.routes.before(this::refuseWithoutLeader);
-        new UnreadAnswers(guard.backlog()).register(javalin.routes);
+        new UnreadResponseTracker(guard.backlog()).register(javalin.routes);
         routes.register(javalin.routes);
     }
 
     private RouteTable table() {
-        Bodies bodies = new Bodies(guard.backlog(), guard.memory().bodies(), HttpLimits.ENGINE);
-        List<Api> apis = new ArrayList<>();
+        RequestBodyReader bodies = new RequestBodyReader(guard.backlog(), guard.memory().bodies(), HttpLimits.ENGINE_TIMEOUT);
+        List<HttpApi> apis = new ArrayList<>();
         apis.add(new LdlmRestApi(config, sessions, bodies, new OpenApiHandler(console.isPresent())));
         console.ifPresent(data -> {
             apis.add(new AdminApi(data, guard));
@@ -220,7 +220,7 @@ public final class HttpFront implements Front {
                     requests,
                     new RecordRequests(gate, loop),
                     new ChangeRequests(gate, loop),
-                    new UnreadAnswers(guard.backlog()),
+                    new UnreadResponseTracker(guard.backlog()),
                     bodies));
         });
         return new RouteTable(apis);
@@ -232,7 +232,7 @@ public final class HttpFront implements Front {
             return;
         }
         ldlm.outage()
-                .flatMap(reason -> Call.of(context).api().withoutLeader(context, reason))
+                .flatMap(reason -> HttpCallContext.of(context).api().withoutLeader(context, reason))
                 .ifPresent(response -> response.refuse(context));
     }
 
@@ -256,11 +256,11 @@ public final class HttpFront implements Front {
         http.setRequestHeaderSize(HttpLimits.MAX_HEADER_BYTES);
         // Otherwise each connection keeps a large table of the headers that it has seen.
         http.setHeaderCacheSize(0);
-        LimitedHttpConnectionFactory connections = new LimitedHttpConnectionFactory(http, guard.places(), guard.backlog(), HttpLimits.ARRIVAL);
+        LimitedHttpConnectionFactory connections = new LimitedHttpConnectionFactory(http, guard.places(), guard.backlog(), HttpLimits.ARRIVAL_TIMEOUT);
         ServerConnector connector = guard.relayed()
                 .<ServerConnector>map(clients -> new NodeJettyConnector(server, connections, clients))
                 .orElseGet(() -> new ServerConnector(server, connections));
-        connector.setIdleTimeout(HttpLimits.IDLE.toMillis());
+        connector.setIdleTimeout(HttpLimits.IDLE_TIMEOUT.toMillis());
         guard.jdkEngines().ifPresent(engines -> {
             SslConnectionFactory tls = new SslConnectionFactory(new JettyTlsAdapter(engines), connections.getProtocol());
             // Otherwise Jetty refuses requests for host names that are not in the certificate. The client has to check
@@ -302,7 +302,7 @@ public final class HttpFront implements Front {
         requests.close();
         try {
             web.join().connector().close();
-            web.join().requests().shutdown().get(HttpLimits.CLOSE.toMillis(), TimeUnit.MILLISECONDS);
+            web.join().requests().shutdown().get(HttpLimits.CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException late) {
             log.info("Requests are cut off because the server closes");
         } catch (InterruptedException interrupted) {

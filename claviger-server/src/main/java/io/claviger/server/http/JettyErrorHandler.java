@@ -1,7 +1,7 @@
 package io.claviger.server.http;
 
-import io.claviger.server.http.route.Answer;
-import io.claviger.server.http.route.Refusal;
+import io.claviger.server.http.route.ApiResponse;
+import io.claviger.server.http.route.HttpRefusalReason;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -29,10 +29,10 @@ record JettyErrorHandler(RouteTable routes, BooleanSupplier isClosing) implement
         }
         int status = response.getStatus();
         int code = status < 500 ? INVALID_ARGUMENT : UNAVAILABLE;
-        Answer error = Answer.status(status, code, HttpStatus.getMessage(status));
+        ApiResponse error = ApiResponse.status(status, code, HttpStatus.getMessage(status));
         if (status == HttpStatus.BAD_REQUEST_400 || status == HttpStatus.SERVICE_UNAVAILABLE_503) {
             String path = Objects.requireNonNullElse(request.getHttpURI().getPath(), "");
-            error = routes.find(path).api().refusal(status < 500 ? Refusal.MALFORMED : Refusal.CLOSING);
+            error = routes.find(path).api().refusal(status < 500 ? HttpRefusalReason.MALFORMED : HttpRefusalReason.CLOSING);
         }
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, error.contentType());
         response.write(true, ByteBuffer.wrap(error.body().getBytes(StandardCharsets.UTF_8)), callback);

@@ -2,7 +2,7 @@ package io.claviger.server.http;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.ApiResponse;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.io.IOException;
@@ -27,7 +27,7 @@ record OpenApiHandler(boolean console) implements Handler {
                     .forEach(path -> description.getAsJsonObject("paths").add(path.getKey(), path.getValue()));
             merge(read("requests-openapi.json"), description);
         }
-        new Answer(200, Answer.JSON, description.toString()).answer(context);
+        new ApiResponse(200, ApiResponse.JSON, description.toString()).send(context);
     }
 
     /** Adds the members of one object to another, also within the objects that both have. */

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and drops the body of a request that will be refused. Many clients read no response before they have sent their
- * whole body, so they would miss one that closes the connection earlier. {@link HttpLimits#ARRIVAL} limits the time.
+ * whole body, so they would miss one that closes the connection earlier. {@link HttpLimits#ARRIVAL_TIMEOUT} limits the
+ * time.
  */
 final class RequestBodyDrainer {
     private final Request request;

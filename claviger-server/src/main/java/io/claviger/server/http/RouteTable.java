@@ -1,12 +1,12 @@
 package io.claviger.server.http;
 
 import io.claviger.server.admin.RequestDeniedException;
-import io.claviger.server.http.route.Access;
-import io.claviger.server.http.route.Answer;
-import io.claviger.server.http.route.Api;
-import io.claviger.server.http.route.BadBodyException;
-import io.claviger.server.http.route.Call;
-import io.claviger.server.http.route.Refusal;
+import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.server.http.route.ApiResponse;
+import io.claviger.server.http.route.HttpApi;
+import io.claviger.server.http.route.InvalidRequestException;
+import io.claviger.server.http.route.HttpCallContext;
+import io.claviger.server.http.route.HttpRefusalReason;
 import io.claviger.server.http.route.Route;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -35,11 +35,11 @@ final class RouteTable {
     private final List<PathTarget> byLongestPrefix;
 
     /** The API and the checks of a path. */
-    record PathTarget(Api api, Access access) {}
+    record PathTarget(HttpApi api, RouteAccessLevel access) {}
 
     /** @param apis one of them has the empty prefix */
-    RouteTable(List<Api> apis) {
-        for (Api api : apis) {
+    RouteTable(List<HttpApi> apis) {
+        for (HttpApi api : apis) {
             api.routes().forEach(route -> add(api, route));
         }
         byLongestPrefix = apis.stream()
@@ -48,7 +48,7 @@ final class RouteTable {
                 .toList();
     }
 
-    private void add(Api api, Route route) {
+    private void add(HttpApi api, Route route) {
         PathTarget target = new PathTarget(api, route.access());
         if (!byPath.computeIfAbsent(route.path(), path -> target).equals(target)) {
             throw new IllegalArgumentException("the routes of " + route.path() + " differ in their API or access");
@@ -73,26 +73,26 @@ final class RouteTable {
         javalin.before(context -> api(context).before(context));
         all.forEach(route -> javalin.addHttpHandler(route.method(), route.path(), route.handler()));
         javalin.after(context -> api(context).after(context));
-        javalin.exception(BadBodyException.class, (bad, context) -> bad.answer().answer(context));
+        javalin.exception(InvalidRequestException.class, (bad, context) -> bad.response().send(context));
         javalin.exception(
                 RequestDeniedException.class,
-                (denied, context) -> Answer.denied(denied).answer(context));
+                (denied, context) -> ApiResponse.denied(denied).send(context));
         javalin.exception(MethodNotAllowedResponse.class, RouteTable::wrongMethod);
         javalin.exception(
                 HttpResponseException.class,
-                (none, context) -> api(context).refusal(Refusal.UNKNOWN_PATH).answer(context));
+                (none, context) -> api(context).refusal(HttpRefusalReason.UNKNOWN_PATH).send(context));
         javalin.exception(Exception.class, this::failed);
     }
 
-    private static Api api(Context context) {
-        return Call.of(context).api();
+    private static HttpApi api(Context context) {
+        return HttpCallContext.of(context).api();
     }
 
     private static void wrongMethod(MethodNotAllowedResponse refused, Context context) {
         String[] methods = String.join(", ", refused.getDetails().values()).split(", ");
         Arrays.sort(methods);
         String allowed = String.join(", ", methods);
-        api(context).wrongMethod(allowed).answer(context.header("Allow", allowed));
+        api(context).wrongMethod(allowed).send(context.header("Allow", allowed));
     }
 
     private void failed(Exception failure, Context context) {
@@ -102,15 +102,15 @@ final class RouteTable {
             // The client has disconnected before it got the response.
             return;
         }
-        Api api = find(context.path()).api();
+        HttpApi api = find(context.path()).api();
         if (failure instanceof RejectedExecutionException || failure instanceof TimeoutException) {
             // The engine is late, or this node no longer leads.
-            api.refusal(Refusal.CLOSING).answer(context);
+            api.refusal(HttpRefusalReason.CLOSING).send(context);
             return;
         }
         // The rest of another path may be the secret id of a request.
         log.error(
                 "A request to {} failed", byPath.containsKey(context.path()) ? context.path() : api.prefix(), failure);
-        api.refusal(Refusal.INTERNAL).answer(context);
+        api.refusal(HttpRefusalReason.INTERNAL).send(context);
     }
 }

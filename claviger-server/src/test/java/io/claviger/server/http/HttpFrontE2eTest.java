@@ -80,7 +80,7 @@ class HttpFrontE2eTest {
         server.close();
         assertThat(Duration.ofNanos(System.nanoTime() - begin))
                 .as("the connections have not reached their idle timeout")
-                .isLessThan(HttpLimits.IDLE.dividedBy(2));
+                .isLessThan(HttpLimits.IDLE_TIMEOUT.dividedBy(2));
         assertThat(idle).allMatch(RawHttp::isEnd);
         TestWait.until(() -> threads() == 0);
     }

@@ -7,7 +7,7 @@ import io.claviger.ServerAddress;
 import io.claviger.server.AccessServer;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.security.Security;
 import io.claviger.server.security.TestPki;
 import io.claviger.server.security.TrustedProxies;
@@ -56,7 +56,7 @@ class RelayedIdentitiesE2eTest {
         await(ops, "/api/v1/server", 200, "\"leads\":true");
         String request = "/api/v1/requests/a-request-of-the-test";
         String lock = "{\"name\":\"secret-a\",\"ttl_seconds\":600}";
-        assertThat(ops.send("PUT", request, lock, "Content-Type", Answer.JSON, "X-Forwarded-For", "192.0.2.7")
+        assertThat(ops.send("PUT", request, lock, "Content-Type", ApiResponse.JSON, "X-Forwarded-For", "192.0.2.7")
                         .statusCode())
                 .isEqualTo(200);
         checkRoles(billing, ops);

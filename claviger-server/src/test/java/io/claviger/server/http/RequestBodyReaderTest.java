@@ -2,10 +2,10 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.http.route.Answer;
-import io.claviger.server.http.route.BadBodyException;
-import io.claviger.server.http.route.Bodies;
-import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.ApiResponse;
+import io.claviger.server.http.route.InvalidRequestException;
+import io.claviger.server.http.route.RequestBodyReader;
+import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.Backlogs;
@@ -27,11 +27,11 @@ class RequestBodyReaderTest {
     /** There is room to work on one such body, but not on two. */
     private static final String LONG = "x".repeat(15_000);
 
-    private static final Bodies.Rules RULES = new Bodies.Rules(
+    private static final RequestBodyReader.EndpointRules RULES = new RequestBodyReader.EndpointRules(
             LIMIT_BYTES,
-            Answer.status(413, 3, "too large"),
-            Answer.status(400, 3, "truncated"),
-            Answer.status(503, 14, "too many requests are unfinished"));
+            ApiResponse.status(413, 3, "too large"),
+            ApiResponse.status(400, 3, "truncated"),
+            ApiResponse.status(503, 14, "too many requests are unfinished"));
 
     private final Backlog backlog = Backlogs.limitedTo(LIMIT_BYTES);
     private final CountDownLatch isInWork = new CountDownLatch(1);
@@ -41,16 +41,16 @@ class RequestBodyReaderTest {
     private Javalin app;
 
     private void start(Duration work) {
-        Bodies bodies = new Bodies(backlog, LIMIT_BYTES / 2, work);
+        RequestBodyReader bodies = new RequestBodyReader(backlog, LIMIT_BYTES / 2, work);
         app = Javalin.create(config -> {
                     config.routes.exception(
-                            BadBodyException.class,
-                            (bad, context) -> bad.answer().answer(context));
+                            InvalidRequestException.class,
+                            (bad, context) -> bad.response().send(context));
                     config.routes.post(
-                            "/quick", context -> context.future(() -> bodies.read(Call.jetty(context), RULES)));
+                            "/quick", context -> context.future(() -> bodies.read(HttpCallContext.jetty(context), RULES)));
                     config.routes.post(
                             "/slow",
-                            context -> context.future(() -> bodies.read(Call.jetty(context), RULES)
+                            context -> context.future(() -> bodies.read(HttpCallContext.jetty(context), RULES)
                                     .thenRun(isInWork::countDown)
                                     .thenCompose(read -> slowWork)));
                 })

@@ -64,7 +64,7 @@ class RestOutcomeE2eTest {
             assertPerhaps(client.post("/v1/lock", "{\"name\":\"mute\"}"));
             if (!fails) {
                 assertThat(System.nanoTime() - begin).isGreaterThanOrEqualTo(seconds(3));
-                assertThat(HttpLimits.ENGINE).hasSeconds(3);
+                assertThat(HttpLimits.ENGINE_TIMEOUT).hasSeconds(3);
             }
             assertThat(client.post("/v1/lock", "{\"name\":\"first\"}").statusCode())
                     .isEqualTo(401);

@@ -4,7 +4,7 @@ import static io.claviger.server.AccessServer.identity;
 
 import io.claviger.server.AccessServer;
 import io.claviger.server.http.admin.ConsoleAssetHandler;
-import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.ApiResponse;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
@@ -135,7 +135,7 @@ record RouteRow(String route, int status, Set<String> allowed, String query, Str
                 parts[1] + query.replace("NAME", name),
                 body.replace("NAME", name),
                 "Content-Type",
-                Answer.JSON);
+                ApiResponse.JSON);
     }
 
     @Override

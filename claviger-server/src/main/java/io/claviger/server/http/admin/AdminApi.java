@@ -1,6 +1,6 @@
 package io.claviger.server.http.admin;
 
-import static io.claviger.server.http.route.Call.threads;
+import static io.claviger.server.http.route.HttpCallContext.threads;
 import static io.javalin.http.HandlerType.GET;
 import static io.javalin.http.HandlerType.HEAD;
 import static io.javalin.http.HandlerType.POST;
@@ -13,13 +13,13 @@ import io.claviger.server.admin.RequestDeniedException;
 import io.claviger.server.admin.JobStatusQueries;
 import io.claviger.server.admin.LockFilter;
 import io.claviger.server.admin.LockSortOrder;
-import io.claviger.server.http.route.Access;
-import io.claviger.server.http.route.Answer;
-import io.claviger.server.http.route.Api;
-import io.claviger.server.http.route.BadBodyException;
-import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.server.http.route.ApiResponse;
+import io.claviger.server.http.route.HttpApi;
+import io.claviger.server.http.route.InvalidRequestException;
+import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.http.route.Refusal;
+import io.claviger.server.http.route.HttpRefusalReason;
 import io.claviger.server.http.route.Route;
 import io.claviger.server.security.Guard;
 import io.javalin.http.Context;
@@ -43,7 +43,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The endpoints for administrators: the console's files, the admin API behind it, metrics and health. */
-public final class AdminApi implements Api {
+public final class AdminApi implements HttpApi {
     private static final String API = "/api/v1/";
     private static final String LIVE = "/health/live";
     private static final String READY = "/health/ready";
@@ -76,33 +76,33 @@ public final class AdminApi implements Api {
     }
 
     @Override
-    public Access access() {
-        return Access.PRIVATE;
+    public RouteAccessLevel access() {
+        return RouteAccessLevel.PRIVATE;
     }
 
     @Override
-    public Answer refusal(Refusal reason) {
-        if (reason != Refusal.UNAUTHORIZED) {
+    public ApiResponse refusal(HttpRefusalReason reason) {
+        if (reason != HttpRefusalReason.UNAUTHORIZED) {
             return reason.inLdlmForm();
         }
         String more = hasAccessFile ? ", \"identities\": true" : "";
-        return new Answer(401, Answer.JSON, "{\"error\": \"the password is missing or wrong\"" + more + "}");
+        return new ApiResponse(401, ApiResponse.JSON, "{\"error\": \"the password is missing or wrong\"" + more + "}");
     }
 
     @Override
-    public Optional<Answer> withoutLeader(Context context, String reason) {
+    public Optional<ApiResponse> withoutLeader(Context context, String reason) {
         if (context.path().equals(NodeStatusEndpoints.METRICS)) {
             return Optional.empty();
         }
-        if (!Call.of(context).access().needsPassword()) {
-            Map<String, Answer> probes =
+        if (!HttpCallContext.of(context).access().needsPassword()) {
+            Map<String, ApiResponse> probes =
                     Map.of(LIVE, HealthCheckHandler.LIVE, READY, HealthCheckHandler.NOT_READY, SERVING, HealthCheckHandler.NOT_SERVING);
             return Optional.ofNullable(probes.get(context.path())).map(probe -> HealthCheckHandler.withMessage(probe, reason));
         }
         JsonObject body = new JsonObject();
         body.addProperty("error", reason);
         body.add("nodes", new Gson().toJsonTree(console.nodeStates(caller(context))));
-        return Optional.of(new Answer(503, Answer.JSON, body.toString()));
+        return Optional.of(new ApiResponse(503, ApiResponse.JSON, body.toString()));
     }
 
     @Override
@@ -111,22 +111,22 @@ public final class AdminApi implements Api {
         Handler ready = probe(health::ready, HealthCheckHandler.NOT_READY);
         Handler serving = probe(health::serving, HealthCheckHandler.NOT_SERVING);
         List<Route> routes = new ArrayList<>(List.of(
-                new Route(GET, LIVE, Access.PROBE, HealthCheckHandler.LIVE::answer),
-                new Route(GET, READY, Access.PUBLIC, ready),
-                new Route(GET, SERVING, Access.PROBE, serving),
+                new Route(GET, LIVE, RouteAccessLevel.PROBE, HealthCheckHandler.LIVE::send),
+                new Route(GET, READY, RouteAccessLevel.PUBLIC, ready),
+                new Route(GET, SERVING, RouteAccessLevel.PROBE, serving),
                 // Some load balancers send HEAD. By default, Javalin responds to that with 200 without calling a
                 // handler.
-                new Route(HEAD, READY, Access.PUBLIC, ready),
-                new Route(HEAD, SERVING, Access.PROBE, serving),
-                new Route(GET, METRICS, Access.PRIVATE, this::metrics)));
-        ConsoleAssetHandler.PATHS.forEach(path -> routes.add(new Route(GET, path, Access.PUBLIC, ConsoleAssetHandler::send)));
+                new Route(HEAD, READY, RouteAccessLevel.PUBLIC, ready),
+                new Route(HEAD, SERVING, RouteAccessLevel.PROBE, serving),
+                new Route(GET, METRICS, RouteAccessLevel.PRIVATE, this::metrics)));
+        ConsoleAssetHandler.PATHS.forEach(path -> routes.add(new Route(GET, path, RouteAccessLevel.PUBLIC, ConsoleAssetHandler::send)));
         routes.addAll(node.routes());
         routes.addAll(dataRoutes());
         return routes;
     }
 
     private static Route get(String name, Handler handler) {
-        return new Route(GET, API + name, Access.PRIVATE, handler);
+        return new Route(GET, API + name, RouteAccessLevel.PRIVATE, handler);
     }
 
     private List<Route> dataRoutes() {
@@ -153,12 +153,12 @@ public final class AdminApi implements Api {
                 new Route(
                         POST,
                         API + "unlock",
-                        Access.PRIVATE,
+                        RouteAccessLevel.PRIVATE,
                         queryHandler(context -> console.unlock(
                                 caller(context),
                                 required(context, "name"),
                                 number(context, "token", -1),
-                                "the console at " + Call.of(context).ip()))),
+                                "the console at " + HttpCallContext.of(context).ip()))),
                 get(
                         "sessions",
                         queryHandler(context -> console.sessions(
@@ -190,10 +190,10 @@ public final class AdminApi implements Api {
 
     // ------------------------------------------------------------------------------------------ health and metrics
 
-    private static Handler probe(Supplier<CompletionStage<Answer>> check, Answer fallback) {
+    private static Handler probe(Supplier<CompletionStage<ApiResponse>> check, ApiResponse fallback) {
         return context -> context.future(() -> withTimeout(check.get())
                 .exceptionally(failure -> fallback)
-                .thenAcceptAsync(response -> response.answer(context), threads(context)));
+                .thenAcceptAsync(response -> response.send(context), threads(context)));
     }
 
     private CompletableFuture<Object> jobStates(Context context) {
@@ -214,7 +214,7 @@ public final class AdminApi implements Api {
         Executor threads = threads(context);
         CompletionStage<String> page = console.metrics(caller(context), type, threads);
         // The thread that has written a page also sends it, so that no pages pile up in a queue.
-        context.future(() -> withTimeout(page).thenAccept(text -> new Answer(200, type, text).answer(context)));
+        context.future(() -> withTimeout(page).thenAccept(text -> new ApiResponse(200, type, text).send(context)));
     }
 
     // ------------------------------------------------------------------------------------------ the API
@@ -244,22 +244,22 @@ public final class AdminApi implements Api {
 
     /** Returns an endpoint that propagates the timeout to its scan, so that the scan ends. */
     private Handler scanHandler(Function<Context, CompletableFuture<Object>> scan) {
-        return queryHandler(context -> scan.apply(context).orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS));
+        return queryHandler(context -> scan.apply(context).orTimeout(HttpLimits.ENGINE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     private static void fail(Context context, Throwable failure) {
         if (failure.getCause() instanceof RequestDeniedException denied) {
-            Answer.denied(denied).answer(context);
+            ApiResponse.denied(denied).send(context);
             return;
         }
         if (failure.getCause() instanceof RejectedExecutionException refused) {
-            Answer.error(503, refused.getMessage() + ". try again later").answer(context);
+            ApiResponse.error(503, refused.getMessage() + ". try again later").send(context);
             return;
         }
         if (!(failure instanceof TimeoutException || failure.getCause() instanceof TimeoutException)) {
             log.warn("A request to {} failed: {}", context.path(), failure.toString());
         }
-        Answer.error(503, "the server did not answer in time. try again later").answer(context);
+        ApiResponse.error(503, "the server did not answer in time. try again later").send(context);
     }
 
     private void respond(Context context, int status, Object value) {
@@ -267,11 +267,11 @@ public final class AdminApi implements Api {
     }
 
     private static <T> CompletableFuture<T> withTimeout(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().copy().orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS);
+        return stage.toCompletableFuture().copy().orTimeout(HttpLimits.ENGINE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private static Caller caller(Context context) {
-        return Call.of(context).caller();
+        return HttpCallContext.of(context).caller();
     }
 
     // ------------------------------------------------------------------------------------------ parameters
@@ -334,7 +334,7 @@ public final class AdminApi implements Api {
         throw badRequest(parameter + " must be one of: " + allowed);
     }
 
-    private static BadBodyException badRequest(String problem) {
-        return new BadBodyException(Answer.error(400, problem));
+    private static InvalidRequestException badRequest(String problem) {
+        return new InvalidRequestException(ApiResponse.error(400, problem));
     }
 }

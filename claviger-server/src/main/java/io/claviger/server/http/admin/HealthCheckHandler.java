@@ -7,7 +7,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import io.claviger.server.admin.AdminConsoleService;
-import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.ApiResponse;
 import io.claviger.wire.Shortage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,13 +15,13 @@ import java.util.concurrent.CompletionStage;
 
 /** Handles the health checks. They need no password, so a response names no client and no lock. */
 record HealthCheckHandler(AdminConsoleService console) {
-    static final Answer LIVE = response(200, "live", List.of());
-    static final Answer READY = response(200, "ready", List.of());
-    static final Answer NOT_READY = response(503, "not ready", List.of());
-    static final Answer NOT_SERVING = response(503, "not serving", List.of());
+    static final ApiResponse LIVE = response(200, "live", List.of());
+    static final ApiResponse READY = response(200, "ready", List.of());
+    static final ApiResponse NOT_READY = response(503, "not ready", List.of());
+    static final ApiResponse NOT_SERVING = response(503, "not serving", List.of());
 
     /** Reports whether the server accepts new work: nothing is full for all hosts, and it confirms a change. */
-    CompletionStage<Answer> ready() {
+    CompletionStage<ApiResponse> ready() {
         return console.shortages()
                 .thenCompose(full -> full.stream().noneMatch(Shortage::affectsAllHosts)
                         ? console.confirmChange().thenApply(confirmed -> response(200, "ready", full))
@@ -29,18 +29,18 @@ record HealthCheckHandler(AdminConsoleService console) {
     }
 
     /** Reports whether the server serves clients. A full server does, so that holders can renew and release. */
-    CompletionStage<Answer> serving() {
+    CompletionStage<ApiResponse> serving() {
         return console.shortages().thenApply(full -> response(200, "serving", full));
     }
 
     /** Adds a message to the response of a health check. */
-    static Answer withMessage(Answer plain, String message) {
+    static ApiResponse withMessage(ApiResponse plain, String message) {
         JsonObject body = JsonParser.parseString(plain.body()).getAsJsonObject();
         body.addProperty("message", message);
-        return new Answer(plain.status(), Answer.JSON, body.toString());
+        return new ApiResponse(plain.status(), ApiResponse.JSON, body.toString());
     }
 
-    private static Answer response(int status, String text, List<Shortage> full) {
+    private static ApiResponse response(int status, String text, List<Shortage> full) {
         String body = "{\"status\": \"" + text + "\"";
         if (!full.isEmpty()) {
             JsonArray words = new JsonArray();
@@ -48,6 +48,6 @@ record HealthCheckHandler(AdminConsoleService console) {
             String message = full.stream().map(Shortage::message).collect(joining(" "));
             body += ", \"full\": " + words + ", \"message\": " + new JsonPrimitive(message);
         }
-        return new Answer(status, Answer.JSON, body + "}");
+        return new ApiResponse(status, ApiResponse.JSON, body + "}");
     }
 }

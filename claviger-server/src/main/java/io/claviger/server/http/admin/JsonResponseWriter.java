@@ -4,9 +4,9 @@ import com.google.gson.FieldNamingPolicy;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonIOException;
-import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.http.route.UnreadAnswers;
+import io.claviger.server.http.route.UnreadResponseTracker;
 import io.claviger.server.limits.Backlog;
 import io.javalin.http.Context;
 import java.io.BufferedWriter;
@@ -41,21 +41,21 @@ final class JsonResponseWriter {
         try {
             json.toJson(value, length);
         } catch (JsonIOException tooLong) {
-            Answer.error(
+            ApiResponse.error(
                             503,
                             "the answer is too long for the memory of the server. narrow the search, or raise the heap")
-                    .answer(context);
+                    .send(context);
             return;
         }
-        if (length.characters <= HttpLimits.SHORT_ANSWER) {
-            new Answer(status, Answer.JSON, json.toJson(value)).answer(context);
+        if (length.characters <= HttpLimits.SHORT_RESPONSE_BYTES) {
+            new ApiResponse(status, ApiResponse.JSON, json.toJson(value)).send(context);
         } else {
-            stream(context.status(status).contentType(Answer.JSON), value, Character.BYTES * length.characters);
+            stream(context.status(status).contentType(ApiResponse.JSON), value, Character.BYTES * length.characters);
         }
     }
 
     private void stream(Context context, Object value, long bytes) {
-        new UnreadAnswers(backlog).count(context, bytes);
+        new UnreadResponseTracker(backlog).count(context, bytes);
         try {
             Writer out = new BufferedWriter(new OutputStreamWriter(context.outputStream(), StandardCharsets.UTF_8));
             json.toJson(value, out);

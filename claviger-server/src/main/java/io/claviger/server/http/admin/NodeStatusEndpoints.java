@@ -2,9 +2,9 @@ package io.claviger.server.http.admin;
 
 import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.http.node.NodeJettyConnector;
-import io.claviger.server.http.route.Access;
-import io.claviger.server.http.route.Answer;
-import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.server.http.route.ApiResponse;
+import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.Route;
 import io.claviger.server.security.Guard;
 import io.javalin.http.Context;
@@ -20,36 +20,36 @@ record NodeStatusEndpoints(AdminConsoleService console, Guard guard) {
     static final String READY = "/node/ready";
     static final String METRICS = "/node/metrics";
 
-    private static final Answer RELAYED = Answer.error(
+    private static final ApiResponse RELAYED = ApiResponse.error(
             404,
             "this node relays its connections to the leader, and has no pages of its own. Give all nodes the same version and TLS options");
 
-    private static final Answer DISK_FULL =
+    private static final ApiResponse DISK_FULL =
             HealthCheckHandler.withMessage(HealthCheckHandler.READY, "disk full: this node still serves renewals and releases. Free some space");
 
     List<Route> routes() {
         return List.of(
-                localRoute(HandlerType.GET, READY, Access.PROBE, context -> ready()),
-                localRoute(HandlerType.HEAD, READY, Access.PROBE, context -> ready()),
-                localRoute(HandlerType.GET, METRICS, Access.PRIVATE, this::metrics));
+                localRoute(HandlerType.GET, READY, RouteAccessLevel.PROBE, context -> ready()),
+                localRoute(HandlerType.HEAD, READY, RouteAccessLevel.PROBE, context -> ready()),
+                localRoute(HandlerType.GET, METRICS, RouteAccessLevel.PRIVATE, this::metrics));
     }
 
     /** The client of a relayed connection has connected to another node. */
-    private static Route localRoute(HandlerType method, String path, Access access, Function<Context, Answer> page) {
+    private static Route localRoute(HandlerType method, String path, RouteAccessLevel access, Function<Context, ApiResponse> page) {
         return new Route(method, path, access, context -> {
-            boolean isRelayed = NodeJettyConnector.isRelayed(Call.jetty(context).getConnectionMetaData());
-            (isRelayed ? RELAYED : page.apply(context)).answer(context);
+            boolean isRelayed = NodeJettyConnector.isRelayed(HttpCallContext.jetty(context).getConnectionMetaData());
+            (isRelayed ? RELAYED : page.apply(context)).send(context);
         });
     }
 
-    private Answer ready() {
+    private ApiResponse ready() {
         return console.nodeNotReadyReason()
                 .map(reason -> HealthCheckHandler.withMessage(HealthCheckHandler.NOT_READY, reason))
                 .orElseGet(() -> console.isNodeDiskFull() ? DISK_FULL : HealthCheckHandler.READY);
     }
 
-    private Answer metrics(Context context) {
-        return new Answer(
-                200, AdminApi.PROMETHEUS, console.nodeMetrics(Call.of(context).caller(), guard.certificateExpiry()));
+    private ApiResponse metrics(Context context) {
+        return new ApiResponse(
+                200, AdminApi.PROMETHEUS, console.nodeMetrics(HttpCallContext.of(context).caller(), guard.certificateExpiry()));
     }
 }

@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import io.claviger.protocol.ldlm.Error;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.UnlockResponse;
-import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.ApiResponse;
 
 /**
  * Writes LDLM's responses as JSON. All scalar fields are present; the field {@code error} is present only if there is
@@ -13,7 +13,7 @@ import io.claviger.server.http.route.Answer;
 final class LdlmJsonFormatter {
     private LdlmJsonFormatter() {}
 
-    static Answer of(LockResponse response) {
+    static ApiResponse of(LockResponse response) {
         JsonObject json = new JsonObject();
         json.addProperty("locked", response.getLocked());
         json.addProperty("name", response.getName());
@@ -22,17 +22,17 @@ final class LdlmJsonFormatter {
             json.add("error", error(response.getError()));
         }
         json.addProperty("fencing_token", response.getFencingToken());
-        return new Answer(200, Answer.JSON, json.toString());
+        return new ApiResponse(200, ApiResponse.JSON, json.toString());
     }
 
-    static Answer of(UnlockResponse response) {
+    static ApiResponse of(UnlockResponse response) {
         JsonObject json = new JsonObject();
         json.addProperty("unlocked", response.getUnlocked());
         json.addProperty("name", response.getName());
         if (response.hasError()) {
             json.add("error", error(response.getError()));
         }
-        return new Answer(200, Answer.JSON, json.toString());
+        return new ApiResponse(200, ApiResponse.JSON, json.toString());
     }
 
     private static JsonObject error(Error error) {

@@ -3,8 +3,8 @@ package io.claviger.server.http.ldlm;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
-import io.claviger.server.http.route.BadBodyException;
-import io.claviger.server.http.route.JsonSyntax;
+import io.claviger.server.http.route.InvalidRequestException;
+import io.claviger.server.http.route.StrictJsonSyntax;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -31,18 +31,18 @@ final class LdlmJsonRequestBody {
      * Parses a body.
      *
      * @param known the fields to read
-     * @throws BadBodyException if the body violates these rules; the message is for the client
+     * @throws InvalidRequestException if the body violates these rules; the message is for the client
      */
-    static LdlmJsonRequestBody read(byte[] utf8, Set<LdlmJsonField> known) throws BadBodyException {
+    static LdlmJsonRequestBody read(byte[] utf8, Set<LdlmJsonField> known) throws InvalidRequestException {
         LdlmJsonRequestBody body = new LdlmJsonRequestBody(known);
-        String text = JsonSyntax.decode(utf8).orElseThrow(() -> new BadBodyException("the body is not UTF-8"));
+        String text = StrictJsonSyntax.decode(utf8).orElseThrow(() -> new InvalidRequestException("the body is not UTF-8"));
         if (!text.isBlank()) {
             JsonReader reader = new JsonReader(new StringReader(text));
             reader.setStrictness(Strictness.STRICT);
             try {
                 body.readAll(reader);
             } catch (IOException | IllegalStateException broken) {
-                throw new BadBodyException(JsonSyntax.describe(broken));
+                throw new InvalidRequestException(StrictJsonSyntax.describe(broken));
             }
         }
         return body;
@@ -59,9 +59,9 @@ final class LdlmJsonRequestBody {
         return numbers.get(field);
     }
 
-    private void readAll(JsonReader reader) throws IOException, BadBodyException {
+    private void readAll(JsonReader reader) throws IOException, InvalidRequestException {
         if (reader.peek() != JsonToken.BEGIN_OBJECT) {
-            throw new BadBodyException("the body must be a JSON object");
+            throw new InvalidRequestException("the body must be a JSON object");
         }
         reader.beginObject();
         while (reader.hasNext()) {
@@ -88,9 +88,9 @@ final class LdlmJsonRequestBody {
         return null;
     }
 
-    private void readField(JsonReader reader, LdlmJsonField field) throws IOException, BadBodyException {
+    private void readField(JsonReader reader, LdlmJsonField field) throws IOException, InvalidRequestException {
         if (texts.containsKey(field) || numbers.containsKey(field)) {
-            throw new BadBodyException(field + " is there twice");
+            throw new InvalidRequestException(field + " is there twice");
         }
         JsonToken token = reader.peek();
         if (field.isNumber() && (token == JsonToken.NUMBER || token == JsonToken.STRING)) {
@@ -98,24 +98,24 @@ final class LdlmJsonRequestBody {
         } else if (!field.isNumber() && token == JsonToken.STRING) {
             texts.put(field, wellFormed(field, reader.nextString()));
         } else {
-            throw new BadBodyException(field + " must be a " + (field.isNumber() ? "number" : "string"));
+            throw new InvalidRequestException(field + " must be a " + (field.isNumber() ? "number" : "string"));
         }
     }
 
-    private static int int32(LdlmJsonField field, String literal) throws BadBodyException {
+    private static int int32(LdlmJsonField field, String literal) throws InvalidRequestException {
         try {
-            return JsonSyntax.number(literal)
+            return StrictJsonSyntax.number(literal)
                     .orElseThrow(ArithmeticException::new)
                     .intValueExact();
         } catch (ArithmeticException outOfRange) {
-            throw new BadBodyException(field + " must be a whole number from -2147483648 to 2147483647");
+            throw new InvalidRequestException(field + " must be a whole number from -2147483648 to 2147483647");
         }
     }
 
     /** Rejects text with half a surrogate pair, which an escape sequence can contain. */
-    private static String wellFormed(LdlmJsonField field, String text) throws BadBodyException {
+    private static String wellFormed(LdlmJsonField field, String text) throws InvalidRequestException {
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
-            throw new BadBodyException(field + " has an unpaired surrogate");
+            throw new InvalidRequestException(field + " has an unpaired surrogate");
         }
         return text;
     }

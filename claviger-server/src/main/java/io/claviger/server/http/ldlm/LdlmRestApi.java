@@ -1,6 +1,6 @@
 package io.claviger.server.http.ldlm;
 
-import static io.claviger.server.http.route.Call.threads;
+import static io.claviger.server.http.route.HttpCallContext.threads;
 import static io.javalin.http.HandlerType.DELETE;
 import static io.javalin.http.HandlerType.GET;
 import static io.javalin.http.HandlerType.HEAD;
@@ -14,13 +14,13 @@ import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.http.ldlm.LdlmRestSessionRegistry.SessionRequest;
-import io.claviger.server.http.route.Access;
-import io.claviger.server.http.route.Answer;
-import io.claviger.server.http.route.Api;
-import io.claviger.server.http.route.Bodies;
-import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.server.http.route.ApiResponse;
+import io.claviger.server.http.route.HttpApi;
+import io.claviger.server.http.route.RequestBodyReader;
+import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.http.route.Refusal;
+import io.claviger.server.http.route.HttpRefusalReason;
 import io.claviger.server.http.route.Route;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -38,25 +38,25 @@ import org.eclipse.jetty.server.Request;
 /**
  * The endpoints of LDLM's REST API and of its OpenAPI description. No thread waits for the engine or for a slow client.
  */
-public final class LdlmRestApi implements Api {
+public final class LdlmRestApi implements HttpApi {
     private static final String SESSION = "claviger.session";
     private static final String SET_COOKIE = "Set-Cookie";
     private static final Set<String> WITHOUT_SESSION =
             Set.of("POST /session", "DELETE /session", "GET /openapi.json", "HEAD /openapi.json");
-    private static final Bodies.Rules BODY_RULES = new Bodies.Rules(
+    private static final RequestBodyReader.EndpointRules BODY_RULES = new RequestBodyReader.EndpointRules(
             HttpLimits.MAX_BODY_BYTES,
             LdlmRestResponses.TOO_LARGE,
-            Answer.status(400, 3, "the body is truncated"),
+            ApiResponse.status(400, 3, "the body is truncated"),
             LdlmRestResponses.TOO_MANY_PENDING);
 
     private final LdlmRestSessionRegistry sessions;
     private final SessionCookie cookie;
-    private final Bodies bodies;
+    private final RequestBodyReader bodies;
     private final Set<LdlmJsonField> lockFields;
     private final Handler description;
 
     /** @param description sends the OpenAPI description of the port */
-    public LdlmRestApi(ServerConfig config, LdlmRestSessionRegistry sessions, Bodies bodies, Handler description) {
+    public LdlmRestApi(ServerConfig config, LdlmRestSessionRegistry sessions, RequestBodyReader bodies, Handler description) {
         this.sessions = sessions;
         this.cookie = new SessionCookie(
                 config.ldlm().restSessionIdle(), config.security().encrypts());
@@ -70,15 +70,15 @@ public final class LdlmRestApi implements Api {
     public List<Route> routes() {
         Handler renew = engine(LdlmJsonField.RENEW_FIELDS, LdlmRestApi::renew, LdlmJsonFormatter::of);
         return List.of(
-                new Route(POST, "/session", Access.LDLM, this::openSession),
-                new Route(DELETE, "/session", Access.LDLM, this::endSession),
-                new Route(POST, "/v1/lock", Access.LDLM, endpoint(lockFields, this::lock)),
-                new Route(POST, "/v1/unlock", Access.LDLM, engine(LdlmJsonField.UNLOCK_FIELDS, LdlmRestApi::unlock, LdlmJsonFormatter::of)),
-                new Route(POST, "/v1/renew", Access.LDLM, renew),
+                new Route(POST, "/session", RouteAccessLevel.LDLM, this::openSession),
+                new Route(DELETE, "/session", RouteAccessLevel.LDLM, this::endSession),
+                new Route(POST, "/v1/lock", RouteAccessLevel.LDLM, endpoint(lockFields, this::lock)),
+                new Route(POST, "/v1/unlock", RouteAccessLevel.LDLM, engine(LdlmJsonField.UNLOCK_FIELDS, LdlmRestApi::unlock, LdlmJsonFormatter::of)),
+                new Route(POST, "/v1/renew", RouteAccessLevel.LDLM, renew),
                 // LDLM before version 1.2 calls renew by this name.
-                new Route(POST, "/v1/refreshlock", Access.LDLM, renew),
-                new Route(GET, "/openapi.json", Access.LDLM, description),
-                new Route(HEAD, "/openapi.json", Access.LDLM, description));
+                new Route(POST, "/v1/refreshlock", RouteAccessLevel.LDLM, renew),
+                new Route(GET, "/openapi.json", RouteAccessLevel.LDLM, description),
+                new Route(HEAD, "/openapi.json", RouteAccessLevel.LDLM, description));
     }
 
     @Override
@@ -87,18 +87,18 @@ public final class LdlmRestApi implements Api {
     }
 
     @Override
-    public Access access() {
-        return Access.LDLM;
+    public RouteAccessLevel access() {
+        return RouteAccessLevel.LDLM;
     }
 
     @Override
-    public Answer refusal(Refusal reason) {
+    public ApiResponse refusal(HttpRefusalReason reason) {
         return reason.inLdlmForm();
     }
 
     @Override
-    public Optional<Answer> withoutLeader(Context context, String reason) {
-        return Optional.of(Answer.status(503, 14, reason));
+    public Optional<ApiResponse> withoutLeader(Context context, String reason) {
+        return Optional.of(ApiResponse.status(503, 14, reason));
     }
 
     /** Finds the session. As in LDLM, even an unknown path needs one. */
@@ -108,10 +108,10 @@ public final class LdlmRestApi implements Api {
             return;
         }
         String id = SessionCookie.of(context);
-        LdlmRestSession session = id == null ? null : sessions.find(Call.of(context).caller(), id);
+        LdlmRestSession session = id == null ? null : sessions.find(HttpCallContext.of(context).caller(), id);
         if (session != null && session.begin()) {
             context.attribute(SESSION, session);
-            Request.addCompletionListener(Call.jetty(context), failure -> session.finish(System.nanoTime()));
+            Request.addCompletionListener(HttpCallContext.jetty(context), failure -> session.finish(System.nanoTime()));
         } else {
             (id == null ? LdlmRestResponses.NO_COOKIE : LdlmRestResponses.BAD_COOKIE).refuse(context);
         }
@@ -131,33 +131,33 @@ public final class LdlmRestApi implements Api {
 
     private void openSession(Context context) {
         CompletionStage<Optional<LdlmRestSession>> opening =
-                sessions.create(Call.of(context).caller(), Call.of(context).ip());
+                sessions.create(HttpCallContext.of(context).caller(), HttpCallContext.of(context).ip());
         context.future(() -> opening.thenAccept(created -> created.ifPresentOrElse(
                         session -> {
                             context.header(SET_COOKIE, cookie.setHeader(session.id(), Instant.now()));
-                            LdlmRestResponses.session(201, session.id()).answer(context);
+                            LdlmRestResponses.session(201, session.id()).send(context);
                         },
-                        () -> LdlmRestResponses.TOO_MANY_SESSIONS.answer(context)))
+                        () -> LdlmRestResponses.TOO_MANY_SESSIONS.send(context)))
                 .toCompletableFuture());
     }
 
     /** Ends the session. Sends the response after its locks are released. */
     private void endSession(Context context) {
         String id = SessionCookie.of(context);
-        LdlmRestSession session = id == null ? null : sessions.find(Call.of(context).caller(), id);
+        LdlmRestSession session = id == null ? null : sessions.find(HttpCallContext.of(context).caller(), id);
         if (session == null) {
-            (id == null ? LdlmRestResponses.NO_COOKIE : LdlmRestResponses.NO_SESSION).answer(context);
+            (id == null ? LdlmRestResponses.NO_COOKIE : LdlmRestResponses.NO_SESSION).send(context);
             return;
         }
         context.header(SET_COOKIE, cookie.clearHeader());
         context.future(() -> sessions.end(session)
                 .thenApply(first -> first ? LdlmRestResponses.session(200, "") : LdlmRestResponses.NO_SESSION)
-                .completeOnTimeout(LdlmRestResponses.TIMED_OUT, HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS)
-                .thenAcceptAsync(response -> response.answer(context), threads(context)));
+                .completeOnTimeout(LdlmRestResponses.TIMED_OUT, HttpLimits.ENGINE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .thenAcceptAsync(response -> response.send(context), threads(context)));
     }
 
     /** Locks if the lock is free. With {@code wait_timeout_seconds}, which the original ignores, waits for it. */
-    private CompletableFuture<Answer> lock(Context context, LdlmRestSession session, LdlmJsonRequestBody body) {
+    private CompletableFuture<ApiResponse> lock(Context context, LdlmRestSession session, LdlmJsonRequestBody body) {
         String name = body.text(LdlmJsonField.NAME);
         int size = Objects.requireNonNullElse(body.number(LdlmJsonField.SIZE), 1);
         int lease = Objects.requireNonNullElse(body.number(LdlmJsonField.LOCK_TIMEOUT), 0);
@@ -201,7 +201,7 @@ public final class LdlmRestApi implements Api {
     }
 
     /** Returns an endpoint that passes requests with the given fields to the engine. */
-    private <T> Handler engine(Set<LdlmJsonField> fields, Function<LdlmJsonRequestBody, SessionRequest<T>> sessionRequest, Function<T, Answer> formatter) {
+    private <T> Handler engine(Set<LdlmJsonField> fields, Function<LdlmJsonRequestBody, SessionRequest<T>> sessionRequest, Function<T, ApiResponse> formatter) {
         return endpoint(
                 fields,
                 (context, session, body) -> sessions.execute(session, sessionRequest.apply(body), formatter, threads(context)));
@@ -209,15 +209,15 @@ public final class LdlmRestApi implements Api {
 
     /** Handles a request whose body has arrived. */
     private interface Endpoint {
-        CompletableFuture<Answer> handle(Context context, LdlmRestSession session, LdlmJsonRequestBody body);
+        CompletableFuture<ApiResponse> handle(Context context, LdlmRestSession session, LdlmJsonRequestBody body);
     }
 
     private Handler endpoint(Set<LdlmJsonField> fields, Endpoint endpoint) {
         return context -> {
             LdlmRestSession session = Objects.requireNonNull(context.attribute(SESSION));
-            context.future(() -> bodies.read(Call.jetty(context), BODY_RULES)
+            context.future(() -> bodies.read(HttpCallContext.jetty(context), BODY_RULES)
                     .thenCompose(utf8 -> endpoint.handle(context, session, LdlmJsonRequestBody.read(utf8, fields)))
-                    .thenAccept(response -> response.answer(context)));
+                    .thenAccept(response -> response.send(context)));
         };
     }
 }

@@ -4,7 +4,7 @@ import io.claviger.engine.Event;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.FairShareReserve;
 import io.claviger.server.admin.RequestDeniedException;
-import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.ldlm.LdlmReply;
 import io.claviger.server.ldlm.LdlmSession;
@@ -180,16 +180,16 @@ public final class LdlmRestSessionRegistry {
     }
 
     /**
-     * Passes a request to the engine, and responds within {@link HttpLimits#ENGINE}. If the outcome is unknown by then,
-     * the response states that, and the session ends, which releases its locks.
+     * Passes a request to the engine, and responds within {@link HttpLimits#ENGINE_TIMEOUT}. If the outcome is unknown
+     * by then, the response states that, and the session ends, which releases its locks.
      *
      * @param formatter converts LDLM's response
      * @param threads runs the callbacks of the result
      */
-    <T> CompletableFuture<Answer> execute(
-            LdlmRestSession session, SessionRequest<T> request, Function<T, Answer> formatter, Executor threads) {
+    <T> CompletableFuture<ApiResponse> execute(
+            LdlmRestSession session, SessionRequest<T> request, Function<T, ApiResponse> formatter, Executor threads) {
         SubmittedRequest<T> submitted = start(session, request);
-        submitted.response().orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS);
+        submitted.response().orTimeout(HttpLimits.ENGINE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         return toResponse(session, submitted, formatter, threads);
     }
 
@@ -224,8 +224,8 @@ public final class LdlmRestSessionRegistry {
     }
 
     /** Returns the response to a request. If its outcome is unknown, the session ends. */
-    <T> CompletableFuture<Answer> toResponse(
-            LdlmRestSession session, SubmittedRequest<T> submitted, Function<T, Answer> formatter, Executor threads) {
+    <T> CompletableFuture<ApiResponse> toResponse(
+            LdlmRestSession session, SubmittedRequest<T> submitted, Function<T, ApiResponse> formatter, Executor threads) {
         return submitted.response()
                 .handleAsync(
                         (result, failure) -> {
@@ -236,7 +236,7 @@ public final class LdlmRestSessionRegistry {
                                 return formatter.apply(result);
                             }
                             if (failure instanceof RequestDeniedException denied) {
-                                return Answer.denied(denied);
+                                return ApiResponse.denied(denied);
                             }
                             // Withdraw the request first, because the server may be configured to keep the locks of
                             // ended sessions.

@@ -2,9 +2,9 @@ package io.claviger.server.http.ldlm;
 
 import io.claviger.protocol.ldlm.LockRequest;
 import io.claviger.protocol.ldlm.LockResponse;
-import io.claviger.server.http.route.Answer;
-import io.claviger.server.http.route.Call;
-import io.claviger.server.http.route.WaitingCall;
+import io.claviger.server.http.route.ApiResponse;
+import io.claviger.server.http.route.HttpCallContext;
+import io.claviger.server.http.route.WaitingCallAdmission;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.time.Duration;
@@ -35,12 +35,12 @@ final class WaitingRestLockRequest {
     }
 
     /** Requests a lock, and returns the response after the wait. */
-    static CompletableFuture<Answer> lock(
+    static CompletableFuture<ApiResponse> lock(
             Context context, LdlmRestSessionRegistry sessions, LdlmRestSession session, LockRequest lock) {
-        if (!WaitingCall.admission(context).getAsBoolean()) {
+        if (!WaitingCallAdmission.admission(context).getAsBoolean()) {
             return CompletableFuture.completedFuture(LdlmRestResponses.TOO_MANY_PENDING);
         }
-        Request request = Call.jetty(context);
+        Request request = HttpCallContext.jetty(context);
         request.addIdleTimeoutListener(timeout -> false);
         WaitingRestLockRequest wait = new WaitingRestLockRequest(
                 request, session, sessions.start(session, (ldlm, reply) -> ldlm.lock(lock, reply)::cancelled));
@@ -65,11 +65,11 @@ final class WaitingRestLockRequest {
         }
     }
 
-    private synchronized Answer finish(Answer response, Context context) {
+    private synchronized ApiResponse finish(ApiResponse response, Context context) {
         isFinished = true;
         if (hasDisconnected()) {
             submitted.withdraw().run();
-            return Answer.status(400, 1, "the client has closed its connection, so the request was withdrawn");
+            return ApiResponse.status(400, 1, "the client has closed its connection, so the request was withdrawn");
         }
         if (hasReadAhead) {
             context.header("Connection", "close");

@@ -1,8 +1,8 @@
 package io.claviger.server.http.locks;
 
 import com.google.gson.JsonObject;
-import io.claviger.server.http.route.Answer;
-import io.claviger.server.http.route.BadBodyException;
+import io.claviger.server.http.route.ApiResponse;
+import io.claviger.server.http.route.InvalidRequestException;
 import java.util.Locale;
 
 /** The errors of the API for locks and records. The name in lower case is the stable {@code code} of a response. */
@@ -58,23 +58,23 @@ enum ApiErrorCode {
         return body;
     }
 
-    Answer response(JsonObject body) {
-        return new Answer(status, Answer.JSON, body + "\n");
+    ApiResponse response(JsonObject body) {
+        return new ApiResponse(status, ApiResponse.JSON, body + "\n");
     }
 
-    Answer response(String message) {
+    ApiResponse response(String message) {
         return response(body(message));
     }
 
     /** Returns the exception for bad input that is not in one field. */
-    BadBodyException exception(String message) {
-        return new BadBodyException(response(message));
+    InvalidRequestException exception(String message) {
+        return new InvalidRequestException(response(message));
     }
 
     /** Returns the exception for a bad field, parameter or header. */
-    BadBodyException fieldException(String field, String message) {
+    InvalidRequestException fieldException(String field, String message) {
         JsonObject body = body(message);
         body.addProperty("field", field);
-        return new BadBodyException(response(body));
+        return new InvalidRequestException(response(body));
     }
 }

@@ -1,7 +1,7 @@
 package io.claviger.server.http.locks;
 
-import io.claviger.server.http.route.Bodies;
-import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.RequestBodyReader;
+import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.limits.Network;
 import io.claviger.server.requests.Outcome;
 import io.claviger.server.requests.Requester;
@@ -15,15 +15,15 @@ import org.eclipse.jetty.server.Request;
  * engine or a lock.
  */
 final class ApiHandlerFactory {
-    private final Bodies bodies;
+    private final RequestBodyReader bodies;
 
     /** Reads a call and passes it to the engine. */
     interface Endpoint {
-        /** @throws BadBodyException if the call is not valid */
+        /** @throws InvalidRequestException if the call is not valid */
         CompletableFuture<Outcome> call(Context context, Requester from, byte[] body);
     }
 
-    ApiHandlerFactory(Bodies bodies) {
+    ApiHandlerFactory(RequestBodyReader bodies) {
         this.bodies = bodies;
     }
 
@@ -34,13 +34,13 @@ final class ApiHandlerFactory {
      */
     Handler handler(String field, int maxBytes, Endpoint endpoint) {
         String tooLarge = "the " + field + " is longer than " + maxBytes + " bytes, the most allowed";
-        Bodies.Rules rules = new Bodies.Rules(
+        RequestBodyReader.EndpointRules rules = new RequestBodyReader.EndpointRules(
                 maxBytes,
-                ApiErrorCode.TOO_LARGE.fieldException(field, tooLarge).answer(),
+                ApiErrorCode.TOO_LARGE.fieldException(field, tooLarge).response(),
                 ApiErrorCode.MALFORMED_REQUEST.response("the body is truncated"),
                 ApiErrorCode.OVERLOADED.response("too many calls are unfinished. Repeat this one"));
         return context -> {
-            Request request = Call.jetty(context);
+            Request request = HttpCallContext.jetty(context);
             context.future(() -> bodies.read(request, rules)
                     .thenCompose(body -> endpoint.call(context, requester(context), body))
                     .thenAcceptAsync(outcome -> OutcomeResponseWriter.send(outcome, context), request.getContext()));
@@ -48,7 +48,7 @@ final class ApiHandlerFactory {
     }
 
     private static Requester requester(Context context) {
-        Call call = Call.of(context);
+        HttpCallContext call = HttpCallContext.of(context);
         return new Requester(call.caller(), call.ip(), Network.of(call.client()));
     }
 }

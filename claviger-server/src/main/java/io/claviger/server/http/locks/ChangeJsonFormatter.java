@@ -3,7 +3,7 @@ package io.claviger.server.http.locks;
 import com.google.gson.JsonObject;
 import io.claviger.engine.WatchedChange;
 import io.claviger.engine.RecordView;
-import io.claviger.server.http.route.JsonSyntax;
+import io.claviger.server.http.route.StrictJsonSyntax;
 import java.util.Base64;
 import java.util.Locale;
 
@@ -41,7 +41,7 @@ final class ChangeJsonFormatter {
         json.addProperty("key", record.key());
         json.addProperty("version", record.version());
         if (withText) {
-            JsonSyntax.decode(value).ifPresent(text -> json.addProperty("value", text));
+            StrictJsonSyntax.decode(value).ifPresent(text -> json.addProperty("value", text));
         }
         json.addProperty("value_base64", Base64.getEncoder().encodeToString(value));
         if (record.leftNanos() != Long.MAX_VALUE) {

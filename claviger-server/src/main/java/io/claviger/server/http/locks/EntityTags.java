@@ -1,7 +1,7 @@
 package io.claviger.server.http.locks;
 
 import io.claviger.engine.Command;
-import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.HttpCallContext;
 import io.javalin.http.Context;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +27,7 @@ record EntityTags(boolean any, List<Long> versions) {
 
     /** Reads a header; empty if it is absent or malformed. */
     static Optional<EntityTags> in(Context context, String header) {
-        String given = String.join(",", Call.jetty(context).getHeaders().getValuesList(header));
+        String given = String.join(",", HttpCallContext.jetty(context).getHeaders().getValuesList(header));
         if (given.equals("*")) {
             return Optional.of(new EntityTags(true, List.of()));
         }

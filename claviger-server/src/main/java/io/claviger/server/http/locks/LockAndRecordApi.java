@@ -1,12 +1,12 @@
 package io.claviger.server.http.locks;
 
-import io.claviger.server.http.route.Access;
-import io.claviger.server.http.route.Answer;
-import io.claviger.server.http.route.Api;
-import io.claviger.server.http.route.Bodies;
-import io.claviger.server.http.route.Refusal;
+import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.server.http.route.ApiResponse;
+import io.claviger.server.http.route.HttpApi;
+import io.claviger.server.http.route.RequestBodyReader;
+import io.claviger.server.http.route.HttpRefusalReason;
 import io.claviger.server.http.route.Route;
-import io.claviger.server.http.route.UnreadAnswers;
+import io.claviger.server.http.route.UnreadResponseTracker;
 import io.claviger.server.limits.Refusals;
 import io.claviger.server.requests.ChangeRequests;
 import io.claviger.server.requests.LockRequests;
@@ -18,14 +18,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The HTTP API for locks and records. Its errors have the form of {@link ApiErrorCode}. */
-public final class LockAndRecordApi implements Api {
+public final class LockAndRecordApi implements HttpApi {
     private final LockApi locks;
     private final RecordApi records;
     private final LongPollApi changes;
 
     /** Creates the API. */
     public LockAndRecordApi(
-            LockRequests locks, RecordRequests records, ChangeRequests changes, UnreadAnswers unread, Bodies bodies) {
+            LockRequests locks, RecordRequests records, ChangeRequests changes, UnreadResponseTracker unread, RequestBodyReader bodies) {
         ApiHandlerFactory handlers = new ApiHandlerFactory(bodies);
         this.locks = new LockApi(locks, handlers);
         this.records = new RecordApi(records, handlers);
@@ -45,8 +45,8 @@ public final class LockAndRecordApi implements Api {
     }
 
     @Override
-    public Access access() {
-        return Access.PRIVATE;
+    public RouteAccessLevel access() {
+        return RouteAccessLevel.PRIVATE;
     }
 
     /** Keeps proxies and browsers from storing any response. */
@@ -56,11 +56,11 @@ public final class LockAndRecordApi implements Api {
     }
 
     @Override
-    public Answer refusal(Refusal reason) {
+    public ApiResponse refusal(HttpRefusalReason reason) {
         return switch (reason) {
             case MALFORMED -> ApiErrorCode.MALFORMED_REQUEST.response("Bad Request");
             case TOO_MANY_CONNECTIONS -> ApiErrorCode.OVERLOADED.response(Refusals.MESSAGE);
-            case FOREIGN_ORIGIN, FOREIGN_HOST ->
+            case CROSS_ORIGIN, UNTRUSTED_HOST ->
                 ApiErrorCode.CROSS_SITE.response("the call may come from a page of another site. Send no header Origin,"
                         + " and use the host name localhost or set a password."
                         + " A proxy needs no password if it is a --trusted-proxy and sends X-Forwarded-For");
@@ -73,12 +73,12 @@ public final class LockAndRecordApi implements Api {
     }
 
     @Override
-    public Answer wrongMethod(String allowed) {
+    public ApiResponse wrongMethod(String allowed) {
         return ApiErrorCode.METHOD_NOT_ALLOWED.response("this path takes only " + allowed);
     }
 
     @Override
-    public Optional<Answer> withoutLeader(Context context, String reason) {
+    public Optional<ApiResponse> withoutLeader(Context context, String reason) {
         return Optional.of(ApiErrorCode.NO_LEADER.response(reason));
     }
 }

@@ -7,11 +7,11 @@ import static io.javalin.http.HandlerType.POST;
 import static io.javalin.http.HandlerType.PUT;
 
 import io.claviger.engine.EngineLimits;
-import io.claviger.server.http.route.Access;
-import io.claviger.server.http.route.BadBodyException;
+import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.server.http.route.InvalidRequestException;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.http.route.Route;
-import io.claviger.server.http.route.WaitingCall;
+import io.claviger.server.http.route.WaitingCallAdmission;
 import io.claviger.server.requests.LockRequests;
 import io.claviger.server.requests.Outcome;
 import io.claviger.server.requests.Requester;
@@ -67,13 +67,13 @@ final class LockApi {
                 route(HEAD, "", this::get),
                 route(DELETE, "", this::delete),
                 route(POST, RENEW, this::renew),
-                new Route(PUT, PATH + "/", Access.PRIVATE, withoutId),
-                new Route(DELETE, PATH + "/", Access.PRIVATE, withoutId));
+                new Route(PUT, PATH + "/", RouteAccessLevel.PRIVATE, withoutId),
+                new Route(DELETE, PATH + "/", RouteAccessLevel.PRIVATE, withoutId));
     }
 
     private Route route(HandlerType method, String afterId, ApiHandlerFactory.Endpoint endpoint) {
         Handler handler = handlers.handler("body", HttpLimits.MAX_BODY_BYTES, endpoint);
-        return new Route(method, PATH + "/{id}" + afterId, Access.PRIVATE, handler);
+        return new Route(method, PATH + "/{id}" + afterId, RouteAccessLevel.PRIVATE, handler);
     }
 
     private CompletableFuture<Outcome> put(Context context, Requester from, byte[] body) {
@@ -127,7 +127,7 @@ final class LockApi {
         return id;
     }
 
-    private static BadBodyException invalidId() {
+    private static InvalidRequestException invalidId() {
         return ApiErrorCode.INVALID_ID.fieldException(
                 "id",
                 "the id in the path must have 16 to 128 letters, digits, - and _. Use a new UUID for each request, and"
@@ -178,6 +178,6 @@ final class LockApi {
 
     static Wait wait(Context context, RequestFields fields, String field) {
         long nanos = fields.nanos(field, 0, MAX_WAIT_SECONDS, 0);
-        return nanos == 0 ? Wait.NONE : new Wait(nanos, WaitingCall.admission(context));
+        return nanos == 0 ? Wait.NONE : new Wait(nanos, WaitingCallAdmission.admission(context));
     }
 }

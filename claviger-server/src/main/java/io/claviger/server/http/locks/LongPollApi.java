@@ -2,12 +2,12 @@ package io.claviger.server.http.locks;
 
 import io.claviger.engine.EngineLimits;
 import io.claviger.engine.WatchSelection;
-import io.claviger.server.http.route.Access;
-import io.claviger.server.http.route.Answer;
-import io.claviger.server.http.route.Call;
-import io.claviger.server.http.route.Departure;
+import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.server.http.route.ApiResponse;
+import io.claviger.server.http.route.HttpCallContext;
+import io.claviger.server.http.route.ClientDisconnectMonitor;
 import io.claviger.server.http.route.Route;
-import io.claviger.server.http.route.UnreadAnswers;
+import io.claviger.server.http.route.UnreadResponseTracker;
 import io.claviger.server.requests.ChangeRequests;
 import io.claviger.server.requests.Outcome;
 import io.claviger.server.requests.Wait;
@@ -24,7 +24,7 @@ import org.eclipse.jetty.server.Request;
 
 /** The endpoint of long polls for changes of records and locks. */
 final class LongPollApi {
-    private static final String PATH = Departure.LONG_POLL;
+    private static final String PATH = ClientDisconnectMonitor.LONG_POLL;
     private static final List<String> PARAMETERS = List.of("of", "name", "prefix", "after", "wait");
 
     /** The index of a command, and perhaps the view of the caller. */
@@ -33,15 +33,15 @@ final class LongPollApi {
     private final ChangeRequests changes;
     private final LongPollResponseWriter writer;
 
-    LongPollApi(ChangeRequests changes, UnreadAnswers unread) {
+    LongPollApi(ChangeRequests changes, UnreadResponseTracker unread) {
         this.changes = changes;
         this.writer = new LongPollResponseWriter(unread.backlog());
     }
 
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.GET, PATH, Access.PRIVATE, this::poll),
-                new Route(HandlerType.HEAD, PATH, Access.PRIVATE, this::poll));
+                new Route(HandlerType.GET, PATH, RouteAccessLevel.PRIVATE, this::poll),
+                new Route(HandlerType.HEAD, PATH, RouteAccessLevel.PRIVATE, this::poll));
     }
 
     private void poll(Context context) {
@@ -56,20 +56,20 @@ final class LongPollApi {
         long view = after.group(2) == null ? 0 : Long.parseUnsignedLong(after.group(2), 16);
         Watch request = new Watch(0, selection, Long.parseLong(after.group(1)), view);
         Wait wait = LockApi.wait(context, query, "wait");
-        Request call = Call.jetty(context);
+        Request call = HttpCallContext.jetty(context);
         EndPoint client = call.getConnectionMetaData().getConnection().getEndPoint();
         context.future(() -> {
-            ChangeRequests.Poll poll = changes.poll(Call.of(context).caller(), request, wait, client::close);
+            ChangeRequests.Poll poll = changes.poll(HttpCallContext.of(context).caller(), request, wait, client::close);
             Request.addCompletionListener(call, failure -> poll.close());
-            Optional<Departure> disconnectMonitor =
-                    wait.nanos() == 0 ? Optional.empty() : Optional.of(Departure.observe(call, poll::abandon));
+            Optional<ClientDisconnectMonitor> disconnectMonitor =
+                    wait.nanos() == 0 ? Optional.empty() : Optional.of(ClientDisconnectMonitor.observe(call, poll::abandon));
             return poll.result()
                     .thenAcceptAsync(
                             outcome -> {
-                                disconnectMonitor.ifPresent(Departure::cancel);
+                                disconnectMonitor.ifPresent(ClientDisconnectMonitor::cancel);
                                 send(outcome, context);
                             },
-                            Call.threads(context));
+                            HttpCallContext.threads(context));
         });
     }
 
@@ -97,17 +97,17 @@ final class LongPollApi {
         } else if (watched.answer() instanceof Response.Changes found) {
             writer.write(found, !prefersMinimal(context), context);
         } else if (watched.answer() instanceof Response.WatchRefused refused) {
-            Answer response = switch (refused.reason()) {
+            ApiResponse response = switch (refused.reason()) {
                 case NOT_ALLOWED -> ApiErrorCode.NOT_ALLOWED.response(refused.message());
                 case TOO_MANY -> OutcomeResponseWriter.atLimit(refused.message(), context);
                 case TOO_LARGE -> ApiErrorCode.SNAPSHOT_TOO_LARGE.response(refused.message());
             };
-            response.answer(context);
+            response.send(context);
         }
     }
 
     /** Returns whether the client has sent {@code Prefer: return=minimal} (RFC 7240). Older servers would refuse a parameter. */
     private static boolean prefersMinimal(Context context) {
-        return Call.jetty(context).getHeaders().contains("Prefer", "return=minimal");
+        return HttpCallContext.jetty(context).getHeaders().contains("Prefer", "return=minimal");
     }
 }

@@ -2,8 +2,8 @@ package io.claviger.server.http.locks;
 
 import io.claviger.engine.WatchedChange;
 import io.claviger.engine.ChangeBatch;
-import io.claviger.server.http.route.Answer;
-import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.ApiResponse;
+import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.limits.Backlog;
 import io.claviger.wire.Response;
@@ -50,11 +50,11 @@ final class LongPollResponseWriter {
      */
     void write(Response.Changes found, boolean withText, Context context) {
         EndPoint client =
-                Call.jetty(context).getConnectionMetaData().getConnection().getEndPoint();
+                HttpCallContext.jetty(context).getConnectionMetaData().getConnection().getEndPoint();
         SharedBody body = join(found.batch(), client);
         try {
-            body.usage.set(body.bytes > HttpLimits.SHORT_ANSWER ? body.bytes : 0);
-            context.contentType(Answer.JSON);
+            body.usage.set(body.bytes > HttpLimits.SHORT_RESPONSE_BYTES ? body.bytes : 0);
+            context.contentType(ApiResponse.JSON);
             // Javalin's stream compresses. For many readers at once, that would leave no threads for renewals.
             OutputStream out = body.readers.size() == 1
                     ? context.outputStream()

@@ -8,7 +8,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.LockView;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.Rejection;
-import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.requests.Outcome;
 import io.claviger.wire.ProtocolTexts;
 import io.javalin.http.Context;
@@ -32,24 +32,24 @@ final class OutcomeResponseWriter {
             JsonObject body = state("held", held.name());
             body.addProperty("token", held.token());
             body.addProperty("valid_seconds", seconds(held.validNanos()));
-            new Answer(200, Answer.JSON, body + "\n").answer(context);
+            new ApiResponse(200, ApiResponse.JSON, body + "\n").send(context);
         } else if (outcome instanceof Outcome.Queued queued) {
             context.header("Retry-After", "0");
-            new Answer(429, Answer.JSON, queued(queued) + "\n").answer(context);
+            new ApiResponse(429, ApiResponse.JSON, queued(queued) + "\n").send(context);
         } else if (outcome instanceof Outcome.Busy busy) {
-            busy(busy).answer(context);
+            busy(busy).send(context);
         } else if (outcome instanceof Outcome.Refused refused) {
-            refused(refused.reply(), context).answer(context);
+            refused(refused.reply(), context).send(context);
         } else if (outcome instanceof Outcome.Found found) {
             send(found.record(), context);
         } else if (outcome instanceof Outcome.Written written) {
             noContent(context.header(ETAG, EntityTags.of(written.version())));
         } else if (outcome instanceof Outcome.Mismatch mismatch) {
-            mismatch(mismatch.version()).answer(context);
+            mismatch(mismatch.version()).send(context);
         } else if (outcome == Outcome.Plain.DONE) {
             noContent(context);
         } else {
-            failure((Outcome.Plain) outcome).answer(context);
+            failure((Outcome.Plain) outcome).send(context);
         }
     }
 
@@ -72,7 +72,7 @@ final class OutcomeResponseWriter {
         return body;
     }
 
-    private static Answer busy(Outcome.Busy busy) {
+    private static ApiResponse busy(Outcome.Busy busy) {
         JsonObject body = ApiErrorCode.BUSY.body("the lock is taken. To wait for it, set wait_seconds");
         body.addProperty("state", "busy");
         body.addProperty("name", busy.name());
@@ -95,7 +95,7 @@ final class OutcomeResponseWriter {
         if (EntityTags.in(context, "If-Match")
                 .filter(tags -> !tags.matches(version))
                 .isPresent()) {
-            mismatch(version).answer(context);
+            mismatch(version).send(context);
             return;
         }
         if (record.leftNanos() != Long.MAX_VALUE) {
@@ -116,7 +116,7 @@ final class OutcomeResponseWriter {
                 .result(value);
     }
 
-    private static Answer mismatch(long version) {
+    private static ApiResponse mismatch(long version) {
         JsonObject body = ApiErrorCode.VERSION_MISMATCH.body(
                 version == Command.ABSENT
                         ? "the record does not exist. " + ProtocolTexts.NOTHING_CHANGED
@@ -129,7 +129,7 @@ final class OutcomeResponseWriter {
         context.status(204).res().setContentType(null);
     }
 
-    private static Answer failure(Outcome.Plain outcome) {
+    private static ApiResponse failure(Outcome.Plain outcome) {
         return switch (outcome) {
             case LOST -> ApiErrorCode.LOST.response("the request has expired, or never existed. Stop the work under its lock");
             case REVOKED ->
@@ -155,7 +155,7 @@ final class OutcomeResponseWriter {
         };
     }
 
-    private static Answer refused(Event.Reply reply, Context context) {
+    private static ApiResponse refused(Event.Reply reply, Context context) {
         if (reply instanceof Event.Deadlock deadlock) {
             return deadlock(deadlock.cycle());
         }
@@ -182,12 +182,12 @@ final class OutcomeResponseWriter {
         };
     }
 
-    static Answer atLimit(String message, Context context) {
+    static ApiResponse atLimit(String message, Context context) {
         context.header("Retry-After", LIMIT_RETRY_AFTER_SECONDS);
         return ApiErrorCode.LIMIT_REACHED.response(message);
     }
 
-    private static Answer deadlock(List<Event.Wait> cycle) {
+    private static ApiResponse deadlock(List<Event.Wait> cycle) {
         JsonObject body =
                 ApiErrorCode.DEADLOCK.body("the request would wait forever. Take locks in the same order in all jobs");
         JsonArray waits = new JsonArray();

@@ -9,8 +9,8 @@ import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.EngineLimits;
-import io.claviger.server.http.route.Access;
-import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.Route;
 import io.claviger.server.requests.Outcome;
 import io.claviger.server.requests.RecordRequests;
@@ -63,7 +63,7 @@ final class RecordApi {
     }
 
     private Route route(HandlerType method, ApiHandlerFactory.Endpoint endpoint) {
-        return new Route(method, PATH, Access.PRIVATE, handlers.handler("value", EngineLimits.MAX_VALUE_BYTES, endpoint));
+        return new Route(method, PATH, RouteAccessLevel.PRIVATE, handlers.handler("value", EngineLimits.MAX_VALUE_BYTES, endpoint));
     }
 
     private CompletableFuture<Outcome> get(Context context, Requester from, byte[] body) {
@@ -97,7 +97,7 @@ final class RecordApi {
     }
 
     private CompletableFuture<Outcome> write(Context context, Requester from, RecordWrite write) {
-        Call.jetty(context).getHeaders().forEach(RecordApi::refuseIfIgnored);
+        HttpCallContext.jetty(context).getHeaders().forEach(RecordApi::refuseIfIgnored);
         Optional<String> key = header(context, IDEMPOTENCY_KEY);
         if (key.isPresent() && !KEY.matcher(key.get()).matches()) {
             throw ApiErrorCode.INVALID_VALUE.fieldException(
@@ -146,7 +146,7 @@ final class RecordApi {
 
     /** Returns a header that may appear once. A second one is refused, because it would be a condition that nothing checks. */
     private static Optional<String> header(Context context, String name) {
-        List<String> values = Call.jetty(context).getHeaders().getValuesList(name);
+        List<String> values = HttpCallContext.jetty(context).getHeaders().getValuesList(name);
         if (values.size() > 1) {
             throw ApiErrorCode.DUPLICATE_FIELD.fieldException(name, name + " is given twice. Give it once");
         }

@@ -4,7 +4,7 @@ import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import io.claviger.engine.EngineLimits;
-import io.claviger.server.http.route.JsonSyntax;
+import io.claviger.server.http.route.StrictJsonSyntax;
 import java.io.IOException;
 import java.io.StringReader;
 import java.math.BigDecimal;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The fields of a JSON body or the parameters of a query, in the API for locks and records. Nothing is ignored: a lock
- * with a misspelt time to live would end too early. Every method throws a {@link BadBodyException} that names the field.
+ * with a misspelt time to live would end too early. Every method throws a {@link InvalidRequestException} that names the field.
  */
 final class RequestFields {
     private static final int MAX_SHOWN = 64;
@@ -44,7 +44,7 @@ final class RequestFields {
     /** Reads a JSON object. An empty body has no fields, and null means absent. */
     static RequestFields ofJson(byte[] utf8, List<String> known) {
         RequestFields fields = new RequestFields(known, "field");
-        String text = JsonSyntax.decode(utf8).orElseThrow(() -> ApiErrorCode.INVALID_JSON.exception("the body is not UTF-8"));
+        String text = StrictJsonSyntax.decode(utf8).orElseThrow(() -> ApiErrorCode.INVALID_JSON.exception("the body is not UTF-8"));
         if (text.startsWith("\uFEFF")) {
             throw ApiErrorCode.INVALID_JSON.exception("the body starts with a byte order mark. Save it as UTF-8 without one");
         }
@@ -54,7 +54,7 @@ final class RequestFields {
             try {
                 fields.readObject(reader);
             } catch (IOException | IllegalStateException broken) {
-                throw ApiErrorCode.INVALID_JSON.exception(JsonSyntax.describe(broken));
+                throw ApiErrorCode.INVALID_JSON.exception(StrictJsonSyntax.describe(broken));
             }
         }
         return fields;
@@ -180,7 +180,7 @@ final class RequestFields {
 
     private Optional<BigDecimal> number(String field, long min, long max, String range) {
         return find(field, JsonToken.NUMBER, range + ", without quotes")
-                .map(text -> JsonSyntax.number(text)
+                .map(text -> StrictJsonSyntax.number(text)
                         .filter(number -> number.compareTo(BigDecimal.valueOf(min)) >= 0
                                 && number.compareTo(BigDecimal.valueOf(max)) <= 0)
                         .orElseThrow(() -> ApiErrorCode.INVALID_VALUE.fieldException(field, field + " must be " + range)));

@@ -1,6 +1,6 @@
 package io.claviger.server.http.node;
 
-import io.claviger.server.http.route.Departure;
+import io.claviger.server.http.route.ClientDisconnectMonitor;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -55,7 +55,7 @@ final class ForwardedCall {
     private boolean isWriting;
     private boolean hasEnded;
     private @Nullable Throwable failure;
-    private @Nullable Departure disconnectMonitor;
+    private @Nullable ClientDisconnectMonitor disconnectMonitor;
 
     private enum BodyState {
         NOT_REQUESTED,
@@ -95,8 +95,8 @@ final class ForwardedCall {
             sendBody();
         }
         leader.flush();
-        if (Departure.LONG_POLL.equals(request.getHttpURI().getPath())) {
-            disconnectMonitor = Departure.observe(request, () -> leader.eventLoop().execute(this::propagateDisconnect));
+        if (ClientDisconnectMonitor.LONG_POLL.equals(request.getHttpURI().getPath())) {
+            disconnectMonitor = ClientDisconnectMonitor.observe(request, () -> leader.eventLoop().execute(this::propagateDisconnect));
         }
     }
 

@@ -1,5 +1,6 @@
 /**
- * The parts from which each API of the HTTP port is made: routes, calls, bodies and answers. Start with {@code Api}.
+ * The parts from which each API of the HTTP port is made: routes, calls, bodies and responses. Start with
+ * {@code HttpApi}.
  *
  * <p>Internal; may change in any release.
  */

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonParser;
 import io.claviger.protocol.ldlm.LockResponse;
-import io.claviger.server.http.route.BadBodyException;
+import io.claviger.server.http.route.InvalidRequestException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,14 +14,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests Protobuf's rules for JSON, which LDLM's gateway follows. */
 class LdlmJsonRequestBodyTest {
-    private static LdlmJsonRequestBody read(String json) throws BadBodyException {
+    private static LdlmJsonRequestBody read(String json) throws InvalidRequestException {
         return LdlmJsonRequestBody.read(json.getBytes(StandardCharsets.UTF_8), LdlmJsonField.LOCK_FIELDS);
     }
 
     private static void assertBad(String json, String message) {
-        assertThatThrownBy(() -> read(json)).isInstanceOfSatisfying(BadBodyException.class, bad -> {
-            assertThat(bad.answer().status()).isEqualTo(400);
-            assertThat(JsonParser.parseString(bad.answer().body())
+        assertThatThrownBy(() -> read(json)).isInstanceOfSatisfying(InvalidRequestException.class, bad -> {
+            assertThat(bad.response().status()).isEqualTo(400);
+            assertThat(JsonParser.parseString(bad.response().body())
                             .getAsJsonObject()
                             .get("message")
                             .getAsString())
@@ -31,7 +31,7 @@ class LdlmJsonRequestBodyTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " \r\n\t", "{}", "{\"name\":null,\"size\":null}", "{\"other\":[{}, 1e400]}"})
-    void whatIsAbsentHasItsDefault(String json) throws BadBodyException {
+    void whatIsAbsentHasItsDefault(String json) throws InvalidRequestException {
         LdlmJsonRequestBody body = read(json);
         assertThat(body.text(LdlmJsonField.NAME)).isEmpty();
         assertThat(body.number(LdlmJsonField.SIZE)).isNull();
@@ -40,7 +40,7 @@ class LdlmJsonRequestBodyTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"lock_timeout_seconds", "lockTimeoutSeconds", "lock\\u005ftimeout_seconds"})
-    void fieldsHaveTwoNames(String name) throws BadBodyException {
+    void fieldsHaveTwoNames(String name) throws InvalidRequestException {
         assertThat(read("{\"" + name + "\":7}").number(LdlmJsonField.LOCK_TIMEOUT)).isEqualTo(7);
     }
 
@@ -57,7 +57,7 @@ class LdlmJsonRequestBodyTest {
         "2147483647,2147483647",
         "\"-2147483648\",-2147483648"
     })
-    void numbersMayBeInQuotes(String json, int expected) throws BadBodyException {
+    void numbersMayBeInQuotes(String json, int expected) throws InvalidRequestException {
         assertThat(read("{\"size\":" + json + "}").number(LdlmJsonField.SIZE)).isEqualTo(expected);
     }
 
@@ -91,7 +91,7 @@ class LdlmJsonRequestBodyTest {
     void aNumberOfManyDigitsIsNotRead() {
         String digits = "9".repeat(400_000);
         assertBad("{\"size\":\"" + digits + "\"}", "size must be a whole number from -2147483648 to 2147483647");
-        assertThatThrownBy(() -> read("{\"size\":" + digits + "}")).isInstanceOf(BadBodyException.class);
+        assertThatThrownBy(() -> read("{\"size\":" + digits + "}")).isInstanceOf(InvalidRequestException.class);
     }
 
     @ParameterizedTest
@@ -139,14 +139,14 @@ class LdlmJsonRequestBodyTest {
     void onlyJsonIsJson(String json) {
         assertThatThrownBy(() -> read(json))
                 .isInstanceOfSatisfying(
-                        BadBodyException.class,
-                        bad -> assertThat(bad.answer().body())
+                        InvalidRequestException.class,
+                        bad -> assertThat(bad.response().body())
                                 .containsAnyOf("the body is not valid JSON at line", "the body must be a JSON object"));
     }
 
     @Test
     void theDepthIsBounded() {
-        assertThatThrownBy(() -> read("{\"x\":" + "[".repeat(100_000) + "}")).isInstanceOf(BadBodyException.class);
+        assertThatThrownBy(() -> read("{\"x\":" + "[".repeat(100_000) + "}")).isInstanceOf(InvalidRequestException.class);
     }
 
     @Test
@@ -156,7 +156,7 @@ class LdlmJsonRequestBodyTest {
     }
 
     @Test
-    void aFieldOfAnotherMessageIsNoField() throws BadBodyException {
+    void aFieldOfAnotherMessageIsNoField() throws InvalidRequestException {
         LdlmJsonRequestBody body =
                 LdlmJsonRequestBody.read("{\"size\":\"x\",\"name\":\"a\"}".getBytes(StandardCharsets.UTF_8), LdlmJsonField.UNLOCK_FIELDS);
         assertThat(body.text(LdlmJsonField.NAME)).isEqualTo("a");

@@ -11,7 +11,7 @@ import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.sequencer.MachineLoop;
@@ -152,7 +152,7 @@ class LdlmRestSessionTest {
     }
 
     private void lock(LdlmRestSessionRegistry sessions, LdlmRestSession owner) {
-        Answer response = sessions.<LockResponse>execute(
+        ApiResponse response = sessions.<LockResponse>execute(
                         owner,
                         (ldlmSession, reply) -> {
                             ldlmSession.tryLock(

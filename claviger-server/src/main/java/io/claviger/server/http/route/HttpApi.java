@@ -6,32 +6,32 @@ import java.util.Map;
 import java.util.Optional;
 
 /** One of the APIs on the HTTP port: its routes, and its form of errors. Thread-safe. */
-public interface Api {
+public interface HttpApi {
     /** Returns its rows of the table of routes. */
     List<Route> routes();
 
-    /** Returns the start of the paths that belong to this API even without a route. The longest prefix wins. */
+    /** Returns the prefix of the paths that belong to this API even without a route. The longest prefix wins. */
     String prefix();
 
     /** Returns the checks for those paths. */
-    Access access();
+    RouteAccessLevel access();
 
-    /** Returns the answer to a request that is refused. */
-    Answer refusal(Refusal reason);
+    /** Returns the response to a request that is refused. */
+    ApiResponse refusal(HttpRefusalReason reason);
 
-    /** Returns the answer if a path has routes only for these other methods. */
-    default Answer wrongMethod(String allowed) {
-        return Answer.status(405, 12, "Method Not Allowed");
+    /** Returns the response if a path has routes only for these other methods. */
+    default ApiResponse wrongMethod(String allowed) {
+        return ApiResponse.status(405, 12, "Method Not Allowed");
     }
 
     /**
-     * Returns the answer of a node without a leader; empty if the route needs no leader.
+     * Returns the response of a node without a leader; empty if the route needs no leader.
      *
      * @param reason has the names of nodes, but no address, since health checks need no password
      */
-    Optional<Answer> withoutLeader(Context context, String reason);
+    Optional<ApiResponse> withoutLeader(Context context, String reason);
 
-    /** Returns the headers of all answers, also of refusals. */
+    /** Returns the headers of all responses, also of refusals. */
     default Map<String, String> headers() {
         return Map.of();
     }

@@ -27,75 +27,75 @@ import org.jspecify.annotations.Nullable;
  *       again. If that is full, its connection is closed.
  * </ol>
  */
-public final class Bodies {
+public final class RequestBodyReader {
     /** The server keeps a body three times: as bytes, as text and as a parsed request. */
     private static final int COPIES = 3;
 
     private final Backlog backlog;
-    private final Duration work;
+    private final Duration workTimeout;
     private final int roomBytes;
     private final Semaphore room;
 
     /**
      * The rules of an endpoint.
      *
-     * @param maxBytes the longest body
-     * @param tooLarge the answer to a longer one
-     * @param truncated the answer if a body does not arrive whole
-     * @param noRoom the answer if there is no memory for it
+     * @param maxBytes the maximum length of a body
+     * @param tooLarge the response to a longer one
+     * @param truncated the response if a body does not arrive whole
+     * @param noRoom the response if there is no memory for it
      */
-    public record Rules(int maxBytes, Answer tooLarge, Answer truncated, Answer noRoom) {}
+    public record EndpointRules(int maxBytes, ApiResponse tooLarge, ApiResponse truncated, ApiResponse noRoom) {}
 
     /**
      * @param limitBytes the room for long bodies in progress
-     * @param work how long the work on a request may take before it counts as waiting
+     * @param workTimeout how long the work on a request may take before it counts as waiting
      */
-    public Bodies(Backlog backlog, long limitBytes, Duration work) {
+    public RequestBodyReader(Backlog backlog, long limitBytes, Duration workTimeout) {
         this.backlog = backlog;
-        this.work = work;
+        this.workTimeout = workTimeout;
         this.roomBytes = (int) Math.min(Integer.MAX_VALUE, limitBytes);
         this.room = new Semaphore(roomBytes);
     }
 
-    /** Returns the body of a request. It fails with a {@link BadBodyException}. */
-    public CompletableFuture<byte[]> read(Request request, Rules rules) {
+    /** Returns the body of a request. It fails with a {@link InvalidRequestException}. */
+    public CompletableFuture<byte[]> read(Request request, EndpointRules rules) {
         CompletableFuture<byte[]> body = new CompletableFuture<>();
-        Reader reader = new Reader(request, rules, body);
+        SingleBodyReader reader = new SingleBodyReader(request, rules, body);
         Request.addCompletionListener(request, failure -> reader.finish());
         reader.read();
         return body;
     }
 
-    private record Arriving(ByteArrayOutputStream bytes, CompletableFuture<byte[]> body) {}
+    private record PartialBody(ByteArrayOutputStream bytes, CompletableFuture<byte[]> body) {}
 
     /**
      * Reads and counts one body. Jetty may keep this object as long as the connection. It takes no lock, because
      * counting may end other requests on the same thread.
      */
-    private final class Reader {
+    private final class SingleBodyReader {
         private final Request request;
         private final ConnectionMetaData connection;
-        private final Rules rules;
-        private final Backlog.Part part;
+        private final EndpointRules rules;
+        private final Backlog.Part usage;
 
         /** The only reference to the body. The thread that removes it decides the outcome. */
-        private final AtomicReference<@Nullable Arriving> arriving;
+        private final AtomicReference<@Nullable PartialBody> arriving;
 
         private final AtomicInteger takenRoom = new AtomicInteger();
         private volatile Scheduler.@Nullable Task endOfWork;
         private volatile boolean isFinished;
 
-        Reader(Request request, Rules rules, CompletableFuture<byte[]> body) {
+        SingleBodyReader(Request request, EndpointRules rules, CompletableFuture<byte[]> body) {
             this.request = request;
             this.connection = request.getConnectionMetaData();
             this.rules = rules;
-            this.arriving = new AtomicReference<>(new Arriving(new ByteArrayOutputStream(), body));
+            this.arriving = new AtomicReference<>(new PartialBody(new ByteArrayOutputStream(), body));
             Executor threads = request.getContext();
-            this.part = backlog.of(connection.getRemoteSocketAddress(), () -> evict(threads));
+            this.usage = backlog.of(connection.getRemoteSocketAddress(), () -> evict(threads));
         }
 
         void read() {
-            for (Arriving now = arriving.get(); now != null; now = arriving.get()) {
+            for (PartialBody now = arriving.get(); now != null; now = arriving.get()) {
                 Content.Chunk chunk = request.read();
                 if (chunk == null) {
                     count(HttpLimits.UNFINISHED_BYTES + COPIES * now.bytes().size());
@@ -112,21 +112,21 @@ public final class Bodies {
                 if (now.bytes().size() > rules.maxBytes()) {
                     refuse(rules.tooLarge());
                 } else if (chunk.isLast()) {
-                    passOn();
+                    deliver();
                 }
             }
         }
 
-        private void refuse(Answer answer) {
-            Arriving dropped = arriving.getAndSet(null);
+        private void refuse(ApiResponse response) {
+            PartialBody dropped = arriving.getAndSet(null);
             if (dropped != null) {
                 count(0);
-                dropped.body().completeExceptionally(new BadBodyException(answer));
+                dropped.body().completeExceptionally(new InvalidRequestException(response));
             }
         }
 
-        private void passOn() {
-            Arriving whole = arriving.getAndSet(null);
+        private void deliver() {
+            PartialBody whole = arriving.getAndSet(null);
             if (whole == null) {
                 return;
             }
@@ -134,25 +134,25 @@ public final class Bodies {
             if (size <= HttpLimits.USUAL_BODY_BYTES || beginWork(COPIES * size)) {
                 whole.body().complete(whole.bytes().toByteArray());
             } else {
-                whole.body().completeExceptionally(new BadBodyException(rules.noRoom()));
+                whole.body().completeExceptionally(new InvalidRequestException(rules.noRoom()));
             }
         }
 
         private void evict(Executor threads) {
-            Arriving dropped = arriving.getAndSet(null);
+            PartialBody dropped = arriving.getAndSet(null);
             if (dropped == null) {
                 threads.execute(connection.getConnection().getEndPoint()::close);
             } else {
                 // The task may wait long for a thread, so it must not refer to the bytes.
                 CompletableFuture<byte[]> body = dropped.body();
-                threads.execute(() -> body.completeExceptionally(new BadBodyException(rules.noRoom())));
+                threads.execute(() -> body.completeExceptionally(new InvalidRequestException(rules.noRoom())));
             }
         }
 
         private void count(int bytes) {
-            part.set(bytes);
+            usage.set(bytes);
             if (isFinished) {
-                part.set(0);
+                usage.set(0);
             }
         }
 
@@ -163,7 +163,7 @@ public final class Bodies {
                 return false;
             }
             takenRoom.set(needed);
-            endOfWork = request.getComponents().getScheduler().schedule(() -> endWork(bytes), work);
+            endOfWork = request.getComponents().getScheduler().schedule(() -> endWork(bytes), workTimeout);
             return true;
         }
 

@@ -8,8 +8,10 @@ import java.io.InputStream;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Request;
 
-/** Counts long answers in the {@link Backlog} until the client has read them. If it is full, the connection is closed. */
-public record UnreadAnswers(Backlog backlog) {
+/**
+ * Counts long responses in the {@link Backlog} until the client has read them. If it is full, the connection is closed.
+ */
+public record UnreadResponseTracker(Backlog backlog) {
 
     /** Counts the results of all routes. */
     public void register(RoutesConfig routes) {
@@ -18,14 +20,14 @@ public record UnreadAnswers(Backlog backlog) {
 
     private void countResult(Context context) throws IOException {
         InputStream result = context.resultInputStream();
-        if (result != null && result.available() > HttpLimits.SHORT_ANSWER) {
+        if (result != null && result.available() > HttpLimits.SHORT_RESPONSE_BYTES) {
             count(context, result.available());
         }
     }
 
-    /** Counts an answer that a route writes itself. */
+    /** Counts a response that a route writes itself. */
     public void count(Context context, long bytes) {
-        Request request = Call.jetty(context);
+        Request request = HttpCallContext.jetty(context);
         ConnectionMetaData connection = request.getConnectionMetaData();
         Backlog.Part unread = backlog.of(
                 connection.getRemoteSocketAddress(), connection.getConnection().getEndPoint()::close);

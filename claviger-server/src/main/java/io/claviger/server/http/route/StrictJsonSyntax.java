@@ -9,17 +9,17 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** The strict rules for the text and the numbers of a JSON body, which all APIs share. */
-public final class JsonSyntax {
+public final class StrictJsonSyntax {
     /** The format of a number. {@code BigDecimal} would also accept {@code +1} and the digits of other alphabets. */
     private static final Pattern NUMBER = Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]+)?");
 
     /**
-     * The longest text that is parsed as a number, because the time to parse digits grows with the square of their
-     * number.
+     * The maximum length of a text that is parsed as a number, because the time to parse digits grows with the square
+     * of their number.
      */
     private static final int MAX_NUMBER_LENGTH = 64;
 
-    private JsonSyntax() {}
+    private StrictJsonSyntax() {}
 
     /** Returns the text of a body; empty if it is not UTF-8. */
     public static Optional<String> decode(byte[] utf8) {
@@ -34,11 +34,11 @@ public final class JsonSyntax {
     }
 
     /** Returns a number; empty if the text is none, or is far too large. */
-    public static Optional<BigDecimal> number(String spelled) {
+    public static Optional<BigDecimal> number(String literal) {
         try {
-            return spelled.length() <= MAX_NUMBER_LENGTH
-                            && NUMBER.matcher(spelled).matches()
-                    ? Optional.of(new BigDecimal(spelled))
+            return literal.length() <= MAX_NUMBER_LENGTH
+                            && NUMBER.matcher(literal).matches()
+                    ? Optional.of(new BigDecimal(literal))
                     : Optional.empty();
         } catch (NumberFormatException exponentTooLarge) {
             return Optional.empty();

@@ -11,22 +11,25 @@ import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
-/** The facts that the listener has found about a request, before its route runs. */
-public final class Call {
+/**
+ * The API, client address, connection slot and caller of a request, as the listener has determined them before its
+ * route runs.
+ */
+public final class HttpCallContext {
     private static final String ATTRIBUTE = "claviger.call";
 
-    private final Api api;
-    private final Access access;
+    private final HttpApi api;
+    private final RouteAccessLevel access;
     private final InetAddress client;
-    private final @Nullable Place place;
+    private final @Nullable Place slot;
     private volatile @Nullable Caller caller;
 
-    /** @param place null if the connection is over the limit */
-    public Call(Api api, Access access, InetAddress client, @Nullable Place place) {
+    /** @param slot null if the connection is over the limit */
+    public HttpCallContext(HttpApi api, RouteAccessLevel access, InetAddress client, @Nullable Place slot) {
         this.api = api;
         this.access = access;
         this.client = client;
-        this.place = place;
+        this.slot = slot;
     }
 
     /** Makes this the result of {@link #of}. */
@@ -35,7 +38,7 @@ public final class Call {
     }
 
     /** Returns the call of a request. */
-    public static Call of(Context context) {
+    public static HttpCallContext of(Context context) {
         return Objects.requireNonNull(context.attribute(ATTRIBUTE));
     }
 
@@ -44,18 +47,18 @@ public final class Call {
         return ServletContextRequest.getServletContextRequest(context.req());
     }
 
-    /** Returns the threads that may answer a request. */
+    /** Returns the threads that may respond to a request. */
     public static Executor threads(Context context) {
         return jetty(context).getContext();
     }
 
     /** Returns the API to which the path belongs. */
-    public Api api() {
+    public HttpApi api() {
         return api;
     }
 
     /** Returns the checks of the path. */
-    public Access access() {
+    public RouteAccessLevel access() {
         return access;
     }
 
@@ -69,14 +72,14 @@ public final class Call {
         return client.getHostAddress();
     }
 
-    /** Returns whether the connection is within the limit. Only a {@link Access#PROBE} reaches its route otherwise. */
-    public boolean hasPlace() {
-        return place != null;
+    /** Returns whether the connection is within the limit. Only a {@link RouteAccessLevel#PROBE} reaches its route otherwise. */
+    public boolean hasSlot() {
+        return slot != null;
     }
 
-    /** Returns the place of the connection. */
-    public Place place() {
-        return Objects.requireNonNull(place, "the connection is over the limit");
+    /** Returns the slot of the connection. */
+    public Place slot() {
+        return Objects.requireNonNull(slot, "the connection is over the limit");
     }
 
     /** Returns the caller. A path that needs no password has none. */
@@ -85,12 +88,12 @@ public final class Call {
     }
 
     /** Returns whether the request has a caller. */
-    public boolean isIdentified() {
+    public boolean hasCaller() {
         return caller != null;
     }
 
-    /** Records the identity that the request has proved. */
-    public void identified(Caller proved) {
-        caller = proved;
+    /** Records the identity as which the request has authenticated. */
+    public void setCaller(Caller authenticated) {
+        caller = authenticated;
     }
 }

@@ -1,0 +1,34 @@
+package io.claviger.server.http.route;
+
+import io.claviger.server.limits.Refusals;
+
+/** A reason why a request gets no response from a route. Each {@link HttpApi} has its own form for it. */
+public enum HttpRefusalReason {
+    MALFORMED,
+    TOO_MANY_CONNECTIONS,
+    CROSS_ORIGIN,
+    UNTRUSTED_HOST,
+    UNAUTHORIZED,
+    TOO_MANY_ATTEMPTS,
+    UNKNOWN_PATH,
+    CLOSING,
+    INTERNAL;
+
+    /** Returns the response in the formats of LDLM, which the admin API shares. */
+    public ApiResponse inLdlmForm() {
+        return switch (this) {
+            case MALFORMED -> ApiResponse.status(400, 3, "Bad Request");
+            case TOO_MANY_CONNECTIONS -> ApiResponse.status(503, 14, Refusals.MESSAGE);
+            case CROSS_ORIGIN -> ApiResponse.error(403, "requests of pages of another origin are refused");
+            case UNTRUSTED_HOST ->
+                ApiResponse.error(
+                        403,
+                        "requests of pages are refused under names other than localhost unless a password is set, or a --trusted-proxy sends X-Forwarded-For");
+            case UNAUTHORIZED -> new ApiResponse(401, "", "");
+            case TOO_MANY_ATTEMPTS -> ApiResponse.error(429, "too many attempts, try again later");
+            case UNKNOWN_PATH -> ApiResponse.status(404, 5, "Not Found");
+            case CLOSING -> ApiResponse.status(503, 14, "Service Unavailable");
+            case INTERNAL -> ApiResponse.status(500, 13, "internal error");
+        };
+    }
+}
