@@ -12,7 +12,7 @@ import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.grpc.GrpcFront;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.http.HttpFront;
-import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.metrics.MeasuredSequencer;
 import io.claviger.server.net.BindFailure;
 import io.claviger.server.net.Front;
@@ -69,7 +69,7 @@ final class ProtocolListeners implements ClientFacingService {
     private final SessionIds sessions = new SessionIds();
     private final MachineLoop machine;
     private final NativeSessions nativeSessions;
-    private final LdlmSessions ldlm;
+    private final LdlmSessionRegistry ldlm;
     private final List<Front> open = new CopyOnWriteArrayList<>();
     private volatile @Nullable LocalSocket socket;
     private volatile @Nullable Future<?> watchTimer;
@@ -114,7 +114,7 @@ final class ProtocolListeners implements ClientFacingService {
                 guard.node().flatMap(NodeGuard::warning).stream().toList());
         this.nativeSessions = new NativeSessions(
                 gate, sessions::next, new OwnerKeys()::next, machineLoop, machine::afterOthers, status);
-        this.ldlm = new LdlmSessions(gate, machine, sessions::next, new OwnerKeys()::next, config.ldlm());
+        this.ldlm = new LdlmSessionRegistry(gate, machine, sessions::next, new OwnerKeys()::next, config.ldlm());
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.claviger.server.grpc;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.net.Front;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
@@ -65,7 +65,7 @@ public final class GrpcFront implements Front {
      * @param nativeSessions the sessions of the native protocol; null = the native protocol is disabled
      */
     public GrpcFront(
-            ServerConfig config, Guard guard, MachineLoop loop, LdlmSessions ldlm, @Nullable NativeSessions nativeSessions) {
+            ServerConfig config, Guard guard, MachineLoop loop, LdlmSessionRegistry ldlm, @Nullable NativeSessions nativeSessions) {
         this.guard = guard;
         this.loop = loop;
         this.refused = new OverLimitConnectionHandler(guard.places().refusals());

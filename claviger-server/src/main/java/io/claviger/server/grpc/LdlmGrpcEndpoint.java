@@ -9,7 +9,7 @@ import io.claviger.protocol.ldlm.RenewRequest;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
-import io.claviger.server.ldlm.LdlmReply;
+import io.claviger.server.ldlm.LdlmResponder;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.sequencer.Acquisition;
 import io.claviger.server.sequencer.MachineLoop;
@@ -63,7 +63,7 @@ final class LdlmGrpcEndpoint extends LDLMGrpc.LDLMImplBase {
 
     /** Requests a lock from a session. */
     private interface LockRequester {
-        Acquisition request(LdlmSession session, LdlmReply<LockResponse> responder);
+        Acquisition request(LdlmSession session, LdlmResponder<LockResponse> responder);
     }
 
     private void acquire(StreamObserver<LockResponse> observer, LdlmSession session, LockRequester requester) {
@@ -93,9 +93,9 @@ final class LdlmGrpcEndpoint extends LDLMGrpc.LDLMImplBase {
         }
     }
 
-    private record GrpcResponder<T>(UnaryCallResponder<T> call) implements LdlmReply<T> {
+    private record GrpcResponder<T>(UnaryCallResponder<T> call) implements LdlmResponder<T> {
         @Override
-        public void answer(T response) {
+        public void respond(T response) {
             call.respond(response);
         }
 

@@ -3,7 +3,7 @@ package io.claviger.server.grpc;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.access.Caller;
 import io.claviger.server.ldlm.LdlmSession;
-import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.limits.Network;
 import io.claviger.server.security.PasswordInterceptor;
 import io.claviger.server.sequencer.MachineLoop;
@@ -30,10 +30,10 @@ final class LdlmSessionInterceptor extends ServerTransportFilter implements Serv
     private static final Context.Key<LdlmSession> SESSION_KEY = Context.key("ldlm-session");
 
     private final MachineLoop loop;
-    private final LdlmSessions sessions;
+    private final LdlmSessionRegistry sessions;
     private final GrpcConnectionAcceptor acceptor;
 
-    LdlmSessionInterceptor(MachineLoop loop, LdlmSessions sessions, GrpcConnectionAcceptor acceptor) {
+    LdlmSessionInterceptor(MachineLoop loop, LdlmSessionRegistry sessions, GrpcConnectionAcceptor acceptor) {
         this.loop = loop;
         this.sessions = sessions;
         this.acceptor = acceptor;

@@ -19,7 +19,7 @@ import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.http.route.UnreadResponseTracker;
-import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.net.Front;
 import io.claviger.server.requests.ChangeRequests;
 import io.claviger.server.requests.LockRequests;
@@ -66,7 +66,7 @@ public final class HttpFront implements Front {
     private final Guard guard;
     private final AuthorizationGate gate;
     private final Optional<AdminConsoleService> console;
-    private final LdlmSessions ldlm;
+    private final LdlmSessionRegistry ldlm;
     private final LdlmRestSessionRegistry sessions;
     private final MachineLoop loop;
     private final LockRequests requests;
@@ -92,7 +92,7 @@ public final class HttpFront implements Front {
             Guard guard,
             AuthorizationGate gate,
             EventExecutor machineLoop,
-            LdlmSessions ldlm,
+            LdlmSessionRegistry ldlm,
             Optional<AdminConsoleService> console) {
         this.config = config;
         this.guard = guard;

@@ -35,29 +35,32 @@ import org.jspecify.annotations.Nullable;
  * A session of LDLM: a gRPC connection or a REST session. It owns the locks that were acquired in it. Any session may
  * unlock or renew a lock if it knows the name and the key, and may lock the name.
  *
- * <p>Confined to the engine's thread. Every call gets one answer through its {@link LdlmReply}. The order of the checks
- * and the texts are those of LDLM. Requests for a lock are granted first in, first out (L2), and a cancelled request is
- * never granted (S9).
+ * <p>Confined to the engine's thread. Every call gets one response through its {@link LdlmResponder}. The order of the
+ * checks and the texts are those of LDLM. Requests for a lock are granted first in, first out (L2), and a cancelled
+ * request is never granted (S9).
  */
 public final class LdlmSession {
     private static final OwnerKey NO_KEY = new OwnerKey(0, 0);
 
-    private final LdlmSessions all;
+    private final LdlmSessionRegistry registry;
     private volatile AuthorizationGate.CommandSubmitter pass;
     private final String label;
     private final String address;
     private final Runnable disconnect;
-    private final SessionLog log;
+    private final LdlmSessionLogger log;
     private final Map<OwnerKey, Acquisition> waiting = new HashMap<>();
     private State state = State.NEW;
     private Origin origin = Origin.unnumbered(0);
     private long newestToken;
 
-    /** Why the engine refused to open this session; null if it has not, or has opened it since. */
-    private Event.@Nullable Rejected notOpened;
+    /**
+     * The engine's rejection of the opening of this session; null if there was none, or the session has been opened
+     * since.
+     */
+    private Event.@Nullable Rejected openRejection;
 
-    /** The memory of the commands that the sequencer has not answered. */
-    private long unansweredBytes;
+    /** The memory of the commands that the sequencer has not completed. */
+    private long pendingBytes;
 
     /**
      * The progress of the session. The engine knows the session while it is open. If its locks survive it, the engine
@@ -70,10 +73,10 @@ public final class LdlmSession {
     }
 
     /** A lock request in the engine's units. The key is empty if the server chooses it. */
-    private record Acquire(String name, int size, long leaseNanos, long waitNanos, boolean queueing, String key) {}
+    private record AcquireRequest(String name, int size, long leaseNanos, long waitNanos, boolean queueing, String key) {}
 
     /** The result of a search for a lock by name and key. */
-    private enum Match {
+    private enum KeyMatch {
         /** The name is not in use. */
         FREE,
         /** The name is in use, but not with this key. */
@@ -86,13 +89,13 @@ public final class LdlmSession {
         NOT_ALLOWED
     }
 
-    LdlmSession(LdlmSessions all, AuthorizationGate.CommandSubmitter pass, String label, String address, Runnable disconnect) {
-        this.all = all;
+    LdlmSession(LdlmSessionRegistry registry, AuthorizationGate.CommandSubmitter pass, String label, String address, Runnable disconnect) {
+        this.registry = registry;
         this.pass = pass;
         this.label = label;
         this.address = address;
         this.disconnect = disconnect;
-        this.log = new SessionLog(label, pass.caller());
+        this.log = new LdlmSessionLogger(label, pass.caller());
     }
 
     /**
@@ -102,7 +105,7 @@ public final class LdlmSession {
     public boolean accepts(Caller caller) {
         Caller owner = pass.caller();
         if (owner.isSameAs(caller) && !owner.isValid()) {
-            pass = all.gate().submitterFor(caller);
+            pass = registry.gate().submitterFor(caller);
         }
         return owner.isSameAs(caller);
     }
@@ -112,52 +115,52 @@ public final class LdlmSession {
      *
      * @return the request, whose {@link Acquisition#cancelled} must be called if the client cancels the call
      */
-    public Acquisition lock(LockRequest request, LdlmReply<LockResponse> reply) {
+    public Acquisition lock(LockRequest request, LdlmResponder<LockResponse> responder) {
         long wait = request.getWaitTimeoutSeconds();
-        Acquire asked = new Acquire(
+        AcquireRequest requested = new AcquireRequest(
                 request.getName(),
                 request.hasSize() ? request.getSize() : 1,
                 TimeUnit.SECONDS.toNanos(request.getLockTimeoutSeconds()),
                 wait == 0 ? Long.MAX_VALUE : TimeUnit.SECONDS.toNanos(wait),
                 true,
                 request.getKey());
-        return acquire(asked, logged("Lock", asked.name(), reply));
+        return acquire(requested, logged("Lock", requested.name(), responder));
     }
 
-    /** Locks if the lock is free. Otherwise the answer has {@code locked} = false and no error. */
-    public Acquisition tryLock(TryLockRequest request, LdlmReply<LockResponse> reply) {
-        Acquire asked = new Acquire(
+    /** Locks if the lock is free. Otherwise the response has {@code locked} = false and no error. */
+    public Acquisition tryLock(TryLockRequest request, LdlmResponder<LockResponse> responder) {
+        AcquireRequest requested = new AcquireRequest(
                 request.getName(),
                 request.hasSize() ? request.getSize() : 1,
                 TimeUnit.SECONDS.toNanos(request.getLockTimeoutSeconds()),
                 0,
                 false,
                 request.getKey());
-        return acquire(asked, logged("TryLock", asked.name(), reply));
+        return acquire(requested, logged("TryLock", requested.name(), responder));
     }
 
     /** Unlocks the lock with this name and key, whichever session acquired it. */
-    public void unlock(UnlockRequest request, LdlmReply<UnlockResponse> reply) {
-        unlockNow(request, logged("Unlock", request.getName(), reply));
+    public void unlock(UnlockRequest request, LdlmResponder<UnlockResponse> responder) {
+        unlockNow(request, logged("Unlock", request.getName(), responder));
     }
 
-    private void unlockNow(UnlockRequest request, LdlmReply<UnlockResponse> reply) {
+    private void unlockNow(UnlockRequest request, LdlmResponder<UnlockResponse> responder) {
         String name = request.getName();
         // The request may still wait on a connection whose end only the client has noticed.
-        parsed(request.getKey()).ifPresent(key -> all.withdraw(pass.caller(), key));
-        match(name, request.getKey(), reply, (match, key) -> {
-            if (match == Match.FREE) {
-                reply.answer(LdlmAnswers.notUnlocked(name, LdlmAnswers.NO_SUCH_LOCK));
-            } else if (match == Match.OTHER_KEY) {
-                reply.answer(LdlmAnswers.notUnlocked(name, LdlmAnswers.INVALID_KEY));
+        parsed(request.getKey()).ifPresent(key -> registry.withdraw(pass.caller(), key));
+        match(name, request.getKey(), responder, (match, key) -> {
+            if (match == KeyMatch.FREE) {
+                responder.respond(LdlmResponses.notUnlocked(name, LdlmResponses.NO_SUCH_LOCK));
+            } else if (match == KeyMatch.OTHER_KEY) {
+                responder.respond(LdlmResponses.notUnlocked(name, LdlmResponses.INVALID_KEY));
             } else {
-                submitForGrant(key, sender -> new Command.Release(sender, key), reply, answer -> {
-                    if (answer instanceof Event.Released) {
-                        reply.answer(LdlmAnswers.unlocked(name));
-                    } else if (answer instanceof Event.NotHeld) {
-                        notHeld(name, reply);
+                submitForGrant(key, sender -> new Command.Release(sender, key), responder, reply -> {
+                    if (reply instanceof Event.Released) {
+                        responder.respond(LdlmResponses.unlocked(name));
+                    } else if (reply instanceof Event.NotHeld) {
+                        notHeld(name, responder);
                     } else {
-                        reply.answer(LdlmAnswers.notUnlocked(name, LdlmAnswers.refusal(answer)));
+                        responder.respond(LdlmResponses.notUnlocked(name, LdlmResponses.toError(reply)));
                     }
                 });
             }
@@ -165,42 +168,42 @@ public final class LdlmSession {
     }
 
     /**
-     * Answers an unlock that found no grant. Either the lock ended after the search, or only its minimum time still
+     * Responds to an unlock that found no grant. Either the lock ended after the search, or only its minimum time still
      * keeps the permits taken.
      */
-    private void notHeld(String name, LdlmReply<UnlockResponse> reply) {
-        all.loop()
+    private void notHeld(String name, LdlmResponder<UnlockResponse> responder) {
+        registry.loop()
                 .await(
-                        all.sequencer().query(machine -> machine.isInUse(name)),
-                        used -> reply.answer(LdlmAnswers.notUnlocked(
-                                name, used ? LdlmAnswers.INVALID_KEY : LdlmAnswers.NO_SUCH_LOCK)),
-                        failed -> reply.unavailable("the server does not answer; nothing was done"));
+                        registry.sequencer().query(machine -> machine.isInUse(name)),
+                        used -> responder.respond(LdlmResponses.notUnlocked(
+                                name, used ? LdlmResponses.INVALID_KEY : LdlmResponses.NO_SUCH_LOCK)),
+                        failed -> responder.unavailable("the server does not answer; nothing was done"));
     }
 
     /** Restarts the lock timeout of the lock with this name and key. A lock without a timeout cannot be renewed. */
-    public void renew(RenewRequest request, LdlmReply<LockResponse> reply) {
-        renewNow(request, logged("Renew", request.getName(), reply));
+    public void renew(RenewRequest request, LdlmResponder<LockResponse> responder) {
+        renewNow(request, logged("Renew", request.getName(), responder));
     }
 
-    private void renewNow(RenewRequest request, LdlmReply<LockResponse> reply) {
+    private void renewNow(RenewRequest request, LdlmResponder<LockResponse> responder) {
         String name = request.getName();
         if (request.getLockTimeoutSeconds() <= 0) {
-            reply.answer(LdlmAnswers.notLocked(name, LdlmAnswers.LOCK_TIMEOUT));
+            responder.respond(LdlmResponses.notLocked(name, LdlmResponses.INVALID_LOCK_TIMEOUT));
             return;
         }
         long leaseNanos = TimeUnit.SECONDS.toNanos(request.getLockTimeoutSeconds());
-        match(name, request.getKey(), reply, (match, key) -> {
-            if (match != Match.LEASED) {
-                reply.answer(LdlmAnswers.notLocked(name, LdlmAnswers.NOT_RENEWED));
+        match(name, request.getKey(), responder, (match, key) -> {
+            if (match != KeyMatch.LEASED) {
+                responder.respond(LdlmResponses.notLocked(name, LdlmResponses.NOT_RENEWED));
                 return;
             }
-            submitForGrant(key, sender -> new Command.Renew(sender, key, leaseNanos), reply, answer -> {
-                if (answer instanceof Event.Renewed renewed) {
-                    reply.answer(LdlmAnswers.renewed(name, renewed));
+            submitForGrant(key, sender -> new Command.Renew(sender, key, leaseNanos), responder, reply -> {
+                if (reply instanceof Event.Renewed renewed) {
+                    responder.respond(LdlmResponses.renewed(name, renewed));
                 } else {
-                    boolean lost = answer instanceof Event.NotHeld;
-                    reply.answer(
-                            LdlmAnswers.notLocked(name, lost ? LdlmAnswers.NOT_RENEWED : LdlmAnswers.refusal(answer)));
+                    boolean lost = reply instanceof Event.NotHeld;
+                    responder.respond(
+                            LdlmResponses.notLocked(name, lost ? LdlmResponses.NOT_RENEWED : LdlmResponses.toError(reply)));
                 }
             });
         });
@@ -219,17 +222,17 @@ public final class LdlmSession {
             then.run();
             return;
         }
-        all.closed(this);
+        registry.closed(this);
         logEnd();
         List.copyOf(waiting.values()).forEach(Acquisition::cancelled);
         waiting.clear();
-        if (all.isStopping()) {
+        if (registry.isStopping()) {
             then.run();
             return;
         }
-        Command end = all.isKeeping() ? new Command.DetachSession(id(), 0) : new Command.EndSession(origin);
+        Command end = registry.locksOutliveSessions() ? new Command.DetachSession(id(), 0) : new Command.EndSession(origin);
         Sequencer.pass(pass.submit(end), ended -> then.run(), closing -> then.run());
-        all.gate().unsubscribe(id());
+        registry.gate().unsubscribe(id());
     }
 
     long id() {
@@ -240,27 +243,27 @@ public final class LdlmSession {
         List.copyOf(waiting.values()).forEach(request -> request.end(Acquisition.Ending.SERVER_CLOSES));
     }
 
-    private Acquisition acquire(Acquire asked, LdlmReply<LockResponse> reply) {
-        boolean open = admit(reply);
-        if (open && notOpened != null && state == State.NEW) {
-            if (!isDenied(notOpened, reply)) {
-                reply.unavailable(LdlmAnswers.refusal(notOpened).getMessage());
+    private Acquisition acquire(AcquireRequest requested, LdlmResponder<LockResponse> responder) {
+        boolean open = admit(responder);
+        if (open && openRejection != null && state == State.NEW) {
+            if (!isDenied(openRejection, responder)) {
+                responder.unavailable(LdlmResponses.toError(openRejection).getMessage());
             }
             open = false;
         }
-        Acquisition acquisition = new Acquisition(pass, all.loop(), waiting, id(), new Outcome(asked, reply));
+        Acquisition acquisition = new Acquisition(pass, registry.loop(), waiting, id(), new AcquireCallback(requested, responder));
         if (!open) {
             return acquisition;
         }
-        Optional<OwnerKey> chosen = parsed(asked.key());
-        Error fault = fault(asked);
-        if (fault != null) {
-            reply.answer(LdlmAnswers.notLocked(asked.name(), fault));
-        } else if (chosen.isPresent() && !all.reserve(chosen.get(), asked.name(), acquisition)) {
-            reply.answer(LdlmAnswers.notLocked(asked.name(), LdlmAnswers.KEY_IN_USE));
+        Optional<OwnerKey> chosen = parsed(requested.key());
+        Error invalid = validate(requested);
+        if (invalid != null) {
+            responder.respond(LdlmResponses.notLocked(requested.name(), invalid));
+        } else if (chosen.isPresent() && !registry.reserve(chosen.get(), requested.name(), acquisition)) {
+            responder.respond(LdlmResponses.notLocked(requested.name(), LdlmResponses.KEY_IN_USE));
         } else {
-            Command.Acquire command = command(asked, chosen.orElseGet(all::nextKey));
-            count(command, acquisition.start(command, asked.waitNanos()));
+            Command.Acquire command = command(requested, chosen.orElseGet(registry::nextKey));
+            trackMemory(command, acquisition.start(command, requested.waitNanos()));
         }
         return acquisition;
     }
@@ -269,56 +272,56 @@ public final class LdlmSession {
      * Returns the error in a lock request; null if there is none. The order of these checks is that of LDLM, and
      * clients can see it. Negative seconds stay negative in nanoseconds.
      */
-    private static @Nullable Error fault(Acquire asked) {
-        if (asked.leaseNanos() < 0) {
-            return LdlmAnswers.LOCK_TIMEOUT;
+    private static @Nullable Error validate(AcquireRequest requested) {
+        if (requested.leaseNanos() < 0) {
+            return LdlmResponses.INVALID_LOCK_TIMEOUT;
         }
-        if (asked.waitNanos() < 0) {
-            return LdlmAnswers.WAIT_TIMEOUT;
+        if (requested.waitNanos() < 0) {
+            return LdlmResponses.INVALID_WAIT_TIMEOUT;
         }
-        if (asked.name().isEmpty()) {
-            return LdlmAnswers.NAME_EMPTY;
+        if (requested.name().isEmpty()) {
+            return LdlmResponses.NAME_EMPTY;
         }
-        if (asked.size() <= 0) {
-            return LdlmAnswers.INVALID_SIZE;
+        if (requested.size() <= 0) {
+            return LdlmResponses.INVALID_SIZE;
         }
-        return asked.key().isEmpty() || parsed(asked.key()).isPresent() ? null : LdlmAnswers.NO_UUID;
+        return requested.key().isEmpty() || parsed(requested.key()).isPresent() ? null : LdlmResponses.KEY_NOT_UUID;
     }
 
-    private Command.Acquire command(Acquire asked, OwnerKey key) {
+    private Command.Acquire command(AcquireRequest requested, OwnerKey key) {
         return new Command.Acquire(
                 origin,
-                asked.name(),
+                requested.name(),
                 key,
                 1,
-                asked.size(),
-                asked.leaseNanos(),
-                asked.queueing() ? Command.Waiting.QUEUE : Command.Waiting.NEVER,
+                requested.size(),
+                requested.leaseNanos(),
+                requested.queueing() ? Command.Waiting.QUEUE : Command.Waiting.NEVER,
                 Command.Renewing.BY_KEY,
                 "");
     }
 
     /** Continues with the result of a search. The key is valid only if the lock is held with it. */
-    private interface Matched {
-        void as(Match match, OwnerKey key);
+    private interface KeyMatchCallback {
+        void accept(KeyMatch match, OwnerKey key);
     }
 
-    private void match(String name, String keyText, LdlmReply<?> reply, Matched then) {
-        if (!admit(reply)) {
+    private void match(String name, String keyText, LdlmResponder<?> responder, KeyMatchCallback then) {
+        if (!admit(responder)) {
             return;
         }
         Optional<OwnerKey> key = parsed(keyText);
-        all.loop()
+        registry.loop()
                 .await(
-                        all.sequencer().query(machine -> match(machine, name, key)),
+                        registry.sequencer().query(machine -> match(machine, name, key)),
                         found -> {
-                            if (found == Match.NOT_ALLOWED) {
-                                reply.denied(all.gate().notAllowed(pass.caller(), Operation.LOCK, name));
+                            if (found == KeyMatch.NOT_ALLOWED) {
+                                responder.denied(registry.gate().notAllowed(pass.caller(), Operation.LOCK, name));
                             } else {
-                                then.as(found, key.orElse(NO_KEY));
+                                then.accept(found, key.orElse(NO_KEY));
                             }
                         },
-                        failed -> reply.unavailable("the server does not answer; nothing was done"));
+                        failed -> responder.unavailable("the server does not answer; nothing was done"));
     }
 
     /** LDLM compares keys as text, so a key in capitals is a different key. */
@@ -326,29 +329,29 @@ public final class LdlmSession {
         return OwnerKey.parse(key).filter(known -> known.text().equals(key) && !known.equals(NO_KEY));
     }
 
-    private Match match(LockMachine machine, String name, Optional<OwnerKey> key) {
+    private KeyMatch match(LockMachine machine, String name, Optional<OwnerKey> key) {
         boolean held = key.flatMap(machine::nameHeldBy).filter(name::equals).isPresent();
         if (!pass.caller().may(AccessRole.LOCK, name) && !(held && pass.holds(machine, id(), key.get()))) {
-            return Match.NOT_ALLOWED;
+            return KeyMatch.NOT_ALLOWED;
         }
         if (held) {
-            return machine.isLeased(key.get()) ? Match.LEASED : Match.HELD;
+            return machine.isLeased(key.get()) ? KeyMatch.LEASED : KeyMatch.HELD;
         }
-        return machine.isInUse(name) ? Match.OTHER_KEY : Match.FREE;
+        return machine.isInUse(name) ? KeyMatch.OTHER_KEY : KeyMatch.FREE;
     }
 
     /**
-     * Opens the session with its first request. Returns false, and answers the request, if the session has ended or
-     * has too many unanswered commands.
+     * Opens the session with its first request. Returns false, and responds to the request, if the session has ended or
+     * has too many pending commands.
      */
-    private boolean admit(LdlmReply<?> reply) {
-        if (unansweredBytes > all.sequencer().allowanceBytes()) {
-            reply.unavailable("too many requests of this client wait for the disk; nothing was done. Try again later");
+    private boolean admit(LdlmResponder<?> responder) {
+        if (pendingBytes > registry.sequencer().allowanceBytes()) {
+            responder.unavailable("too many requests of this client wait for the disk; nothing was done. Try again later");
             return false;
         }
         openIfNew();
         if (state == State.ENDED) {
-            reply.unavailable("the session has ended");
+            responder.unavailable("the session has ended");
         }
         return state != State.ENDED;
     }
@@ -356,28 +359,28 @@ public final class LdlmSession {
     private void openIfNew() {
         if (state == State.NEW) {
             state = State.OPEN;
-            long id = all.nextId();
+            long id = registry.nextId();
             origin = Origin.unnumbered(id);
-            all.opened(this);
-            pass.subscribe(id, this::notice);
-            Command open = new Command.OpenSession(id, all.kind(), 0, all.nextSecret(), label, address);
-            all.loop().await(pass.submit(open), answer -> opened(id, answer), unknown -> endUnknown());
+            registry.opened(this);
+            pass.subscribe(id, this::onNotice);
+            Command open = new Command.OpenSession(id, registry.kind(), 0, registry.nextSecret(), label, address);
+            registry.loop().await(pass.submit(open), reply -> opened(id, reply), unknown -> endUnknown());
         }
     }
 
-    private void opened(long id, Event.Reply answer) {
-        notOpened = answer instanceof Event.Rejected rejected ? rejected : null;
-        if (answer instanceof Event.SessionOpened) {
+    private void opened(long id, Event.Reply reply) {
+        openRejection = reply instanceof Event.Rejected rejected ? rejected : null;
+        if (reply instanceof Event.SessionOpened) {
             log.started(id);
         } else if (state == State.OPEN) {
-            // Let the next request try again, because other sessions may have ended by then.
+            // Let the next request retry, because other sessions may have ended by then.
             state = State.NEW;
-            all.closed(this);
-            all.gate().unsubscribe(id);
+            registry.closed(this);
+            registry.gate().unsubscribe(id);
         }
     }
 
-    private void notice(Event.Notice notice) {
+    private void onNotice(Event.Notice notice) {
         if (notice instanceof Event.Granted granted) {
             Acquisition request = waiting.get(granted.key());
             if (request != null) {
@@ -394,27 +397,27 @@ public final class LdlmSession {
     }
 
     /** Logs a request, and later its response. Costs nothing if requests are not logged. */
-    private <T> LdlmReply<T> logged(String kind, String name, LdlmReply<T> reply) {
-        if (!SessionLog.logsRequests()) {
-            return reply;
+    private <T> LdlmResponder<T> logged(String kind, String name, LdlmResponder<T> responder) {
+        if (!LdlmSessionLogger.logsRequests()) {
+            return responder;
         }
         if (state == State.NEW) {
             // Open the session first, so that the log entry of its first request can contain the session id.
             openIfNew();
         }
         log.request(id(), kind, name);
-        return log.response(id(), kind, reply);
+        return log.response(id(), kind, responder);
     }
 
     private void logEnd() {
-        if (!SessionLog.logsSessions()) {
+        if (!LdlmSessionLogger.logsSessions()) {
             return;
         }
         log.ended(id());
-        if (!all.isKeeping()) {
+        if (!registry.locksOutliveSessions()) {
             long ended = id();
             Sequencer.pass(
-                    all.sequencer().query(machine -> machine.claimCount(ended)),
+                    registry.sequencer().query(machine -> machine.claimCount(ended)),
                     locks -> {
                         if (locks > 0) {
                             log.cleanup(ended, locks);
@@ -429,54 +432,54 @@ public final class LdlmSession {
      * connection has no other. Then the command is sent in the session of the grant.
      */
     private void submitForGrant(
-            OwnerKey key, Function<Origin, Command> command, LdlmReply<?> reply, Consumer<Event.Reply> answered) {
-        Consumer<Event.Reply> then = answer -> {
-            if (!isDenied(answer, reply)) {
-                answered.accept(answer);
+            OwnerKey key, Function<Origin, Command> command, LdlmResponder<?> responder, Consumer<Event.Reply> onReply) {
+        Consumer<Event.Reply> then = reply -> {
+            if (!isDenied(reply, responder)) {
+                onReply.accept(reply);
             }
         };
-        submit(command.apply(origin), reply, answer -> {
-            Event.Rejected refusal = notOpened;
-            if (refusal == null || !(answer instanceof Event.Rejected)) {
-                then.accept(answer);
+        submit(command.apply(origin), responder, reply -> {
+            Event.Rejected rejection = openRejection;
+            if (rejection == null || !(reply instanceof Event.Rejected)) {
+                then.accept(reply);
                 return;
             }
             Consumer<OptionalLong> asHolder = holder -> holder.ifPresentOrElse(
-                    id -> submit(command.apply(Origin.unnumbered(id)), reply, then), () -> then.accept(refusal));
-            all.loop()
+                    id -> submit(command.apply(Origin.unnumbered(id)), responder, then), () -> then.accept(rejection));
+            registry.loop()
                     .await(
-                            all.sequencer().query(machine -> machine.keptSessionOf(key)),
+                            registry.sequencer().query(machine -> machine.keptSessionOf(key)),
                             asHolder,
-                            failed -> then.accept(refusal));
+                            failed -> then.accept(rejection));
         });
     }
 
-    /** Answers a call if the engine's reply is a refusal of the caller's identity. */
-    private static boolean isDenied(Event.Reply answer, LdlmReply<?> reply) {
-        if (answer instanceof Event.Rejected rejected && !rejected.denial().isEmpty()) {
-            reply.denied(rejected);
+    /** Responds to a call if the engine's reply is a denial for the caller's identity. */
+    private static boolean isDenied(Event.Reply reply, LdlmResponder<?> responder) {
+        if (reply instanceof Event.Rejected rejected && !rejected.denial().isEmpty()) {
+            responder.denied(rejected);
             return true;
         }
         return false;
     }
 
-    private void submit(Command command, LdlmReply<?> reply, Consumer<Event.Reply> then) {
-        CompletionStage<Event.Reply> answer = pass.submit(command);
-        count(command, answer);
-        all.loop().await(answer, then, unknown -> outcomeUnknown(reply));
+    private void submit(Command command, LdlmResponder<?> responder, Consumer<Event.Reply> then) {
+        CompletionStage<Event.Reply> reply = pass.submit(command);
+        trackMemory(command, reply);
+        registry.loop().await(reply, then, unknown -> outcomeUnknown(responder));
     }
 
-    /** Counts the memory of a command until its answer, even if the client cancels its call before. */
-    private void count(Command command, CompletionStage<?> answer) {
-        if (!answer.toCompletableFuture().isDone()) {
+    /** Counts the memory of a command until its reply, even if the client cancels its call before. */
+    private void trackMemory(Command command, CompletionStage<?> reply) {
+        if (!reply.toCompletableFuture().isDone()) {
             int bytes = CommandBytes.of(command);
-            unansweredBytes += bytes;
-            answer.whenComplete((reply, failure) -> all.loop().run(() -> unansweredBytes -= bytes));
+            pendingBytes += bytes;
+            reply.whenComplete((responder, failure) -> registry.loop().run(() -> pendingBytes -= bytes));
         }
     }
 
-    private void outcomeUnknown(LdlmReply<?> reply) {
-        reply.unavailable("the server did not confirm the request: it was perhaps done. Its session ends");
+    private void outcomeUnknown(LdlmResponder<?> responder) {
+        responder.unavailable("the server did not confirm the request: it was perhaps done. Its session ends");
         endUnknown();
     }
 
@@ -485,21 +488,21 @@ public final class LdlmSession {
      * server is configured to keep locks of ended sessions, the session continues.
      */
     private void endUnknown() {
-        if (state == State.OPEN && !all.isKeeping()) {
+        if (state == State.OPEN && !registry.locksOutliveSessions()) {
             List.copyOf(waiting.values()).forEach(request -> request.end(Acquisition.Ending.SESSION_ENDED));
             end(() -> {});
             disconnect.run();
         }
     }
 
-    private final class Outcome implements Acquisition.Outcome {
-        private final Acquire asked;
-        private final LdlmReply<LockResponse> reply;
+    private final class AcquireCallback implements Acquisition.Outcome {
+        private final AcquireRequest requested;
+        private final LdlmResponder<LockResponse> responder;
         private final long newestTokenBefore = newestToken;
 
-        Outcome(Acquire asked, LdlmReply<LockResponse> reply) {
-            this.asked = asked;
-            this.reply = reply;
+        AcquireCallback(AcquireRequest requested, LdlmResponder<LockResponse> responder) {
+            this.requested = requested;
+            this.responder = responder;
         }
 
         @Override
@@ -513,38 +516,38 @@ public final class LdlmSession {
             if (state == State.ENDED) {
                 // The session ended after this request was submitted. The end of the session or the cancelled call
                 // releases the lock.
-                reply.unavailable("the session has ended");
+                responder.unavailable("the session has ended");
             } else {
                 newestToken = Math.max(newestToken, granted.token());
-                reply.answer(LdlmAnswers.locked(granted));
+                responder.respond(LdlmResponses.locked(granted));
             }
         }
 
         @Override
         public void notGranted() {
-            reply.answer(LdlmAnswers.notLocked(asked.name(), asked.queueing() ? LdlmAnswers.WAITED_IN_VAIN : null));
+            responder.respond(LdlmResponses.notLocked(requested.name(), requested.queueing() ? LdlmResponses.WAIT_TIMED_OUT : null));
         }
 
         @Override
-        public void refused(Event.Reply answer) {
-            if (isDenied(notOpened == null ? answer : notOpened, reply)) {
+        public void refused(Event.Reply reply) {
+            if (isDenied(openRejection == null ? reply : openRejection, responder)) {
                 return;
             }
-            Error error = answer instanceof Event.Granted
-                    ? LdlmAnswers.KEY_IN_USE
-                    : LdlmAnswers.refusal(notOpened == null ? answer : notOpened);
-            reply.answer(LdlmAnswers.notLocked(asked.name(), error));
+            Error error = reply instanceof Event.Granted
+                    ? LdlmResponses.KEY_IN_USE
+                    : LdlmResponses.toError(openRejection == null ? reply : openRejection);
+            responder.respond(LdlmResponses.notLocked(requested.name(), error));
         }
 
         @Override
         public void ended(Acquisition.Ending ending) {
-            reply.unavailable(
+            responder.unavailable(
                     ending == Acquisition.Ending.SERVER_CLOSES ? "the server is closing" : "the session has ended");
         }
 
         @Override
         public void unknown() {
-            outcomeUnknown(reply);
+            outcomeUnknown(responder);
         }
     }
 }

@@ -11,7 +11,7 @@ import io.claviger.server.admin.SessionLabelFormat;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.OutageSequencer;
@@ -40,7 +40,7 @@ class HttpRolesTest {
                 Guard.none(),
                 gate,
                 loop.executor(),
-                new LdlmSessions(gate, loop, () -> 1, new OwnerKeys()::next, LdlmConfig.DEFAULT),
+                new LdlmSessionRegistry(gate, loop, () -> 1, new OwnerKeys()::next, LdlmConfig.DEFAULT),
                 Optional.of(new AdminConsoleService(gate, loop, status, SessionLabelFormat.PLAIN)));
         assertThat(RouteRow.all().stream().map(RouteRow::route).distinct())
                 .containsExactlyInAnyOrderElementsOf(front.routes());

@@ -4,7 +4,7 @@ import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
@@ -33,7 +33,7 @@ final class LoneFront implements AutoCloseable {
                 .ldlm(LdlmConfig.DEFAULT.withKeepOnDisconnect(keepOnDisconnect))
                 .console(false)
                 .build();
-        LdlmSessions ldlm = new LdlmSessions(
+        LdlmSessionRegistry ldlm = new LdlmSessionRegistry(
                 new AuthorizationGate(engine.apply(executor), new LockEventHistory()),
                 new MachineLoop(executor),
                 new AtomicLong()::incrementAndGet,

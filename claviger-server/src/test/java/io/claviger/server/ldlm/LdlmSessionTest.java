@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class LdlmSessionTest {
     private final FullMachine machine = new FullMachine();
     private final AtomicLong ids = new AtomicLong();
-    private final LdlmSessions sessions = new LdlmSessions(
+    private final LdlmSessionRegistry sessions = new LdlmSessionRegistry(
             new AuthorizationGate(machine, new LockEventHistory()),
             new MachineLoop(ImmediateEventExecutor.INSTANCE),
             ids::incrementAndGet,
@@ -67,9 +67,9 @@ class LdlmSessionTest {
         public void close() {}
     }
 
-    private final class Told implements LdlmReply<LockResponse> {
+    private final class Told implements LdlmResponder<LockResponse> {
         @Override
-        public void answer(LockResponse response) {
+        public void respond(LockResponse response) {
             told.add(response.getLocked() ? "locked" : response.getError().getMessage());
         }
 
@@ -91,7 +91,7 @@ class LdlmSessionTest {
         session.tryLock(withKey, new Told()).cancelled();
 
         sessions.newSession("other", "", () -> {}).tryLock(request, new Told());
-        assertThat(told).containsExactly("locked", LdlmAnswers.KEY_IN_USE.getMessage(), "");
+        assertThat(told).containsExactly("locked", LdlmResponses.KEY_IN_USE.getMessage(), "");
     }
 
     @Test
@@ -117,7 +117,7 @@ class LdlmSessionTest {
         };
         // A stall of the test must not count as an unknown outcome, which would end the session.
         LdlmConfig keeping = LdlmConfig.DEFAULT.withKeepOnDisconnect(true);
-        LdlmSession session = new LdlmSessions(
+        LdlmSession session = new LdlmSessionRegistry(
                         new AuthorizationGate(slow, new LockEventHistory()),
                         new MachineLoop(ImmediateEventExecutor.INSTANCE),
                         ids::incrementAndGet,

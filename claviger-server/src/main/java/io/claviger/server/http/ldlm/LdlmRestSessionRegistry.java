@@ -6,9 +6,9 @@ import io.claviger.server.access.FairShareReserve;
 import io.claviger.server.admin.RequestDeniedException;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.ldlm.LdlmReply;
+import io.claviger.server.ldlm.LdlmResponder;
 import io.claviger.server.ldlm.LdlmSession;
-import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.limits.Network;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.ProtocolTexts;
@@ -43,7 +43,7 @@ public final class LdlmRestSessionRegistry {
     private static final int MAX_SEARCHED = 100;
 
     private final MachineLoop loop;
-    private final LdlmSessions ldlm;
+    private final LdlmSessionRegistry ldlm;
     private final long idleNanos;
 
     /** The sessions by id, in the order of their last use. */
@@ -56,7 +56,7 @@ public final class LdlmRestSessionRegistry {
     private volatile @Nullable Future<?> checks;
 
     /** @param idle how long a session lasts without a request */
-    public LdlmRestSessionRegistry(MachineLoop loop, LdlmSessions ldlm, Duration idle) {
+    public LdlmRestSessionRegistry(MachineLoop loop, LdlmSessionRegistry ldlm, Duration idle) {
         this.loop = loop;
         this.ldlm = ldlm;
         this.idleNanos = idle.toNanos();
@@ -65,7 +65,7 @@ public final class LdlmRestSessionRegistry {
     /** A request to a session of LDLM. It runs on the engine's thread. */
     interface SessionRequest<T> {
         /** Submits the request. Returns an action that withdraws it. */
-        Runnable submit(LdlmSession session, LdlmReply<T> reply);
+        Runnable submit(LdlmSession session, LdlmResponder<T> reply);
     }
 
     /** Starts to check every second for expired sessions. */
@@ -204,9 +204,9 @@ public final class LdlmRestSessionRegistry {
     <T> SubmittedRequest<T> start(LdlmRestSession session, SessionRequest<T> request) {
         CompletableFuture<T> response = new CompletableFuture<>();
         CompletableFuture<Runnable> withdrawal = new CompletableFuture<>();
-        loop.run(() -> withdrawal.complete(request.submit(session.ldlm(), new LdlmReply<>() {
+        loop.run(() -> withdrawal.complete(request.submit(session.ldlm(), new LdlmResponder<>() {
             @Override
-            public void answer(T result) {
+            public void respond(T result) {
                 response.complete(result);
             }
 

@@ -13,7 +13,7 @@ import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.OwnerKeys;
 import io.claviger.server.sequencer.Sequencer;
@@ -41,7 +41,7 @@ class LdlmRestSessionTest {
     private final MachineLoop loop = new MachineLoop(executor);
 
     /** The engine learns of a session with its first request. These tests send none. */
-    private final LdlmSessions ldlm = new LdlmSessions(
+    private final LdlmSessionRegistry ldlm = new LdlmSessionRegistry(
             new AuthorizationGate(unused(), new LockEventHistory()), loop, () -> 1, () -> new OwnerKey(1, 1), LdlmConfig.DEFAULT);
 
     private final LdlmRestSession session = new LdlmRestSession(
@@ -91,7 +91,7 @@ class LdlmRestSessionTest {
     void ifThereAreTooManyANewSessionReplacesTheOneWithoutLocksThatWasUnusedLongest() {
         Sequencer sequencer = new VolatileSequencer(executor);
         AtomicLong ids = new AtomicLong();
-        LdlmSessions working = new LdlmSessions(
+        LdlmSessionRegistry working = new LdlmSessionRegistry(
                 new AuthorizationGate(sequencer, new LockEventHistory()),
                 loop,
                 ids::incrementAndGet,
@@ -121,7 +121,7 @@ class LdlmRestSessionTest {
         try (Sequencer sequencer = new VolatileSequencer(executor)) {
             LdlmRestSessionRegistry sessions = new LdlmRestSessionRegistry(
                     loop,
-                    new LdlmSessions(
+                    new LdlmSessionRegistry(
                             new AuthorizationGate(sequencer, new LockEventHistory()),
                             loop,
                             new SessionIds()::next,

@@ -11,25 +11,25 @@ import io.claviger.protocol.ldlm.UnlockResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the answers for LDLM's clients, with exactly the error codes and texts of LDLM. Only answers for held locks
- * contain a key.
+ * Builds the responses for LDLM's clients, with exactly the error codes and texts of LDLM. Only responses for held
+ * locks contain a key.
  */
-final class LdlmAnswers {
+final class LdlmResponses {
     static final Error NAME_EMPTY = error(ErrorCode.Unknown, "lock name cannot be empty");
-    static final Error LOCK_TIMEOUT = error(ErrorCode.Unknown, "lock timeout must be greater than 0");
-    static final Error WAIT_TIMEOUT = error(ErrorCode.Unknown, "wait timeout must be greater than 0");
+    static final Error INVALID_LOCK_TIMEOUT = error(ErrorCode.Unknown, "lock timeout must be greater than 0");
+    static final Error INVALID_WAIT_TIMEOUT = error(ErrorCode.Unknown, "wait timeout must be greater than 0");
     static final Error INVALID_SIZE = error(ErrorCode.InvalidLockSize, "lock size must be greater than 0");
     static final Error SIZE_MISMATCH = error(ErrorCode.LockSizeMismatch, "lock size mismatch");
-    static final Error WAITED_IN_VAIN = error(ErrorCode.LockWaitTimeout, "timeout waiting to acquire lock");
+    static final Error WAIT_TIMED_OUT = error(ErrorCode.LockWaitTimeout, "timeout waiting to acquire lock");
     static final Error NO_SUCH_LOCK = error(ErrorCode.LockDoesNotExist, "a lock by that name does not exist");
     static final Error INVALID_KEY = error(ErrorCode.InvalidLockKey, "invalid lock key");
     static final Error NOT_RENEWED =
             error(ErrorCode.LockDoesNotExistOrInvalidKey, "lock does not exist or invalid key");
-    static final Error NO_UUID = error(ErrorCode.Unknown, "a lock key must be a random UUID in lower case");
+    static final Error KEY_NOT_UUID = error(ErrorCode.Unknown, "a lock key must be a random UUID in lower case");
     static final Error KEY_IN_USE = error(ErrorCode.Unknown, "this lock key is in use; each request needs a new one");
     private static final Error NO_SESSION = error(ErrorCode.Unknown, "session does not exist");
 
-    private LdlmAnswers() {}
+    private LdlmResponses() {}
 
     static LockResponse locked(Event.Granted granted) {
         return LockResponse.newBuilder()
@@ -63,11 +63,11 @@ final class LdlmAnswers {
     }
 
     /** Translates a rejection by the engine into an error of LDLM, with LDLM's own text if it has one. */
-    static Error refusal(Event.Reply answer) {
-        if (!(answer instanceof Event.Rejected rejected)) {
+    static Error toError(Event.Reply reply) {
+        if (!(reply instanceof Event.Rejected rejected)) {
             return error(
                     ErrorCode.Unknown,
-                    "an unexpected response: " + answer.getClass().getSimpleName());
+                    "an unexpected response: " + reply.getClass().getSimpleName());
         }
         return switch (rejected.reason()) {
             case CAPACITY_MISMATCH -> SIZE_MISMATCH;
@@ -80,15 +80,15 @@ final class LdlmAnswers {
             case TOO_MANY_CLAIMS ->
                 unknown("the session has " + EngineLimits.MAX_CLAIMS_PER_SESSION + " locks and waiters, the most allowed");
             case NO_MEMORY, NO_STORAGE -> unknown(EngineErrorTranslator.describe(rejected.reason()));
-            default -> unknown("the request was refused: " + words(rejected.reason()));
+            default -> unknown("the request was refused: " + describe(rejected.reason()));
         };
     }
 
-    private static Error unknown(String sentence) {
-        return error(ErrorCode.Unknown, sentence);
+    private static Error unknown(String message) {
+        return error(ErrorCode.Unknown, message);
     }
 
-    private static String words(Rejection reason) {
+    private static String describe(Rejection reason) {
         return reason.name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ');
     }
 

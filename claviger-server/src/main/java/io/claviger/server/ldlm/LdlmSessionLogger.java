@@ -17,8 +17,8 @@ import org.slf4j.spi.LoggingEventBuilder;
  * responses are logged at level DEBUG, although the original server uses INFO, because the engine's single thread
  * writes them. Keys are never logged.
  */
-final class SessionLog {
-    private static final Logger log = LoggerFactory.getLogger(SessionLog.class);
+final class LdlmSessionLogger {
+    private static final Logger log = LoggerFactory.getLogger(LdlmSessionLogger.class);
 
     private final String label;
     private final Caller caller;
@@ -28,7 +28,7 @@ final class SessionLog {
      *
      * @param label the label of the session, which names the client
      */
-    SessionLog(String label, Caller caller) {
+    LdlmSessionLogger(String label, Caller caller) {
         this.caller = caller;
         this.label = label;
     }
@@ -63,43 +63,43 @@ final class SessionLog {
         at(Level.DEBUG, session).addKeyValue("lock", lock).log(kind + " request");
     }
 
-    /** Returns a reply that logs the response and then passes it on. */
-    <T> LdlmReply<T> response(long session, String kind, LdlmReply<T> reply) {
-        return new LdlmReply<>() {
+    /** Returns a responder that logs the response and then forwards it. */
+    <T> LdlmResponder<T> response(long session, String kind, LdlmResponder<T> responder) {
+        return new LdlmResponder<>() {
             @Override
-            public void answer(T response) {
-                told(session, kind, response);
-                reply.answer(response);
+            public void respond(T response) {
+                logResponse(session, kind, response);
+                responder.respond(response);
             }
 
             @Override
             public void unavailable(String why) {
                 at(Level.DEBUG, session).addKeyValue("error", why).log(kind + " response");
-                reply.unavailable(why);
+                responder.unavailable(why);
             }
 
             @Override
-            public void denied(Event.Rejected refusal) {
-                reply.denied(refusal);
+            public void denied(Event.Rejected rejection) {
+                responder.denied(rejection);
             }
         };
     }
 
-    private void told(long session, String kind, Object response) {
+    private void logResponse(long session, String kind, Object response) {
         LoggingEventBuilder event = at(Level.DEBUG, session);
         if (response instanceof LockResponse lock) {
             event = event.addKeyValue("lock", lock.getName())
                     .addKeyValue("locked", lock.getLocked())
-                    .addKeyValue("error", lock.hasError() ? words(lock.getError()) : null);
+                    .addKeyValue("error", lock.hasError() ? describe(lock.getError()) : null);
         } else if (response instanceof UnlockResponse unlock) {
             event = event.addKeyValue("lock", unlock.getName())
                     .addKeyValue("unlocked", unlock.getUnlocked())
-                    .addKeyValue("error", unlock.hasError() ? words(unlock.getError()) : null);
+                    .addKeyValue("error", unlock.hasError() ? describe(unlock.getError()) : null);
         }
         event.log(kind + " response");
     }
 
-    private static String words(Error error) {
+    private static String describe(Error error) {
         return error.getMessage();
     }
 
@@ -108,8 +108,8 @@ final class SessionLog {
         if (!log.isEnabledForLevel(level)) {
             return event;
         }
-        String who = ProtocolTexts.addressInLdlmLabel(label).orElse(label);
-        event = event.addKeyValue("session_id", SessionIdFormat.format(session)).addKeyValue("remote_address", who);
+        String remoteAddress = ProtocolTexts.addressInLdlmLabel(label).orElse(label);
+        event = event.addKeyValue("session_id", SessionIdFormat.format(session)).addKeyValue("remote_address", remoteAddress);
         return caller.isNamed() ? event.addKeyValue("identity", caller.name()) : event;
     }
 }

@@ -22,10 +22,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The LDLM sessions of a server, and the objects that they share. Confined to the engine's thread, unless a method says
- * otherwise.
+ * The LDLM sessions of a server, and the objects that they share. Confined to the engine's thread, unless a method
+ * states otherwise.
  */
-public final class LdlmSessions {
+public final class LdlmSessionRegistry {
     /** These bits of a random UUID are fixed (RFC 9562, version 4). */
     private static final long VERSION_MASK = 0xf000L;
 
@@ -42,11 +42,11 @@ public final class LdlmSessions {
     private final Set<LdlmSession> open = new LinkedHashSet<>();
 
     /** The requests with a key of the client's choice, until they are granted, refused or withdrawn. */
-    private final Map<OwnerKey, Pending> pending = new HashMap<>();
+    private final Map<OwnerKey, PendingRequest> pending = new HashMap<>();
 
     private boolean closing;
 
-    private record Pending(String name, Acquisition request) {}
+    private record PendingRequest(String name, Acquisition request) {}
 
     /**
      * Creates the sessions of a server.
@@ -54,7 +54,7 @@ public final class LdlmSessions {
      * @param ids generates session ids; each id is used once
      * @param secrets generates random keys; called on the engine's thread only
      */
-    public LdlmSessions(AuthorizationGate gate, MachineLoop loop, LongSupplier ids, Supplier<OwnerKey> secrets, LdlmConfig config) {
+    public LdlmSessionRegistry(AuthorizationGate gate, MachineLoop loop, LongSupplier ids, Supplier<OwnerKey> secrets, LdlmConfig config) {
         this.gate = gate;
         this.sequencer = gate.sequencer();
         this.loop = loop;
@@ -99,7 +99,7 @@ public final class LdlmSessions {
         return sequencer.outage();
     }
 
-    /** Answers all waiting requests with the message that the server is closing. */
+    /** Ends all waiting requests with the message that the server is closing. */
     public void close() {
         closing = true;
         List.copyOf(open).forEach(LdlmSession::serverCloses);
@@ -129,7 +129,7 @@ public final class LdlmSessions {
     }
 
     /** Returns whether locks survive the session that acquired them. */
-    boolean isKeeping() {
+    boolean locksOutliveSessions() {
         return config.keepOnDisconnect();
     }
 
@@ -147,14 +147,14 @@ public final class LdlmSessions {
 
     /** Reserves a key for a request until it is settled. Returns false if another request has reserved the key. */
     boolean reserve(OwnerKey key, String name, Acquisition request) {
-        Pending reserved = new Pending(name, request);
+        PendingRequest reserved = new PendingRequest(name, request);
         request.whenSettled(() -> pending.remove(key, reserved));
         return pending.putIfAbsent(key, reserved) == null;
     }
 
     /** Withdraws the request that has reserved a key, if there is one and the caller may lock its name. */
     void withdraw(Caller caller, OwnerKey key) {
-        Pending reserved = pending.get(key);
+        PendingRequest reserved = pending.get(key);
         if (reserved != null && caller.may(AccessRole.LOCK, reserved.name())) {
             reserved.request().abort();
         }
