@@ -7,7 +7,7 @@ import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.history.HistoryFlushTask;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.limits.Network;
+import io.claviger.server.limits.ClientNetworkKey;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
@@ -172,7 +172,7 @@ public final class ClavigerServer implements AutoCloseable {
     }
 
     private void startHistory(LockEventHistory history, ServerConfig config) {
-        guard.password().ifPresent(check -> check.onWrong(address -> history.refused(Network.of(address))));
+        guard.password().ifPresent(check -> check.onWrong(address -> history.refused(ClientNetworkKey.of(address))));
         String node = config.cluster().map(ClusterConfig::node).orElse("");
         history.started(node, "version " + Version.number() + ", " + ProtocolListeners.durability(config));
         historyTask = HistoryFlushTask.start(history, config.dataDirectory(), service.nodes());

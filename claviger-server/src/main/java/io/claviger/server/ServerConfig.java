@@ -1,6 +1,6 @@
 package io.claviger.server;
 
-import io.claviger.server.limits.Places;
+import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.security.Security;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -55,7 +55,7 @@ public record ServerConfig(
     public static final int USUAL_HTTP_PORT = 3145;
 
     /** The default limit of connections of all fronts together. */
-    public static final int DEFAULT_MAX_CONNECTIONS = Places.DEFAULT_LIMIT;
+    public static final int DEFAULT_MAX_CONNECTIONS = ConnectionLimiter.DEFAULT_LIMIT;
 
     /**
      * The default number of event loops. With a single thread for connections and engine, no command changes threads.

@@ -16,7 +16,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.limits.Places;
+import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.sequencer.Sequencer;
 import java.util.List;
 import java.util.stream.Stream;
@@ -88,7 +88,7 @@ class ServerArchitectureTest {
     void theLimitsOfMemoryAndConnectionsHaveAPackageOfTheirOwn() {
         classes()
                 .that()
-                .belongToAnyOf(MemoryPlan.class, Places.class, Backlog.class)
+                .belongToAnyOf(MemoryPlan.class, ConnectionLimiter.class, Backlog.class)
                 .should()
                 .resideInAPackage(ROOT + ".limits")
                 .check(SERVER);

@@ -9,7 +9,7 @@ import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.survey.NodeHello;
 import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.durable.LogRecovery;
-import io.claviger.server.limits.RareMessage;
+import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.log.ClusterDirectory;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -55,7 +55,7 @@ final class ClusterBootstrapper {
     private final RaftLog raftLog;
 
     private final UUID newGroup = UUID.randomUUID();
-    private final RareMessage bootstrapWarning = new RareMessage();
+    private final LogRateLimiter bootstrapWarning = new LogRateLimiter();
     private int uninvitedAttempts;
 
     /** Runs {@link MovedMembers#announce} until the log is closed. */

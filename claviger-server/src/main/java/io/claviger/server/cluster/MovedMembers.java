@@ -7,7 +7,7 @@ import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.MemberNetwork;
-import io.claviger.server.limits.RareMessage;
+import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.log.ExplainedException;
 import java.io.IOException;
 import java.util.HashSet;
@@ -87,7 +87,7 @@ final class MovedMembers {
     private final ProcessIdentity self;
     private final MemberNetwork network;
     private final Consumer<Throwable> halt;
-    private final RareMessage announceWarning = new RareMessage();
+    private final LogRateLimiter announceWarning = new LogRateLimiter();
 
     // Confined to the thread that announces.
     private final Set<String> informed = new HashSet<>();

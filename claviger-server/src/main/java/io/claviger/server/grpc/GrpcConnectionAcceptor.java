@@ -1,8 +1,8 @@
 package io.claviger.server.grpc;
 
-import io.claviger.server.limits.Dropping;
-import io.claviger.server.limits.Places;
-import io.claviger.server.limits.Places.Place;
+import io.claviger.server.limits.ForcedClose;
+import io.claviger.server.limits.ConnectionLimiter;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
@@ -38,7 +38,7 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
     /** The connections that gRPC does not close: native ones, and those that have not sent a byte yet. */
     private final ChannelGroup outsideGrpc = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
-    private record AcceptedConnection(Channel channel, Place slot, Optional<ProtocolDetector> detector) {}
+    private record AcceptedConnection(Channel channel, Slot slot, Optional<ProtocolDetector> detector) {}
 
     GrpcConnectionAcceptor(Guard guard, OverLimitConnectionHandler refused, MachineLoop machine, @Nullable NativeSessions nativeSessions) {
         this.guard = guard;
@@ -53,7 +53,7 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
 
     /** Returns the slot of a client's connection; null if the connection has ended. */
     @Nullable
-    Place slotOf(SocketAddress client) {
+    Slot slotOf(SocketAddress client) {
         AcceptedConnection connection = open.get(client);
         return connection == null ? null : connection.slot();
     }
@@ -94,8 +94,8 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
 
     /** Prepares a connection for its calls, or for their refusal. Returns false if it must be closed at once. */
     private boolean admit(SocketAddress client, Channel channel) {
-        Optional<Place> slot =
-                guard.places().enter(client, GrpcLimits.CONNECTION_BYTES, () -> Dropping.closeSoon(channel));
+        Optional<Slot> slot =
+                guard.places().tryAdmit(client, GrpcLimits.CONNECTION_BYTES, () -> ForcedClose.closeSoon(channel));
         if (slot.isEmpty() && !refused.add(client, channel)) {
             return false;
         }
@@ -105,7 +105,7 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
             open.put(client, connection);
             channel.closeFuture().addListener(closed -> {
                 open.remove(client, connection);
-                taken.leave();
+                taken.release();
             });
         });
         channel.pipeline().addFirst(new Http2FrameLimiter(guard.backlog()));
@@ -113,7 +113,7 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
         return true;
     }
 
-    private Optional<ProtocolDetector> newDetector(Optional<Place> slot) {
+    private Optional<ProtocolDetector> newDetector(Optional<Slot> slot) {
         return Optional.ofNullable(nativeSessions)
                 .map(sessions -> new ProtocolDetector(
                         outsideGrpc,
@@ -122,8 +122,8 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
                                 () -> OverLimitConnectionHandler.refuseNative(channel))));
     }
 
-    private void serveNative(NativeSessions sessions, Channel channel, Place slot) {
-        slot.resize(Places.PLAIN_BYTES);
+    private void serveNative(NativeSessions sessions, Channel channel, Slot slot) {
+        slot.resize(ConnectionLimiter.PLAIN_BYTES);
         Transport.keepAlive(channel);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         channel.pipeline()

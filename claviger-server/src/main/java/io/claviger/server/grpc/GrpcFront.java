@@ -68,7 +68,7 @@ public final class GrpcFront implements Front {
             ServerConfig config, Guard guard, MachineLoop loop, LdlmSessionRegistry ldlm, @Nullable NativeSessions nativeSessions) {
         this.guard = guard;
         this.loop = loop;
-        this.refused = new OverLimitConnectionHandler(guard.places().refusals());
+        this.refused = new OverLimitConnectionHandler(guard.places().refusedConnections());
         this.acceptor = new GrpcConnectionAcceptor(guard, refused, loop, nativeSessions);
         this.sessionInterceptor = new LdlmSessionInterceptor(loop, ldlm, acceptor);
         this.ldlmService = new LdlmGrpcEndpoint(loop);

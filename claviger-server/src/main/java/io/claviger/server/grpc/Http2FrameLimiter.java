@@ -58,11 +58,11 @@ final class Http2FrameLimiter extends ChannelInboundHandlerAdapter {
     private static final class CallMemoryCounter extends Http2FrameListenerDecorator {
         private final Http2Connection connection;
         private final Http2Connection.PropertyKey bytesOfCall;
-        private final Backlog.Part bytes;
+        private final Backlog.ConnectionUsage bytes;
         private long totalBytes;
         private int emptyFrames;
 
-        CallMemoryCounter(Http2FrameListener listener, Http2Connection connection, Backlog.Part bytes) {
+        CallMemoryCounter(Http2FrameListener listener, Http2Connection connection, Backlog.ConnectionUsage bytes) {
             super(listener);
             this.connection = connection;
             this.bytesOfCall = connection.newKey();

@@ -4,7 +4,7 @@ import io.claviger.server.FrontAddress;
 import io.claviger.server.access.Caller;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
-import io.claviger.server.limits.Network;
+import io.claviger.server.limits.ClientNetworkKey;
 import io.claviger.server.security.PasswordInterceptor;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.ProtocolTexts;
@@ -92,7 +92,7 @@ final class LdlmSessionInterceptor extends ServerTransportFilter implements Serv
 
         synchronized LdlmSession session(Caller caller) {
             if (session == null) {
-                session = sessions.newSession(caller, label(remote), Network.of(remote), () -> acceptor.disconnect(remote));
+                session = sessions.newSession(caller, label(remote), ClientNetworkKey.of(remote), () -> acceptor.disconnect(remote));
             }
             return session;
         }

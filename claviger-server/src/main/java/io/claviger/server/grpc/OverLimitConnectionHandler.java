@@ -1,6 +1,6 @@
 package io.claviger.server.grpc;
 
-import io.claviger.server.limits.Refusals;
+import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -23,22 +23,22 @@ import java.util.concurrent.TimeUnit;
 // Netty's futures need no check: a failed operation closes the channel.
 @SuppressWarnings("FutureReturnValueIgnored")
 final class OverLimitConnectionHandler implements ServerInterceptor {
-    private final Refusals refusals;
+    private final RefusedConnectionLimiter refusals;
     private final Map<SocketAddress, Channel> open = new ConcurrentHashMap<>();
 
-    OverLimitConnectionHandler(Refusals refusals) {
+    OverLimitConnectionHandler(RefusedConnectionLimiter refusals) {
         this.refusals = refusals;
     }
 
     /** Adds a connection that is not registered yet. Returns false if there are too many; then the caller closes it. */
     boolean add(SocketAddress client, Channel channel) {
-        if (!refusals.begin()) {
+        if (!refusals.tryAdmit()) {
             return false;
         }
         open.put(client, channel);
         channel.closeFuture().addListener(closed -> {
             open.remove(client, channel);
-            refusals.end();
+            refusals.release();
         });
         channel.pipeline().addFirst(new CloseTimer());
         return true;
@@ -46,7 +46,7 @@ final class OverLimitConnectionHandler implements ServerInterceptor {
 
     /** Responds to a client of the native protocol as the text port does. */
     static void refuseNative(Channel channel) {
-        channel.writeAndFlush(Unpooled.copiedBuffer(Refusals.LINE + "\n", StandardCharsets.US_ASCII))
+        channel.writeAndFlush(Unpooled.copiedBuffer(RefusedConnectionLimiter.LINE + "\n", StandardCharsets.US_ASCII))
                 .addListener(ChannelFutureListener.CLOSE);
     }
 
@@ -57,7 +57,7 @@ final class OverLimitConnectionHandler implements ServerInterceptor {
         if (refused == null) {
             return next.startCall(call, headers);
         }
-        call.close(Status.UNAVAILABLE.withDescription(Refusals.MESSAGE), new Metadata());
+        call.close(Status.UNAVAILABLE.withDescription(RefusedConnectionLimiter.MESSAGE), new Metadata());
         // gRPC still sends the response, and directs the client to make its next call on a new connection.
         refused.eventLoop().execute(refused::close);
         return new ServerCall.Listener<>() {};
@@ -68,7 +68,7 @@ final class OverLimitConnectionHandler implements ServerInterceptor {
         @Override
         public void handlerAdded(ChannelHandlerContext context) {
             Future<?> end =
-                    context.executor().schedule(() -> context.close(), Refusals.TIME.toMillis(), TimeUnit.MILLISECONDS);
+                    context.executor().schedule(() -> context.close(), RefusedConnectionLimiter.CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             context.channel().closeFuture().addListener(closed -> end.cancel(false));
         }
 

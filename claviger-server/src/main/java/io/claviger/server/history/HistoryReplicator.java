@@ -1,7 +1,7 @@
 package io.claviger.server.history;
 
 import io.claviger.ServerAddress;
-import io.claviger.server.limits.RareMessage;
+import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.wire.HistoryEvent;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -37,7 +37,7 @@ public final class HistoryReplicator {
     private static final Logger log = LoggerFactory.getLogger(HistoryReplicator.class);
 
     private final String runId = UUID.randomUUID().toString();
-    private final RareMessage unreadableWarning = new RareMessage();
+    private final LogRateLimiter unreadableWarning = new LogRateLimiter();
     private final LockEventHistory history;
     private final ClusterPeers nodes;
     private final Consumer<List<HistoryEvent>> newEventListener;

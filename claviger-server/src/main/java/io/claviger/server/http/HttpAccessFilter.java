@@ -6,8 +6,8 @@ import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpRefusalReason;
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.limits.Places;
-import io.claviger.server.limits.RelayedClients;
+import io.claviger.server.limits.ConnectionLimiter;
+import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
@@ -67,7 +67,7 @@ final class HttpAccessFilter {
         RouteTable.PathTarget target = routes.find(context.path());
         ConnectionMetaData connection = connection(context);
         InetAddress client = forwarded(context).orElseGet(() -> peer(connection));
-        Places.Place slot = LimitedHttpConnectionFactory.slotOf(connection);
+        ConnectionLimiter.Slot slot = LimitedHttpConnectionFactory.slotOf(connection);
         boolean fits = slot != null && slot.countFor(new InetSocketAddress(client, 0));
         new HttpCallContext(target.api(), target.access(), client, fits ? slot : null).attachTo(context);
         target.api().headers().forEach(context::header);
@@ -81,7 +81,7 @@ final class HttpAccessFilter {
     /** Returns the address that has connected to this node, or to the node that relays the connection. */
     private static InetAddress peer(ConnectionMetaData connection) {
         InetSocketAddress remote = (InetSocketAddress) connection.getRemoteSocketAddress();
-        return RelayedClients.find(remote).orElseGet(remote::getAddress);
+        return RelayedClientRegistry.find(remote).orElseGet(remote::getAddress);
     }
 
     /** A connection over the limit gets one response. */
@@ -146,7 +146,7 @@ final class HttpAccessFilter {
     }
 
     private static void accept(Context context, Caller caller) {
-        if (!HttpCallContext.of(context).slot().identified(caller)) {
+        if (!HttpCallContext.of(context).slot().authenticateAs(caller)) {
             refuse(context.header("Connection", "close"), HttpRefusalReason.TOO_MANY_CONNECTIONS);
             return;
         }

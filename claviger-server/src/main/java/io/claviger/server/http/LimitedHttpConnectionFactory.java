@@ -2,9 +2,9 @@ package io.claviger.server.http;
 
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.limits.Places;
-import io.claviger.server.limits.Places.Place;
-import io.claviger.server.limits.Refusals;
+import io.claviger.server.limits.ConnectionLimiter;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
+import io.claviger.server.limits.RefusedConnectionLimiter;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.http.HttpException;
@@ -42,7 +42,7 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
     /** The approximate memory of a header, however short it is. */
     private static final int HEADER_BYTES = 150;
 
-    private final Places connections;
+    private final ConnectionLimiter connections;
     private final Backlog backlog;
     private final Duration arrivalTimeout;
 
@@ -52,7 +52,7 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
      * @param arrivalTimeout the time from the first byte of a request to its last, and from a new connection to its first
      *     request
      */
-    LimitedHttpConnectionFactory(HttpConfiguration http, Places connections, Backlog backlog, Duration arrivalTimeout) {
+    LimitedHttpConnectionFactory(HttpConfiguration http, ConnectionLimiter connections, Backlog backlog, Duration arrivalTimeout) {
         super(http);
         this.connections = connections;
         this.backlog = backlog;
@@ -60,8 +60,8 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
     }
 
     /** Returns the slot of a connection that this class created; null if the connection is over the limit. */
-    static @Nullable Place slotOf(ConnectionMetaData connection) {
-        return (Place) connection.getAttribute(SLOT);
+    static @Nullable Slot slotOf(ConnectionMetaData connection) {
+        return (Slot) connection.getAttribute(SLOT);
     }
 
     @Override
@@ -71,9 +71,9 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
 
     private final class LimitedConnection extends HttpConnection {
         private Scheduler.@Nullable Task arrivalTimer;
-        private Backlog.@Nullable Part longHeaders;
+        private Backlog.@Nullable ConnectionUsage longHeaders;
         private volatile long longHeaderBytes;
-        private volatile @Nullable Place slot;
+        private volatile @Nullable Slot slot;
         private volatile Scheduler.@Nullable Task refusalTimer;
 
         LimitedConnection(HttpConfiguration http, Connector connector, EndPoint endPoint) {
@@ -108,12 +108,12 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
         @Override
         public void onOpen() {
             EndPoint client = getEndPoint();
-            slot = connections.enter(client.getRemoteSocketAddress(), HttpLimits.NEW_CONNECTION_BYTES, client::close)
+            slot = connections.tryAdmit(client.getRemoteSocketAddress(), HttpLimits.NEW_CONNECTION_BYTES, client::close)
                     .orElse(null);
             if (slot != null) {
                 setAttribute(SLOT, slot);
-            } else if (connections.refusals().begin()) {
-                refusalTimer = getConnector().getScheduler().schedule(client::close, Refusals.TIME);
+            } else if (connections.refusedConnections().tryAdmit()) {
+                refusalTimer = getConnector().getScheduler().schedule(client::close, RefusedConnectionLimiter.CLOSE_TIMEOUT);
             } else {
                 client.close();
                 return;
@@ -127,11 +127,11 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
             cancelArrivalTimer();
             setLongHeaders(0);
             if (slot != null) {
-                slot.leave();
+                slot.release();
             }
             if (refusalTimer != null) {
                 refusalTimer.cancel();
-                connections.refusals().end();
+                connections.refusedConnections().release();
             }
             super.onClose(cause);
         }
@@ -192,7 +192,7 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
                 @Override
                 public boolean messageComplete() {
                     cancelArrivalTimer();
-                    Place own = slot;
+                    Slot own = slot;
                     if (!isUsed && own != null) {
                         isUsed = true;
                         own.resize(HttpLimits.CONNECTION_BYTES);

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequestBodyDrainer {
     private final Request request;
-    private final Backlog.Part usage;
+    private final Backlog.ConnectionUsage usage;
     private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
     private long bytes;
 

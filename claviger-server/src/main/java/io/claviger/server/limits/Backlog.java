@@ -18,17 +18,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the memory for unfinished requests and for answers that clients do not read. Above the limit,
- * the identity that has the most loses its connection with the largest part (A6). Thread-safe.
+ * Limits the memory for unfinished requests and for responses that clients do not read. Above the limit,
+ * the identity with the highest usage loses its largest connection (A6). Thread-safe.
  */
 public final class Backlog {
 
     private static final Logger log = LoggerFactory.getLogger(Backlog.class);
 
-    private final long most;
+    private final long maxBytes;
     private final Function<@Nullable SocketAddress, String> identities;
-    private final Set<Part> parts = new HashSet<>();
-    private final RareMessage closing = new RareMessage();
+    private final Set<ConnectionUsage> usages = new HashSet<>();
+    private final LogRateLimiter closeWarning = new LogRateLimiter();
     private long total;
 
     /** Creates the limit for the heap of this process. */
@@ -36,87 +36,89 @@ public final class Backlog {
         this(MemoryPlan.OF_PROCESS.backlog());
     }
 
-    public Backlog(long most) {
-        this(most, client -> "");
+    public Backlog(long maxBytes) {
+        this(maxBytes, client -> "");
     }
 
     /** @param identities returns the identity of a client; empty if it has none */
-    public Backlog(long most, Function<@Nullable SocketAddress, String> identities) {
-        this.most = most;
+    public Backlog(long maxBytes, Function<@Nullable SocketAddress, String> identities) {
+        this.maxBytes = maxBytes;
         this.identities = identities;
     }
 
     /** Returns the limit in bytes. */
     public long limitBytes() {
-        return most;
+        return maxBytes;
     }
 
-    /** Returns the part of a connection. */
-    public Part of(Channel channel) {
-        return of(channel.remoteAddress(), () -> Dropping.drop(channel));
+    /** Returns the usage counter of a connection. */
+    public ConnectionUsage of(Channel channel) {
+        return of(channel.remoteAddress(), () -> ForcedClose.closeNow(channel));
     }
 
     /**
-     * Returns the part of a connection, or of one of its requests.
+     * Returns the usage counter of a connection, or of one of its requests.
      *
      * @param client the address of the client; null = unknown
      * @param close closes the connection
      */
-    public Part of(@Nullable SocketAddress client, Runnable close) {
-        return new Part(client, close);
+    public ConnectionUsage of(@Nullable SocketAddress client, Runnable close) {
+        return new ConnectionUsage(client, close);
     }
 
-    /** Changes the size of a part. If the total is above the limit, removes the largest parts and returns them. */
-    private synchronized List<Part> change(Part part, long bytes) {
-        if (part.isClosed) {
+    /**
+     * Changes the usage of a connection. If the total is above the limit, removes the largest usages and returns them.
+     */
+    private synchronized List<ConnectionUsage> change(ConnectionUsage usage, long bytes) {
+        if (usage.isClosed) {
             return List.of();
         }
-        total += bytes - part.bytes;
-        boolean isMore = bytes > part.bytes;
-        part.bytes = bytes;
+        total += bytes - usage.bytes;
+        boolean isMore = bytes > usage.bytes;
+        usage.bytes = bytes;
         if (bytes == 0) {
-            parts.remove(part);
+            usages.remove(usage);
         } else {
-            parts.add(part);
+            usages.add(usage);
         }
-        List<Part> tooMuch = new ArrayList<>();
-        while (isMore && total > most) {
-            Part largest = nextToClose();
+        List<ConnectionUsage> evicted = new ArrayList<>();
+        while (isMore && total > maxBytes) {
+            ConnectionUsage largest = nextToClose();
             largest.isClosed = true;
-            parts.remove(largest);
+            usages.remove(largest);
             total -= largest.bytes;
-            tooMuch.add(largest);
+            evicted.add(largest);
         }
-        return tooMuch;
+        return evicted;
     }
 
-    private Part nextToClose() {
+    private ConnectionUsage nextToClose() {
         Map<String, Long> sums = new HashMap<>();
-        Map<String, Part> largest = new HashMap<>();
-        for (Part part : parts) {
-            if (part.identity.isEmpty()) {
-                part.identity = identities.apply(part.client);
+        Map<String, ConnectionUsage> largest = new HashMap<>();
+        for (ConnectionUsage usage : usages) {
+            if (usage.identity.isEmpty()) {
+                usage.identity = identities.apply(usage.client);
             }
-            sums.merge(part.identity, part.bytes, Long::sum);
-            largest.merge(part.identity, part, (one, other) -> one.bytes >= other.bytes ? one : other);
+            sums.merge(usage.identity, usage.bytes, Long::sum);
+            largest.merge(usage.identity, usage, (one, other) -> one.bytes >= other.bytes ? one : other);
         }
         return Collections.max(
-                largest.values(), Comparator.comparingLong(part -> sums.getOrDefault(part.identity, 0L)));
+                largest.values(), Comparator.comparingLong(usage -> sums.getOrDefault(usage.identity, 0L)));
     }
 
-    private void close(Part part) {
-        if (closing.isDue()) {
+    private void close(ConnectionUsage usage) {
+        if (closeWarning.isDue()) {
             log.warn(
                     "Unfinished requests and unread responses take more than {} bytes. The connection of {} is closed, which has {} of them",
-                    most,
-                    part.client,
-                    part.bytes);
+                    maxBytes,
+                    usage.client,
+                    usage.bytes);
         }
-        part.close.run();
+        usage.close.run();
     }
 
     /** The memory that one connection uses. */
-    public final class Part {
+    public final class ConnectionUsage {
         private final @Nullable SocketAddress client;
         private final Runnable close;
         private volatile long bytes;
@@ -125,20 +127,20 @@ public final class Backlog {
         private long unfinished;
         private boolean isSending;
 
-        private Part(@Nullable SocketAddress client, Runnable close) {
+        private ConnectionUsage(@Nullable SocketAddress client, Runnable close) {
             this.client = client;
             this.close = close;
         }
 
         /**
-         * Sets the size of this part: the bytes of an unfinished request, plus all bytes that the channel has not sent
+         * Sets the usage: the bytes of an unfinished request, plus all bytes that the channel has not sent
          * yet. Must be called on the channel's event loop.
          */
-        public void set(long ofRequest, Channel channel) {
-            unfinished = ofRequest;
-            ChannelOutboundBuffer answers = channel.unsafe().outboundBuffer();
-            long unsent = answers == null ? 0 : answers.totalPendingWriteBytes();
-            set(channel.isOpen() ? ofRequest + unsent : 0);
+        public void set(long requestBytes, Channel channel) {
+            unfinished = requestBytes;
+            ChannelOutboundBuffer outbound = channel.unsafe().outboundBuffer();
+            long unsent = outbound == null ? 0 : outbound.totalPendingWriteBytes();
+            set(channel.isOpen() ? requestBytes + unsent : 0);
             if (unsent > 0 && !isSending) {
                 isSending = true;
                 // Measure again in a later task, since Netty counts a write until all its listeners have run.
@@ -150,9 +152,9 @@ public final class Backlog {
             }
         }
 
-        /** Sets the size of this part. */
+        /** Sets the usage. */
         public void set(long now) {
-            // Most calls end here, without a lock: most requests are complete, and most answers are read.
+            // Most calls end here, without a lock: most requests are complete, and most responses are read.
             if (now != bytes) {
                 change(this, now).forEach(Backlog.this::close);
             }

@@ -9,7 +9,7 @@ import io.claviger.wire.Protocol;
  * Divides a server's heap between everything that clients can make it keep. All figures are bytes.
  *
  * <p>All parts can be full at once: {@link #total()} leaves an eighth of the heap to the program and the garbage collector.
- * Only the copy for a snapshot has no part. It uses what is free, and gives way.
+ * Only the copy for a snapshot has no part. It uses free memory, and yields it when memory runs short.
  */
 public record MemoryPlan(long heap) {
     /** The plan for the heap of this process. */

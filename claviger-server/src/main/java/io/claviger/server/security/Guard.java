@@ -3,8 +3,8 @@ package io.claviger.server.security;
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.limits.Places;
-import io.claviger.server.limits.RelayedClients;
+import io.claviger.server.limits.ConnectionLimiter;
+import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.tls.BadSecurityFileException;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.buffer.ByteBufAllocator;
@@ -53,13 +53,13 @@ public final class Guard implements AutoCloseable {
     private final @Nullable ReloadingTls tls;
     private final @Nullable PasswordCheck password;
     private final @Nullable ReloadingAccessFile access;
-    private final Places places;
+    private final ConnectionLimiter places;
     private final Backlog backlog;
     private final MemoryPlan memory;
     private final Handshakes handshakes = new Handshakes();
     private final ScheduledExecutorService looking;
     private volatile @Nullable NodeGuard node;
-    private volatile @Nullable RelayedClients relayed;
+    private volatile @Nullable RelayedClientRegistry relayed;
 
     private Guard(
             @Nullable ReloadingTls tls,
@@ -72,8 +72,8 @@ public final class Guard implements AutoCloseable {
         this.access = access;
         this.password =
                 password == null && access == null ? null : new PasswordCheck(password, access, System::nanoTime);
-        this.places = new Places(
-                Places.possible(maxConnections),
+        this.places = new ConnectionLimiter(
+                ConnectionLimiter.capToOpenFileLimit(maxConnections),
                 this.password != null,
                 memory.connections(),
                 tls == null ? 0 : TLS_BYTES);
@@ -110,7 +110,7 @@ public final class Guard implements AutoCloseable {
 
     /** Returns a guard without TLS and password, for {@link Security#none()}. */
     public static Guard none() {
-        return new Guard(null, null, null, Places.DEFAULT_LIMIT, MemoryPlan.OF_PROCESS);
+        return new Guard(null, null, null, ConnectionLimiter.DEFAULT_LIMIT, MemoryPlan.OF_PROCESS);
     }
 
     /** Returns the password check; empty if clients need no password. */
@@ -129,7 +129,7 @@ public final class Guard implements AutoCloseable {
     }
 
     /** Returns the limit of connections. */
-    public Places places() {
+    public ConnectionLimiter places() {
         return places;
     }
 
@@ -173,7 +173,7 @@ public final class Guard implements AutoCloseable {
         NodeGuard joined = new NodeGuard(security, nodeTls, tls, handshakes);
         joined.tls().ifPresent(ofNodes -> repeat(looking, ofNodes::look, LOOK_EVERY));
         node = joined;
-        relayed = new RelayedClients(places);
+        relayed = new RelayedClientRegistry(places);
         return joined;
     }
 
@@ -197,7 +197,7 @@ public final class Guard implements AutoCloseable {
     }
 
     /** Returns the clients that other nodes relay; empty without a cluster. */
-    public Optional<RelayedClients> relayed() {
+    public Optional<RelayedClientRegistry> relayed() {
         return Optional.ofNullable(relayed);
     }
 
@@ -217,7 +217,7 @@ public final class Guard implements AutoCloseable {
     public void protect(
             NettyServerBuilder builder,
             ScheduledExecutorService scheduler,
-            Function<SocketAddress, Places.@Nullable Place> placeOf) {
+            Function<SocketAddress, ConnectionLimiter.@Nullable Slot> placeOf) {
         if (password != null) {
             builder.intercept(new PasswordInterceptor(password, scheduler, placeOf));
         }

@@ -1,6 +1,6 @@
 package io.claviger.server.security;
 
-import io.claviger.server.limits.Network;
+import io.claviger.server.limits.ClientNetworkKey;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -30,7 +30,7 @@ final class Handshakes implements AutoCloseable {
      * step, the step is skipped and the connection closed.
      */
     Executor of(Channel channel) {
-        return step -> add(Network.of(channel.remoteAddress()), () -> {
+        return step -> add(ClientNetworkKey.of(channel.remoteAddress()), () -> {
             if (channel.isOpen() && !(channel instanceof DuplexChannel duplex && duplex.isInputShutdown())) {
                 step.run();
             } else {

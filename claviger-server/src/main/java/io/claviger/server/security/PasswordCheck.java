@@ -3,7 +3,7 @@ package io.claviger.server.security;
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
-import io.claviger.server.limits.Places;
+import io.claviger.server.limits.ConnectionLimiter;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;
@@ -76,11 +76,11 @@ public final class PasswordCheck {
      * Recognizes a password on a connection that has sent a right one before, without a delay. So an attacker on the same
      * machine cannot slow down connected clients. If the result is empty, the front must {@link #judge} the attempt.
      */
-    public Optional<Caller> recognize(Places.Place place, byte[] attempt) {
+    public Optional<Caller> recognize(ConnectionLimiter.Slot place, byte[] attempt) {
         return recognize(place, List.of(attempt));
     }
 
-    Optional<Caller> recognize(Places.Place place, List<byte[]> readings) {
+    Optional<Caller> recognize(ConnectionLimiter.Slot place, List<byte[]> readings) {
         Caller caller = place.isPasswordAccepted() ? find(readings) : null;
         // People choose the shared password, so another identity must not be able to guess it quickly.
         return Optional.ofNullable(caller)

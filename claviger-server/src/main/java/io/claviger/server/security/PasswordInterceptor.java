@@ -1,8 +1,8 @@
 package io.claviger.server.security;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.limits.Places;
-import io.claviger.server.limits.Refusals;
+import io.claviger.server.limits.ConnectionLimiter;
+import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -48,12 +48,12 @@ public final class PasswordInterceptor implements ServerInterceptor {
 
     private final PasswordCheck password;
     private final ScheduledExecutorService scheduler;
-    private final Function<SocketAddress, Places.@Nullable Place> placeOf;
+    private final Function<SocketAddress, ConnectionLimiter.@Nullable Slot> placeOf;
 
     PasswordInterceptor(
             PasswordCheck password,
             ScheduledExecutorService scheduler,
-            Function<SocketAddress, Places.@Nullable Place> placeOf) {
+            Function<SocketAddress, ConnectionLimiter.@Nullable Slot> placeOf) {
         this.password = password;
         this.scheduler = scheduler;
         this.placeOf = placeOf;
@@ -72,7 +72,7 @@ public final class PasswordInterceptor implements ServerInterceptor {
         }
         Iterable<String> values = headers.getAll(AUTHORIZATION);
         SocketAddress client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        Places.Place place = client == null ? null : placeOf.apply(client);
+        ConnectionLimiter.Slot place = client == null ? null : placeOf.apply(client);
         if (values == null) {
             return password.byCertificate(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
                     .map(caller -> start(caller, place, call, headers, next))
@@ -103,7 +103,7 @@ public final class PasswordInterceptor implements ServerInterceptor {
 
     private static <Q, A> ServerCall.Listener<Q> proceed(
             Judgement judgement,
-            Places.@Nullable Place place,
+            ConnectionLimiter.@Nullable Slot place,
             ServerCall<Q, A> call,
             Metadata headers,
             ServerCallHandler<Q, A> next) {
@@ -116,12 +116,12 @@ public final class PasswordInterceptor implements ServerInterceptor {
 
     private static <Q, A> ServerCall.Listener<Q> start(
             Caller caller,
-            Places.@Nullable Place place,
+            ConnectionLimiter.@Nullable Slot place,
             ServerCall<Q, A> call,
             Metadata headers,
             ServerCallHandler<Q, A> next) {
-        if (place != null && !place.identified(caller)) {
-            call.close(Status.UNAVAILABLE.withDescription(Refusals.OF_IDENTITY), new Metadata());
+        if (place != null && !place.authenticateAs(caller)) {
+            call.close(Status.UNAVAILABLE.withDescription(RefusedConnectionLimiter.IDENTITY_MESSAGE), new Metadata());
             place.close();
             return new ServerCall.Listener<>() {};
         }

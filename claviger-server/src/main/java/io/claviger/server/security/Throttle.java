@@ -1,6 +1,6 @@
 package io.claviger.server.security;
 
-import io.claviger.server.limits.Network;
+import io.claviger.server.limits.ClientNetworkKey;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * keep a regular client out for longer than {@link #MAX_DELAY}. If an address makes more than {@link #MAX_AT_ONCE}
  * attempts within one delay, the others are rejected without a check.
  *
- * <p>{@link Network} defines what counts as one address. Above {@link #MAX_ADDRESSES}, the address with the oldest
+ * <p>{@link ClientNetworkKey} defines what counts as one address. Above {@link #MAX_ADDRESSES}, the address with the oldest
  * failure is forgotten. Thread-safe. Never blocks for longer than a lookup in a map.
  */
 final class Throttle {
@@ -54,7 +54,7 @@ final class Throttle {
      * @return how many nanoseconds the answer must wait, or {@link #TOO_MANY}
      */
     synchronized long attempt(@Nullable SocketAddress from) {
-        String key = Network.of(from);
+        String key = ClientNetworkKey.of(from);
         Offender offender = offenders.get(key);
         if (offender == null) {
             return 0;
@@ -74,7 +74,7 @@ final class Throttle {
 
     /** Counts a failure. Must be called at the time of the attempt and not of its delayed answer. */
     synchronized void failed(@Nullable SocketAddress from) {
-        String key = Network.of(from);
+        String key = ClientNetworkKey.of(from);
         Offender offender = offenders.remove(key);
         if (offender == null) {
             offender = new Offender();

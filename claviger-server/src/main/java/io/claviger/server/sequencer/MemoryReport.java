@@ -4,7 +4,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Rejection;
-import io.claviger.server.limits.RareMessage;
+import io.claviger.server.limits.LogRateLimiter;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 public final class MemoryReport {
     private static final Logger log = LoggerFactory.getLogger(MemoryReport.class);
 
-    private final RareMessage full = new RareMessage();
+    private final LogRateLimiter full = new LogRateLimiter();
 
     /** Creates a report for one engine. */
     public MemoryReport() {}

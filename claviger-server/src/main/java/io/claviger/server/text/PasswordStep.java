@@ -3,8 +3,8 @@ package io.claviger.server.text;
 import static io.claviger.server.text.LineWriter.ascii;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.limits.Refusals;
-import io.claviger.server.limits.RelayedClients;
+import io.claviger.server.limits.RefusedConnectionLimiter;
+import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.netty.channel.Channel;
@@ -62,7 +62,7 @@ final class PasswordStep implements LineHandler {
             if (caller.isPresent()) {
                 accept(caller.get()).ifPresent(next -> next.line(request));
             } else {
-                log.warn("No password from {}", RelayedClients.describe(connection.peer()));
+                log.warn("No password from {}", RelayedClientRegistry.describe(connection.peer()));
                 refuse(REQUIRED);
             }
             return;
@@ -99,7 +99,7 @@ final class PasswordStep implements LineHandler {
 
     private Optional<LineHandler> accept(Caller caller) {
         if (!connection.identified(caller)) {
-            refuse(ascii(Refusals.LINE));
+            refuse(ascii(RefusedConnectionLimiter.LINE));
             return Optional.empty();
         }
         LineHandler next = new SingleLockHandler(connection);
@@ -118,7 +118,7 @@ final class PasswordStep implements LineHandler {
                     connection.resume();
                 });
             case WRONG -> {
-                log.warn("Wrong password from {}", RelayedClients.describe(connection.peer()));
+                log.warn("Wrong password from {}", RelayedClientRegistry.describe(connection.peer()));
                 refuse(WRONG);
             }
             case TOO_MANY -> refuse(TOO_MANY);

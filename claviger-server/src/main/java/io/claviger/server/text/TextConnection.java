@@ -5,8 +5,8 @@ import static io.claviger.server.text.LineWriter.ascii;
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.Operation;
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.limits.Places.Place;
-import io.claviger.server.limits.Refusals;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
+import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.security.TlsEvents;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -40,13 +40,13 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     private static final Logger log = LoggerFactory.getLogger(TextConnection.class);
     private static final byte[] BAD_REQUEST = ascii("bad-request");
     private static final byte[] OUTCOME_UNKNOWN = ascii("err,outcome unknown");
-    private static final byte[] TOO_MANY = ascii(Refusals.LINE);
+    private static final byte[] TOO_MANY = ascii(RefusedConnectionLimiter.LINE);
 
     private final TextFront front;
     private final LoopTools tools;
     private final Channel channel;
-    private final Backlog.Part waiting;
-    private @Nullable Place place;
+    private final Backlog.ConnectionUsage waiting;
+    private @Nullable Slot place;
     private LineHandler lineHandler;
 
     /** If the server asks for credentials, {@link PasswordStep} replaces this before the first request. */
@@ -90,7 +90,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     /** Records who the client is. Returns false if its identity has too many connections. */
     boolean identified(Caller proved) {
         caller = proved;
-        return place == null || place.identified(proved);
+        return place == null || place.authenticateAs(proved);
     }
 
     Caller caller() {

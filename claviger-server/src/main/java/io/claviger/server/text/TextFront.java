@@ -5,8 +5,8 @@ import io.claviger.server.FrontAddress;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.limits.Places.Place;
-import io.claviger.server.limits.Refusals;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
+import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.net.Front;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.PasswordCheck;
@@ -181,11 +181,11 @@ public final class TextFront implements Front {
     }
 
     /** Counts a new connection and gives it a place in the connection limit; empty if there is none. */
-    Optional<Place> accepted(Channel channel) {
+    Optional<Slot> accepted(Channel channel) {
         stats.requests.increment();
         connections.add(channel);
-        Optional<Place> place = guard.places().enter(channel.remoteAddress(), channel::close);
-        place.ifPresent(taken -> channel.closeFuture().addListener(closed -> taken.leave()));
+        Optional<Slot> place = guard.places().tryAdmit(channel.remoteAddress(), channel::close);
+        place.ifPresent(taken -> channel.closeFuture().addListener(closed -> taken.release()));
         return place;
     }
 
@@ -194,11 +194,11 @@ public final class TextFront implements Front {
      * many of them.
      */
     boolean isTimeToRefuse(Channel channel) {
-        Refusals refusals = guard.places().refusals();
-        if (!refusals.begin()) {
+        RefusedConnectionLimiter refusals = guard.places().refusedConnections();
+        if (!refusals.tryAdmit()) {
             return false;
         }
-        channel.closeFuture().addListener(closed -> refusals.end());
+        channel.closeFuture().addListener(closed -> refusals.release());
         return true;
     }
 
@@ -209,7 +209,7 @@ public final class TextFront implements Front {
     /**
      * Returns the handler for a connection that begins with this byte; empty if the byte belongs to the text protocol.
      */
-    Optional<ChannelHandler> nativeHandler(int firstByte, Channel channel, Place place) {
+    Optional<ChannelHandler> nativeHandler(int firstByte, Channel channel, Slot place) {
         return natives == null || firstByte != Protocol.FIRST_BYTE
                 ? Optional.empty()
                 : Optional.of(new NativeConnection(

@@ -7,7 +7,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.limits.Network;
+import io.claviger.server.limits.ClientNetworkKey;
 import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.Sequencer;
 import java.util.Queue;
@@ -74,7 +74,7 @@ final class TextSession {
         long id = connection.front().nextSession();
 
         OwnerKey secret = connection.tools().keys().next();
-        String address = Network.of(connection.peer());
+        String address = ClientNetworkKey.of(connection.peer());
         return new TextSession(
                 connection,
                 observer,

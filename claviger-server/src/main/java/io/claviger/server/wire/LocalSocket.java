@@ -3,8 +3,8 @@ package io.claviger.server.wire;
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
-import io.claviger.server.limits.Places;
-import io.claviger.server.limits.Places.Place;
+import io.claviger.server.limits.ConnectionLimiter;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.sequencer.MachineLoop;
@@ -42,7 +42,7 @@ public final class LocalSocket implements AutoCloseable {
     private static final long CLOSE_MILLIS = 2_000;
 
     /** Administration needs few connections. If there are too many, idle ones without a session are closed first. */
-    private final Places places = new Places(Places.ALWAYS, true);
+    private final ConnectionLimiter places = new ConnectionLimiter(ConnectionLimiter.MIN_SLOTS_PER_ADDRESS, true);
 
     private final Guard guard;
     private final Consumer<AccessRules> rulesChanged;
@@ -114,14 +114,14 @@ public final class LocalSocket implements AutoCloseable {
                 ? Optional.of(Caller.UNRESTRICTED)
                 : guard.access().flatMap(file -> Caller.of(file, rules -> rules.byUser(user.getName())));
         // Other users count as ordinary clients, so that they cannot keep an administrator out.
-        Optional<Place> place =
-                peer.flatMap(known -> (administrator ? places : guard.places()).enter(null, channel::close));
+        Optional<Slot> place =
+                peer.flatMap(known -> (administrator ? places : guard.places()).tryAdmit(null, channel::close));
         if (place.isEmpty()) {
             log.warn("A connection of the user {} to {} was refused", user.getName(), socket.file());
             channel.close();
             return;
         }
-        channel.closeFuture().addListener(closed -> place.get().leave());
+        channel.closeFuture().addListener(closed -> place.get().release());
         connections.add(channel);
         Optional<PasswordCheck> password = guard.access().flatMap(file -> guard.password());
         channel.pipeline()

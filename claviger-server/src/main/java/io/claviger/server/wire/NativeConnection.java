@@ -3,10 +3,10 @@ package io.claviger.server.wire;
 import io.claviger.engine.ByteReader;
 import io.claviger.server.access.Caller;
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.limits.Network;
-import io.claviger.server.limits.Places.Place;
-import io.claviger.server.limits.Refusals;
-import io.claviger.server.limits.RelayedClients;
+import io.claviger.server.limits.ClientNetworkKey;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
+import io.claviger.server.limits.RefusedConnectionLimiter;
+import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.TlsEvents;
@@ -63,9 +63,9 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     private final Optional<Caller> peer;
     private volatile @Nullable Caller caller;
     private final Channel channel;
-    private final Place place;
-    private final Backlog.Part incoming;
-    private final Backlog.Part outgoing;
+    private final Slot place;
+    private final Backlog.ConnectionUsage incoming;
+    private final Backlog.ConnectionUsage outgoing;
     private final NativeStream stream;
     private boolean greeted;
     private boolean spoken;
@@ -91,7 +91,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
             Optional<PasswordCheck> password,
             boolean sameUser,
             Channel channel,
-            Place place,
+            Slot place,
             Backlog backlog) {
         this(sessions, machine, password, sameUser, Optional.empty(), channel, place, backlog);
     }
@@ -104,7 +104,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
             boolean sameUser,
             Optional<Caller> peer,
             Channel channel,
-            Place place,
+            Slot place,
             Backlog backlog) {
         this.peer = peer;
         this.machine = machine;
@@ -287,7 +287,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
 
     @Override
     public String address() {
-        return Network.of(channel.remoteAddress());
+        return ClientNetworkKey.of(channel.remoteAddress());
     }
 
     @Override
@@ -318,10 +318,10 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
 
     private void accept(Caller identified, Runnable accepted) {
         caller = identified;
-        if (place.identified(identified)) {
+        if (place.authenticateAs(identified)) {
             accepted.run();
         } else {
-            stream.finish(false, Refusals.OF_IDENTITY);
+            stream.finish(false, RefusedConnectionLimiter.IDENTITY_MESSAGE);
         }
     }
 
@@ -337,7 +337,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
                 log.warn(
                         "{} password from {}",
                         missing ? "No" : "Wrong",
-                        RelayedClients.describe(channel.remoteAddress()));
+                        RelayedClientRegistry.describe(channel.remoteAddress()));
                 stream.finish(true, (missing ? PasswordRefusal.MISSING : PasswordRefusal.WRONG).text());
             }
             case TOO_MANY -> stream.finish(false, PasswordRefusal.TOO_MANY_ATTEMPTS.text());

@@ -1,7 +1,7 @@
 package io.claviger.server.wire;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.limits.Network;
+import io.claviger.server.limits.ClientNetworkKey;
 import java.nio.ByteBuffer;
 
 /** Sends the frames of a {@link NativeStream} to its client. All methods are called on the stream's thread. */
@@ -39,7 +39,7 @@ public interface Outbound {
         return Caller.UNRESTRICTED;
     }
 
-    /** Returns the client's network address as {@link Network} defines it; empty if it has none. */
+    /** Returns the client's network address as {@link ClientNetworkKey} defines it; empty if it has none. */
     default String address() {
         return "";
     }

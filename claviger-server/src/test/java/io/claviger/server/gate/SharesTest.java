@@ -18,7 +18,7 @@ import io.claviger.server.AccessServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.TestConnection;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.limits.Refusals;
+import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.security.Security;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -186,12 +186,12 @@ class SharesTest {
                 next.send(new Request.Open(password("billing"), 0, ""));
                 response = next.next();
             } while (response instanceof Response.Opened);
-            assertThat(response).isEqualTo(new Response.Closed(false, Refusals.OF_IDENTITY));
+            assertThat(response).isEqualTo(new Response.Closed(false, RefusedConnectionLimiter.IDENTITY_MESSAGE));
             try (Socket text =
                     new Socket(server.text().getAddress(), server.text().getPort())) {
                 text.getOutputStream()
                         .write((".auth,password:" + password("billing") + "\n").getBytes(StandardCharsets.UTF_8));
-                assertThat(text.getInputStream()).hasContent(Refusals.LINE + "\n");
+                assertThat(text.getInputStream()).hasContent(RefusedConnectionLimiter.LINE + "\n");
             }
             assertRunsAJob(server, "hr");
         } finally {

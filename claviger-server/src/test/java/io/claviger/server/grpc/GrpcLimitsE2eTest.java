@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.server.ServerConfig;
 import io.claviger.server.TestWait;
-import io.claviger.server.limits.Refusals;
+import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -26,7 +26,7 @@ class GrpcLimitsE2eTest {
             assertThatThrownBy(() -> second.tryLock("b"))
                     .isInstanceOfSatisfying(StatusRuntimeException.class, refusal -> {
                         assertThat(refusal.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-                        assertThat(refusal.getStatus().getDescription()).isEqualTo(Refusals.MESSAGE);
+                        assertThat(refusal.getStatus().getDescription()).isEqualTo(RefusedConnectionLimiter.MESSAGE);
                     });
 
             first.close();

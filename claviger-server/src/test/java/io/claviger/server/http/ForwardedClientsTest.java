@@ -3,7 +3,7 @@ package io.claviger.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.ServerConfig;
-import io.claviger.server.limits.Places;
+import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.security.Security;
 import io.claviger.server.security.TrustedProxies;
 import java.time.Duration;
@@ -78,7 +78,7 @@ class ForwardedClientsTest {
                 open.add(0, server.raw());
                 return status(open.get(0), "GET /api/v1/identity", "Host: localhost", FOR + ": " + client);
             };
-            for (int i = 0; i < Places.ALWAYS; i++) {
+            for (int i = 0; i < ConnectionLimiter.MIN_SLOTS_PER_ADDRESS; i++) {
                 assertThat(connect.applyAsInt("192.0.2.1")).isEqualTo(200);
             }
             assertThat(connect.applyAsInt("192.0.2.1")).isEqualTo(503);

@@ -11,7 +11,7 @@ import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.TestWait;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.limits.Places;
+import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.spi.TimeSource;
 import io.claviger.test.VirtualTime;
 import java.net.InetAddress;
@@ -115,7 +115,7 @@ class HttpFrontE2eTest {
         };
         Server jetty = new Server(null, timers, null);
         ServerConnector listener = new ServerConnector(
-                jetty, new LimitedHttpConnectionFactory(new HttpConfiguration(), new Places(100, false), new Backlog(), ARRIVAL));
+                jetty, new LimitedHttpConnectionFactory(new HttpConfiguration(), new ConnectionLimiter(100, false), new Backlog(), ARRIVAL));
         listener.setHost("127.0.0.1");
         jetty.addConnector(listener);
         jetty.setHandler(new Repeater());

@@ -13,14 +13,14 @@ class BacklogTest {
     private final Backlog backlog = new Backlog(1_000);
     private final List<String> closed = new ArrayList<>();
 
-    private Backlog.Part part(String name) {
+    private Backlog.ConnectionUsage part(String name) {
         return backlog.of(null, () -> closed.add(name));
     }
 
     @Test
     void theLargestIsClosed() {
-        Backlog.Part large = part("large");
-        Backlog.Part small = part("small");
+        Backlog.ConnectionUsage large = part("large");
+        Backlog.ConnectionUsage small = part("small");
         large.set(900);
         small.set(100);
         assertThat(closed).isEmpty();
@@ -37,7 +37,7 @@ class BacklogTest {
     @Test
     void answersThatTheClientDoesNotReadCount() {
         EmbeddedChannel client = new EmbeddedChannel();
-        Backlog.Part part = part("client");
+        Backlog.ConnectionUsage part = part("client");
         client.write(Unpooled.wrappedBuffer(new byte[700]));
         part.set(100, client);
         assertThat(closed).isEmpty();

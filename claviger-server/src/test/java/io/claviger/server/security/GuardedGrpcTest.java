@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.protocol.ldlm.LDLMGrpc;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
-import io.claviger.server.limits.Places.Place;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.tls.BadSecurityFileException;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
@@ -118,12 +118,12 @@ class GuardedGrpcTest {
         builder.addService(ServerServiceDefinition.builder("test.Echo")
                 .addMethod(streaming(), ServerCalls.asyncBidiStreamingCall(GuardedGrpcTest::echo))
                 .build());
-        Map<SocketAddress, Place> places = new ConcurrentHashMap<>();
+        Map<SocketAddress, Slot> places = new ConcurrentHashMap<>();
         guard.protect(
                 builder,
                 delays,
                 client -> places.computeIfAbsent(
-                        client, first -> guard.places().enter(first, () -> {}).orElseThrow()));
+                        client, first -> guard.places().tryAdmit(first, () -> {}).orElseThrow()));
         Server server = builder.build().start();
         servers.add(server);
         return server;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.limits.Places;
+import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.PasswordCheck.Verdict;
 import java.net.InetSocketAddress;
@@ -64,21 +64,21 @@ class SharedLimitsTest {
         assertThat(judge(check, shared).verdict()).isEqualTo(Verdict.TOO_MANY);
         assertThat(judge(check, password("hr")).verdict()).isEqualTo(Verdict.RIGHT);
 
-        Places.Place place = new Places(10, true).enter(PROXY, () -> {}).orElseThrow();
-        place.identified(caller("hr"));
+        ConnectionLimiter.Slot place = new ConnectionLimiter(10, true).tryAdmit(PROXY, () -> {}).orElseThrow();
+        place.authenticateAs(caller("hr"));
         assertThat(check.recognize(place, shared.getBytes(StandardCharsets.UTF_8)))
                 .isEmpty();
     }
 
-    private List<Places.Place> fill(Places places, String identity, int hosts, boolean waits) {
-        List<Places.Place> taken = new ArrayList<>();
+    private List<ConnectionLimiter.Slot> fill(ConnectionLimiter places, String identity, int hosts, boolean waits) {
+        List<ConnectionLimiter.Slot> taken = new ArrayList<>();
         for (int i = 0; i < 1_100; i++) {
-            places.enter(new InetSocketAddress("192.0.2." + (1 + i % hosts), i), () -> {})
+            places.tryAdmit(new InetSocketAddress("192.0.2." + (1 + i % hosts), i), () -> {})
                     .ifPresent(place -> {
-                        if (place.identified(caller(identity)) && (!waits || place.beginWait())) {
+                        if (place.authenticateAs(caller(identity)) && (!waits || place.beginWait())) {
                             taken.add(place);
                         } else {
-                            place.leave();
+                            place.release();
                         }
                     });
         }
@@ -95,24 +95,24 @@ class SharedLimitsTest {
         "9999, 3, 1, true"
     })
     void A6_connectionsAndWaitingCallsLeaveAReserve(int all, long megabytes, int hosts, boolean waits) {
-        Places places = new Places(all, false, megabytes << 20, 0);
-        List<Places.Place> billing = fill(places, "billing", hosts, waits);
-        List<Places.Place> hr = fill(places, "hr", 1, waits);
+        ConnectionLimiter places = new ConnectionLimiter(all, false, megabytes << 20, 0);
+        List<ConnectionLimiter.Slot> billing = fill(places, "billing", hosts, waits);
+        List<ConnectionLimiter.Slot> hr = fill(places, "hr", 1, waits);
         assertThat(billing).hasSizeBetween(250, 1_000);
         assertThat(hr).hasSizeGreaterThan(20);
-        Stream.concat(billing.stream(), hr.stream()).forEach(Places.Place::leave);
+        Stream.concat(billing.stream(), hr.stream()).forEach(ConnectionLimiter.Slot::release);
         assertThat(fill(places, "hr", hosts, waits)).hasSameSizeAs(billing);
     }
 
     @Test
     void A6_aFullBacklogClosesAConnectionOfTheIdentityThatHasTheMost() {
-        Places places = new Places(100, false);
+        ConnectionLimiter places = new ConnectionLimiter(100, false);
         Backlog backlog = new Backlog(1_000, places::identityAt);
         List<String> closed = new ArrayList<>();
         for (int port = 0; port < 9; port++) {
             String name = port == 0 ? "hr" : "billing";
             SocketAddress client = new InetSocketAddress("192.0.2.1", port);
-            places.enter(client, () -> {}).orElseThrow().identified(caller(name));
+            places.tryAdmit(client, () -> {}).orElseThrow().authenticateAs(caller(name));
             backlog.of(client, () -> closed.add(name)).set(port == 0 ? 300 : 100);
         }
         assertThat(closed).containsExactly("billing");

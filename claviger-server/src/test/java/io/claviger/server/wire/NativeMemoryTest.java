@@ -15,7 +15,7 @@ import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.limits.Places;
+import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.sequencer.VolatileSequencer;
@@ -97,7 +97,7 @@ class NativeMemoryTest {
                         Optional.empty(),
                         false,
                         channel,
-                        new Places(1, false).enter(null, () -> {}).orElseThrow(),
+                        new ConnectionLimiter(1, false).tryAdmit(null, () -> {}).orElseThrow(),
                         new Backlog()));
         channel.writeInbound(Unpooled.wrappedBuffer(new byte[] {(byte) Protocol.FIRST_BYTE, Protocol.VERSION}));
         send(1, new Request.Open("", TTL, "test"));

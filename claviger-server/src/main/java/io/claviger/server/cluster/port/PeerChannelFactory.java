@@ -3,7 +3,7 @@ package io.claviger.server.cluster.port;
 import io.claviger.ServerAddress;
 import io.claviger.internal.OsErrorCode;
 import io.claviger.server.FrontAddress;
-import io.claviger.server.limits.RareMessage;
+import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.NodeTls;
@@ -88,7 +88,7 @@ final class PeerChannelFactory {
     private final InetSocketAddress address;
     private final @Nullable NodeTls tls;
     private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-    private final RareMessage tlsWarning = new RareMessage();
+    private final LogRateLimiter tlsWarning = new LogRateLimiter();
 
     /**
      * Starts the event loop.

@@ -10,7 +10,7 @@ import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.Utils;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.server.limits.RareMessage;
+import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.log.FileLog;
 import java.io.IOException;
@@ -43,7 +43,7 @@ final class RaftSnapshotStorage extends LocalSnapshotStorage {
     private final Executor background;
     private final SnapshotStep.Listener steps;
     private final SnapshotRetryBackoff downloadBackoff = new SnapshotRetryBackoff();
-    private final RareMessage downloadWarning = new RareMessage();
+    private final LogRateLimiter downloadWarning = new LogRateLimiter();
     private volatile @Nullable Endpoint address;
 
     // Changed under the monitor, which is never held while the disk is used.

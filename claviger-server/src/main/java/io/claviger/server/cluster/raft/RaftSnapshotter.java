@@ -10,7 +10,7 @@ import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.ReplayedState;
-import io.claviger.server.limits.RareMessage;
+import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.log.FileLog;
 import io.claviger.server.log.Writing;
 import java.io.IOException;
@@ -56,7 +56,7 @@ final class RaftSnapshotter {
     private final JournalLogStorage storage;
     private final RaftSnapshotStorage files;
     private final Executor background;
-    private final RareMessage failureWarning = new RareMessage();
+    private final LogRateLimiter failureWarning = new LogRateLimiter();
     private final AtomicLong newBytes = new AtomicLong();
     private volatile long lastBytes;
     private final SnapshotRetryBackoff backoff = new SnapshotRetryBackoff();

@@ -9,7 +9,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotCopier;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.server.limits.RareMessage;
+import io.claviger.server.limits.LogRateLimiter;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -31,7 +31,7 @@ final class SnapshotDownload extends SnapshotCopier {
     private final SnapshotDraft draft;
     private final Executor background;
     private final SnapshotRetryBackoff backoff;
-    private final RareMessage failureWarning;
+    private final LogRateLimiter failureWarning;
     private boolean hasEnded;
     private volatile @Nullable SnapshotReader stored;
 
@@ -40,7 +40,7 @@ final class SnapshotDownload extends SnapshotCopier {
      *
      * @param backoff is notified whether this node could store the snapshot
      */
-    SnapshotDownload(RaftSnapshotStorage files, Executor background, SnapshotRetryBackoff backoff, RareMessage failureWarning) {
+    SnapshotDownload(RaftSnapshotStorage files, Executor background, SnapshotRetryBackoff backoff, LogRateLimiter failureWarning) {
         this.files = files;
         this.draft = files.create();
         this.background = background;

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * The ports for clients, as a node announces them to the others: {@code text=10.0.0.1:7654,key=...,calls=TLS}. Nodes
  * ignore the entries that they do not know.
  *
- * @param key the key of this node, see {@link io.claviger.server.limits.RelayedClients}
+ * @param key the key of this node, see {@link io.claviger.server.limits.RelayedClientRegistry}
  */
 public record AdvertisedClientPorts(NodeAddress node, String key, HttpTlsMode httpTlsMode) {
     private static final String KEY = "key";

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 /**
  * A client port of the leader, and how this node reaches it.
  *
- * @param key the leader's key, see {@link io.claviger.server.limits.RelayedClients}
+ * @param key the leader's key, see {@link io.claviger.server.limits.RelayedClientRegistry}
  * @param takesCalls whether this node may forward single HTTP calls to it, instead of whole connections
  * @param tunnel opens a connection through the port for nodes; empty if the address can be reached directly
  */

@@ -1,9 +1,9 @@
 package io.claviger.server.cluster.relay;
 
 import io.claviger.server.cluster.relay.LeaderRoute.RolePeriod;
-import io.claviger.server.limits.Places;
-import io.claviger.server.limits.Places.Place;
-import io.claviger.server.limits.RelayedClients;
+import io.claviger.server.limits.ConnectionLimiter;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
+import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.net.Front;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
@@ -51,7 +51,7 @@ public final class RoutingClientPort implements Front {
     private static final long STANDBY_TIMEOUT_SECONDS = 10;
 
     private final String name;
-    private final Places connectionLimiter;
+    private final ConnectionLimiter connectionLimiter;
     private final LeaderRoute route;
     private final Channel listener;
     private final ChannelGroup relayed = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
@@ -65,7 +65,7 @@ public final class RoutingClientPort implements Front {
      * @throws IOException if the address cannot be bound
      */
     public RoutingClientPort(
-            String name, Places connectionLimiter, ServerBootstrap bootstrap, InetSocketAddress address, LeaderRoute route)
+            String name, ConnectionLimiter connectionLimiter, ServerBootstrap bootstrap, InetSocketAddress address, LeaderRoute route)
             throws IOException {
         this.name = name;
         this.connectionLimiter = connectionLimiter;
@@ -113,14 +113,14 @@ public final class RoutingClientPort implements Front {
             return;
         }
         // An address is null if the client has already disconnected.
-        Optional<Place> slot = client.remoteAddress() == null || client.localAddress() == null
+        Optional<Slot> slot = client.remoteAddress() == null || client.localAddress() == null
                 ? Optional.empty()
-                : connectionLimiter.enter(client.remoteAddress(), () -> {});
+                : connectionLimiter.tryAdmit(client.remoteAddress(), () -> {});
         if (slot.isEmpty()) {
             client.unsafe().closeForcibly();
             return;
         }
-        slot.get().passedOn();
+        slot.get().markRelayed();
         PendingConnection pending = new PendingConnection(acceptor, client, slot.get());
         waiting.add(pending);
         route.await(pending.loop, pending);
@@ -138,9 +138,9 @@ public final class RoutingClientPort implements Front {
         private final EventLoop loop = route.nextLoop();
         private final ChannelHandlerContext acceptor;
         private final Channel client;
-        private final Place slot;
+        private final Slot slot;
 
-        PendingConnection(ChannelHandlerContext acceptor, Channel client, Place slot) {
+        PendingConnection(ChannelHandlerContext acceptor, Channel client, Slot slot) {
             this.acceptor = acceptor;
             this.client = client;
             this.slot = slot;
@@ -170,9 +170,9 @@ public final class RoutingClientPort implements Front {
                 leader.close();
                 return;
             }
-            leader.write(Unpooled.wrappedBuffer(RelayedClients.header(key, host(client.remoteAddress()))));
+            leader.write(Unpooled.wrappedBuffer(RelayedClientRegistry.header(key, host(client.remoteAddress()))));
             onEventLoop(() -> {
-                client.closeFuture().addListener(closed -> slot.leave());
+                client.closeFuture().addListener(closed -> slot.release());
                 client.pipeline().addLast(new RelayLoopGuard(), new RelayHandler(client));
                 client.eventLoop().execute(() -> RelayHandler.join(client, leader));
             });
@@ -203,7 +203,7 @@ public final class RoutingClientPort implements Front {
 
         private void handTo(Consumer<Channel> front) {
             if (waiting.remove(this)) {
-                slot.leave();
+                slot.release();
                 front.accept(client);
             }
         }
@@ -221,7 +221,7 @@ public final class RoutingClientPort implements Front {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             ByteBuf first = (ByteBuf) message;
-            if (first.getByte(first.readerIndex()) == RelayedClients.FIRST_BYTE) {
+            if (first.getByte(first.readerIndex()) == RelayedClientRegistry.FIRST_BYTE) {
                 first.release();
                 context.close();
             } else {

@@ -9,7 +9,7 @@ import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.ldlm.LdlmResponder;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
-import io.claviger.server.limits.Network;
+import io.claviger.server.limits.ClientNetworkKey;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.ProtocolTexts;
 import java.net.InetSocketAddress;
@@ -125,7 +125,7 @@ public final class LdlmRestSessionRegistry {
     private LdlmRestSession add(Caller caller, String ip) {
         byte[] id = new byte[ID_BYTES];
         random.nextBytes(id);
-        String address = Network.of(new InetSocketAddress(ip, 0));
+        String address = ClientNetworkKey.of(new InetSocketAddress(ip, 0));
         // There is no connection to close: if the outcome of a request is unknown, the method execute ends the session.
         LdlmSession session = ldlm.newSession(caller, ProtocolTexts.ldlmRestLabel(ip), address, () -> {});
         LdlmRestSession opened =

@@ -2,7 +2,7 @@ package io.claviger.server.http.locks;
 
 import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.http.route.HttpCallContext;
-import io.claviger.server.limits.Network;
+import io.claviger.server.limits.ClientNetworkKey;
 import io.claviger.server.requests.Outcome;
 import io.claviger.server.requests.Requester;
 import io.javalin.http.Context;
@@ -49,6 +49,6 @@ final class ApiHandlerFactory {
 
     private static Requester requester(Context context) {
         HttpCallContext call = HttpCallContext.of(context);
-        return new Requester(call.caller(), call.ip(), Network.of(call.client()));
+        return new Requester(call.caller(), call.ip(), ClientNetworkKey.of(call.client()));
     }
 }

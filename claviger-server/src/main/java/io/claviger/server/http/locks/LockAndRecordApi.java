@@ -7,7 +7,7 @@ import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.http.route.HttpRefusalReason;
 import io.claviger.server.http.route.Route;
 import io.claviger.server.http.route.UnreadResponseTracker;
-import io.claviger.server.limits.Refusals;
+import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.requests.ChangeRequests;
 import io.claviger.server.requests.LockRequests;
 import io.claviger.server.requests.RecordRequests;
@@ -59,7 +59,7 @@ public final class LockAndRecordApi implements HttpApi {
     public ApiResponse refusal(HttpRefusalReason reason) {
         return switch (reason) {
             case MALFORMED -> ApiErrorCode.MALFORMED_REQUEST.response("Bad Request");
-            case TOO_MANY_CONNECTIONS -> ApiErrorCode.OVERLOADED.response(Refusals.MESSAGE);
+            case TOO_MANY_CONNECTIONS -> ApiErrorCode.OVERLOADED.response(RefusedConnectionLimiter.MESSAGE);
             case CROSS_ORIGIN, UNTRUSTED_HOST ->
                 ApiErrorCode.CROSS_SITE.response("the call may come from a page of another site. Send no header Origin,"
                         + " and use the host name localhost or set a password."

@@ -102,7 +102,7 @@ final class LongPollResponseWriter {
         final ChangeBatch batch;
         final long bytes;
         final Set<EndPoint> readers = ConcurrentHashMap.newKeySet();
-        final Backlog.Part usage;
+        final Backlog.ConnectionUsage usage;
 
         /** Has at least one page, and only an empty response has an empty one. */
         final List<List<WatchedChange>> pages = new ArrayList<>();

@@ -1,7 +1,7 @@
 package io.claviger.server.http.node;
 
-import io.claviger.server.limits.RareMessage;
-import io.claviger.server.limits.RelayedClients;
+import io.claviger.server.limits.LogRateLimiter;
+import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.security.NodeGuard;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +37,7 @@ public final class ForwardedCertificateHandler extends Handler.Wrapper {
 
     private final NodeGuard guard;
     private final byte[] key;
-    private final RareMessage refusalWarning = new RareMessage();
+    private final LogRateLimiter refusalWarning = new LogRateLimiter();
 
     private record Chain(List<? extends Certificate> certificates) {}
 
@@ -83,7 +83,7 @@ public final class ForwardedCertificateHandler extends Handler.Wrapper {
                 if (refusalWarning.isDue()) {
                     log.warn(
                             "Refused the certificate of {}. Do all nodes have the same --client-ca?",
-                            RelayedClients.describe(connection.getRemoteSocketAddress()));
+                            RelayedClientRegistry.describe(connection.getRemoteSocketAddress()));
                 }
                 connection.getConnection().getEndPoint().close();
                 callback.failed(new EofException(refused));

@@ -2,9 +2,9 @@ package io.claviger.server.http.node;
 
 import io.claviger.server.cluster.relay.LeaderRoute;
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.limits.Places.Place;
-import io.claviger.server.limits.RareMessage;
-import io.claviger.server.limits.RelayedClients;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
+import io.claviger.server.limits.LogRateLimiter;
+import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.security.NodeGuard;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -37,20 +37,20 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
     private static final int PLAIN_BYTES = 3 * 1024;
 
     private static final int ENCRYPTED_BYTES = 16 * 1024;
-    private static final RareMessage TLS_WARNING = new RareMessage();
+    private static final LogRateLimiter TLS_WARNING = new LogRateLimiter();
     private static final Logger log = LoggerFactory.getLogger(LeaderConnection.class);
 
     private final LeaderRoute.LeaderChannel leader;
     private final Channel channel;
     private final ConnectionMetaData client;
-    private final @Nullable Place slot;
+    private final @Nullable Slot slot;
     private final NodeGuard guard;
     private boolean isStarted;
     private int bytes = PLAIN_BYTES;
     private @Nullable ForwardedCall call;
 
     /** @param slot null if the client is over the limit of connections */
-    LeaderConnection(LeaderRoute.LeaderChannel leader, ConnectionMetaData client, @Nullable Place slot, NodeGuard guard) {
+    LeaderConnection(LeaderRoute.LeaderChannel leader, ConnectionMetaData client, @Nullable Slot slot, NodeGuard guard) {
         this.leader = leader;
         this.channel = leader.channel();
         this.client = client;
@@ -86,14 +86,14 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
     private Optional<String> start() {
         isStarted = true;
         InetSocketAddress remote = (InetSocketAddress) client.getRemoteSocketAddress();
-        InetAddress from = RelayedClients.find(remote).orElseGet(remote::getAddress);
+        InetAddress from = RelayedClientRegistry.find(remote).orElseGet(remote::getAddress);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
         // After it has refused a long body, the leader closes. Its response must still be read.
         channel.config().setAutoClose(false);
         channel.writeAndFlush(Unpooled.wrappedBuffer(
                 guard.asksClients()
-                        ? RelayedClients.vouchingHeader(leader.key(), from)
-                        : RelayedClients.header(leader.key(), from)));
+                        ? RelayedClientRegistry.vouchingHeader(leader.key(), from)
+                        : RelayedClientRegistry.header(leader.key(), from)));
         guard.towardsLeader(channel, leader.key()).ifPresent(tls -> {
             channel.pipeline().addLast(tls);
             bytes = ENCRYPTED_BYTES;

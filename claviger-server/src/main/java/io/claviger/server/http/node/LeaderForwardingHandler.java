@@ -1,7 +1,7 @@
 package io.claviger.server.http.node;
 
 import io.claviger.server.cluster.relay.LeaderRoute;
-import io.claviger.server.limits.Places.Place;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.server.security.NodeGuard;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -25,7 +25,7 @@ public final class LeaderForwardingHandler extends Handler.Wrapper {
     private final LeaderRoute route;
     private final NodeGuard guard;
     private final Predicate<Request> isServedLocally;
-    private final Function<ConnectionMetaData, @Nullable Place> slotOf;
+    private final Function<ConnectionMetaData, @Nullable Slot> slotOf;
 
     /**
      * Creates the handler.
@@ -37,7 +37,7 @@ public final class LeaderForwardingHandler extends Handler.Wrapper {
             LeaderRoute route,
             NodeGuard guard,
             Predicate<Request> isServedLocally,
-            Function<ConnectionMetaData, @Nullable Place> slotOf) {
+            Function<ConnectionMetaData, @Nullable Slot> slotOf) {
         this.route = route;
         this.guard = guard;
         this.isServedLocally = isServedLocally;
@@ -56,9 +56,9 @@ public final class LeaderForwardingHandler extends Handler.Wrapper {
             known.forward(request, response, callback);
             return true;
         }
-        Place slot = slotOf.apply(client);
+        Slot slot = slotOf.apply(client);
         if (slot != null) {
-            slot.passedOn();
+            slot.markRelayed();
         }
         InetAddress local = ((InetSocketAddress) client.getLocalSocketAddress()).getAddress();
         route.openForCalls(local, NodeJettyConnector.isRelayed(client))

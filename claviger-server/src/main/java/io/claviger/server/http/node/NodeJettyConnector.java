@@ -1,7 +1,7 @@
 package io.claviger.server.http.node;
 
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.limits.RelayedClients;
+import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.net.JdkListener;
 import io.netty.channel.Channel;
 import java.io.IOException;
@@ -25,14 +25,14 @@ import org.eclipse.jetty.util.IO;
 
 /**
  * The Jetty connector of a node of a cluster. It has no socket: the node's port hands it the connections. Reads the
- * header of {@link RelayedClients} from those that have one. Thread-safe.
+ * header of {@link RelayedClientRegistry} from those that have one. Thread-safe.
  */
 public final class NodeJettyConnector extends ServerConnector {
-    private final RelayedClients clients;
+    private final RelayedClientRegistry clients;
     private final BlockingQueue<SocketChannel> arrived = new LinkedBlockingQueue<>(HttpLimits.BACKLOG);
 
     /** Creates a connector that serves connections once it is started. */
-    public NodeJettyConnector(Server server, ConnectionFactory connections, RelayedClients clients) {
+    public NodeJettyConnector(Server server, ConnectionFactory connections, RelayedClientRegistry clients) {
         super(server, 1, -1, connections);
         this.clients = clients;
     }
@@ -89,7 +89,7 @@ public final class NodeJettyConnector extends ServerConnector {
     }
 
     private final class RelayedEndPoint extends SocketChannelEndPoint {
-        private final ByteBuffer header = ByteBuffer.allocate(RelayedClients.HEADER_BYTES);
+        private final ByteBuffer header = ByteBuffer.allocate(RelayedClientRegistry.HEADER_BYTES);
         private boolean isPastHeader;
         private final CompletableFuture<Void> closed = new CompletableFuture<>();
         private volatile boolean isRelayed;
@@ -110,7 +110,7 @@ public final class NodeJettyConnector extends ServerConnector {
                     return read;
                 }
                 header.position(known + read);
-                if (header.get(0) != RelayedClients.FIRST_BYTE) {
+                if (header.get(0) != RelayedClientRegistry.FIRST_BYTE) {
                     isPastHeader = true;
                     BufferUtil.append(buffer, header.get(0));
                     return 1;

@@ -1,7 +1,7 @@
 package io.claviger.server.http.route;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.limits.Places.Place;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.javalin.http.Context;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -21,11 +21,11 @@ public final class HttpCallContext {
     private final HttpApi api;
     private final RouteAccessLevel access;
     private final InetAddress client;
-    private final @Nullable Place slot;
+    private final @Nullable Slot slot;
     private volatile @Nullable Caller caller;
 
     /** @param slot null if the connection is over the limit */
-    public HttpCallContext(HttpApi api, RouteAccessLevel access, InetAddress client, @Nullable Place slot) {
+    public HttpCallContext(HttpApi api, RouteAccessLevel access, InetAddress client, @Nullable Slot slot) {
         this.api = api;
         this.access = access;
         this.client = client;
@@ -78,7 +78,7 @@ public final class HttpCallContext {
     }
 
     /** Returns the slot of the connection. */
-    public Place slot() {
+    public Slot slot() {
         return Objects.requireNonNull(slot, "the connection is over the limit");
     }
 

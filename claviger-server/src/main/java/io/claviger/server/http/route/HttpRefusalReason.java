@@ -1,6 +1,6 @@
 package io.claviger.server.http.route;
 
-import io.claviger.server.limits.Refusals;
+import io.claviger.server.limits.RefusedConnectionLimiter;
 
 /** A reason why a request gets no response from a route. Each {@link HttpApi} has its own form for it. */
 public enum HttpRefusalReason {
@@ -18,7 +18,7 @@ public enum HttpRefusalReason {
     public ApiResponse inLdlmForm() {
         return switch (this) {
             case MALFORMED -> ApiResponse.status(400, 3, "Bad Request");
-            case TOO_MANY_CONNECTIONS -> ApiResponse.status(503, 14, Refusals.MESSAGE);
+            case TOO_MANY_CONNECTIONS -> ApiResponse.status(503, 14, RefusedConnectionLimiter.MESSAGE);
             case CROSS_ORIGIN -> ApiResponse.error(403, "requests of pages of another origin are refused");
             case UNTRUSTED_HOST ->
                 ApiResponse.error(

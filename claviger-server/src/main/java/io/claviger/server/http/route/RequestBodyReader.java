@@ -76,7 +76,7 @@ public final class RequestBodyReader {
         private final Request request;
         private final ConnectionMetaData connection;
         private final EndpointRules rules;
-        private final Backlog.Part usage;
+        private final Backlog.ConnectionUsage usage;
 
         /** The only reference to the body. The thread that removes it decides the outcome. */
         private final AtomicReference<@Nullable PartialBody> arriving;

@@ -29,7 +29,7 @@ public record UnreadResponseTracker(Backlog backlog) {
     public void count(Context context, long bytes) {
         Request request = HttpCallContext.jetty(context);
         ConnectionMetaData connection = request.getConnectionMetaData();
-        Backlog.Part unread = backlog.of(
+        Backlog.ConnectionUsage unread = backlog.of(
                 connection.getRemoteSocketAddress(), connection.getConnection().getEndPoint()::close);
         Request.addCompletionListener(request, failure -> unread.set(0));
         unread.set(bytes);

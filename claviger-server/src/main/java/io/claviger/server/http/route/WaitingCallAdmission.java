@@ -1,16 +1,16 @@
 package io.claviger.server.http.route;
 
-import io.claviger.server.limits.Places.Place;
+import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.javalin.http.Context;
 import java.util.function.BooleanSupplier;
 import org.eclipse.jetty.server.Request;
 
 /** Counts a call in the limit of waiting calls, from its admission until its response. Thread-safe. */
 public final class WaitingCallAdmission {
-    private final Place slot;
+    private final Slot slot;
     private boolean isCompleted;
 
-    private WaitingCallAdmission(Place slot) {
+    private WaitingCallAdmission(Slot slot) {
         this.slot = slot;
     }
 

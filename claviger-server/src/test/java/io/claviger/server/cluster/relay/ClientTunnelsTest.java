@@ -6,7 +6,7 @@ import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerTransport;
-import io.claviger.server.limits.RelayedClients;
+import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.NodeTls;
@@ -61,12 +61,12 @@ class ClientTunnelsTest {
     /** Skips the follower's probe, which sends nothing. */
     private static Socket acceptClient(ServerSocket front) throws IOException {
         Socket accepted = front.accept();
-        byte[] header = accepted.getInputStream().readNBytes(RelayedClients.HEADER_BYTES);
+        byte[] header = accepted.getInputStream().readNBytes(RelayedClientRegistry.HEADER_BYTES);
         if (header.length == 0) {
             accepted.close();
             return acceptClient(front);
         }
-        assertThat(header).isEqualTo(RelayedClients.header("key", LOOPBACK));
+        assertThat(header).isEqualTo(RelayedClientRegistry.header("key", LOOPBACK));
         return accepted;
     }
 

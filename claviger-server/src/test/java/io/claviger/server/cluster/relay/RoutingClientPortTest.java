@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.NodeAddress;
-import io.claviger.server.limits.RelayedClients;
+import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.net.Inlet;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
@@ -86,8 +86,8 @@ class RoutingClientPortTest {
 
     private static Socket accept(ServerSocket front) throws IOException {
         Socket passedOn = front.accept();
-        assertThat(passedOn.getInputStream().readNBytes(RelayedClients.HEADER_BYTES))
-                .isEqualTo(RelayedClients.header(KEY, LOOPBACK));
+        assertThat(passedOn.getInputStream().readNBytes(RelayedClientRegistry.HEADER_BYTES))
+                .isEqualTo(RelayedClientRegistry.header(KEY, LOOPBACK));
         return passedOn;
     }
 
@@ -229,7 +229,7 @@ class RoutingClientPortTest {
         follow();
         try (Socket otherRelay = connect();
                 Socket passedOn = accept(leader)) {
-            otherRelay.getOutputStream().write(RelayedClients.header("the former leader's key", LOOPBACK));
+            otherRelay.getOutputStream().write(RelayedClientRegistry.header("the former leader's key", LOOPBACK));
             assertThat(passedOn.getInputStream().read()).isEqualTo(-1);
             assertThat(otherRelay.getInputStream().read()).isEqualTo(-1);
         }

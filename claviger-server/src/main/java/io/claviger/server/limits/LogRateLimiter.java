@@ -1,19 +1,19 @@
 package io.claviger.server.limits;
 
 /** Limits a log message to one in 10 s, because clients can cause it as often as they like. Thread-safe. */
-public final class RareMessage {
-    private static final long PAUSE_NANOS = 10_000_000_000L;
+public final class LogRateLimiter {
+    private static final long INTERVAL_NANOS = 10_000_000_000L;
 
-    private boolean told;
-    private long toldNanos;
+    private boolean hasLogged;
+    private long loggedNanos;
 
     /** Returns whether the message should be logged now. */
     public synchronized boolean isDue() {
         long now = System.nanoTime();
-        boolean due = !told || now - toldNanos >= PAUSE_NANOS;
+        boolean due = !hasLogged || now - loggedNanos >= INTERVAL_NANOS;
         if (due) {
-            told = true;
-            toldNanos = now;
+            hasLogged = true;
+            loggedNanos = now;
         }
         return due;
     }

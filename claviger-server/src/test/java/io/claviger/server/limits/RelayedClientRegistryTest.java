@@ -11,19 +11,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Uses addresses for documentation (RFC 5737, RFC 3849), and opens no connection. */
-class RelayedClientsTest {
-    private final Places places = new Places(2 * Places.ALWAYS, false);
-    private final RelayedClients clients = new RelayedClients(places);
+class RelayedClientRegistryTest {
+    private final ConnectionLimiter places = new ConnectionLimiter(2 * ConnectionLimiter.MIN_SLOTS_PER_ADDRESS, false);
+    private final RelayedClientRegistry clients = new RelayedClientRegistry(places);
 
     private static InetSocketAddress follower(int port) {
         return new InetSocketAddress("192.0.2.1", port);
     }
 
     private String networkOf(String key, String client) throws UnknownHostException {
-        Runnable forget = clients.accept(follower(1), RelayedClients.header(key, InetAddress.getByName(client)));
-        String network = Network.of(follower(1));
+        Runnable forget = clients.accept(follower(1), RelayedClientRegistry.header(key, InetAddress.getByName(client)));
+        String network = ClientNetworkKey.of(follower(1));
         forget.run();
-        assertThat(Network.of(follower(1))).isEqualTo("192.0.2.1");
+        assertThat(ClientNetworkKey.of(follower(1))).isEqualTo("192.0.2.1");
         return network;
     }
 
@@ -41,10 +41,10 @@ class RelayedClientsTest {
     void eachClientOfAFollowerHasItsOwnShareOfTheConnections() throws Exception {
         AtomicInteger closed = new AtomicInteger();
         List<Runnable> ends = new ArrayList<>();
-        for (int port = 1; port <= Places.ALWAYS + 2; port++) {
-            InetAddress client = InetAddress.getByName(port <= Places.ALWAYS + 1 ? "198.51.100.7" : "198.51.100.8");
-            ends.add(places.enter(follower(port), closed::incrementAndGet).orElseThrow()::leave);
-            ends.add(clients.accept(follower(port), RelayedClients.header(clients.key(), client)));
+        for (int port = 1; port <= ConnectionLimiter.MIN_SLOTS_PER_ADDRESS + 2; port++) {
+            InetAddress client = InetAddress.getByName(port <= ConnectionLimiter.MIN_SLOTS_PER_ADDRESS + 1 ? "198.51.100.7" : "198.51.100.8");
+            ends.add(places.tryAdmit(follower(port), closed::incrementAndGet).orElseThrow()::release);
+            ends.add(clients.accept(follower(port), RelayedClientRegistry.header(clients.key(), client)));
         }
         ends.forEach(Runnable::run);
         assertThat(closed).as("only the last connection of the first client").hasValue(1);

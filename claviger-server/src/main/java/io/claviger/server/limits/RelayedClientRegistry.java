@@ -24,21 +24,21 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows the addresses of the clients that other nodes relay to this one. Otherwise all clients of a follower would share
- * its limits, and one wrong password would delay them all. Thread-safe.
+ * Keeps the addresses of the clients that other nodes relay to this one. Otherwise all clients of a follower would
+ * share its limits, and one wrong password would delay them all. Thread-safe.
  *
  * <p>A relay begins each connection with a header, before TLS: the byte {@code 0xC0}, the client's address as IPv6, and an
  * HMAC of that. Only nodes learn the key, so a client cannot choose its address. A header with a wrong HMAC is ignored.
  */
-public final class RelayedClients {
+public final class RelayedClientRegistry {
     /** The first byte of a header. Neither UTF-8, TLS nor the native protocol begin with it. */
     public static final byte FIRST_BYTE = (byte) 0xC0;
 
     private static final int ADDRESS_BYTES = 16;
-    private static final int PROOF_BYTES = 16;
+    private static final int HMAC_BYTES = 16;
 
     /** The length of a header. */
-    public static final int HEADER_BYTES = 1 + ADDRESS_BYTES + PROOF_BYTES;
+    public static final int HEADER_BYTES = 1 + ADDRESS_BYTES + HMAC_BYTES;
 
     private static final String HMAC = "HmacSHA256";
 
@@ -46,10 +46,10 @@ public final class RelayedClients {
     private static final Map<SocketAddress, InetAddress> CLIENTS = new ConcurrentHashMap<>();
 
     private final String key = UUID.randomUUID().toString();
-    private final Places places;
+    private final ConnectionLimiter connections;
 
-    public RelayedClients(Places places) {
-        this.places = places;
+    public RelayedClientRegistry(ConnectionLimiter connections) {
+        this.connections = connections;
     }
 
     /** Returns the key with which other nodes make headers for this one. */
@@ -78,7 +78,7 @@ public final class RelayedClients {
             return ByteBuffer.allocate(HEADER_BYTES)
                     .put(FIRST_BYTE)
                     .put(address)
-                    .put(mac.doFinal(address), 0, PROOF_BYTES)
+                    .put(mac.doFinal(address), 0, HMAC_BYTES)
                     .array();
         } catch (GeneralSecurityException missing) {
             throw new IllegalStateException(missing);
@@ -102,13 +102,13 @@ public final class RelayedClients {
      */
     public Runnable accept(InetSocketAddress relay, byte[] header) {
         InetAddress client = address(header);
-        // The loopback address of another host means that host.
+        // A loopback address from another host means that host.
         boolean isOfRelay = client.isLoopbackAddress() && !relay.getAddress().isLoopbackAddress();
         if (isOfRelay || !(MessageDigest.isEqual(header, header(key, client)) || isVouching(header))) {
             return () -> {};
         }
         CLIENTS.put(relay, client);
-        places.recount(relay);
+        connections.recount(relay);
         return () -> CLIENTS.remove(relay, client);
     }
 
@@ -120,7 +120,7 @@ public final class RelayedClients {
         }
     }
 
-    /** Returns a handler that takes the header from the start of a connection, if it has one. */
+    /** Returns a handler that reads the header from the start of a connection, if it has one. */
     public ChannelHandler reader() {
         return new ByteToMessageDecoder() {
             @Override
@@ -132,9 +132,9 @@ public final class RelayedClients {
                     }
                     byte[] header = new byte[HEADER_BYTES];
                     in.readBytes(header);
-                    Runnable forget =
+                    Runnable unregister =
                             accept((InetSocketAddress) context.channel().remoteAddress(), header);
-                    context.channel().closeFuture().addListener(closed -> forget.run());
+                    context.channel().closeFuture().addListener(closed -> unregister.run());
                 }
                 context.pipeline().remove(this);
             }
