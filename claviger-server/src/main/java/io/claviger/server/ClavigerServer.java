@@ -8,7 +8,7 @@ import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.history.HistoryFlushTask;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.ClientNetworkKey;
-import io.claviger.server.log.ExplainedException;
+import io.claviger.server.log.UserFacingIOException;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.Sequencer;
@@ -184,7 +184,7 @@ public final class ClavigerServer implements AutoCloseable {
     }
 
     static String haltMessage(Throwable cause) {
-        if (cause instanceof ExplainedException) {
+        if (cause instanceof UserFacingIOException) {
             return "The server halts. Reason: " + cause.getMessage();
         }
         String advice = "The server halts. Start it again: it recovers everything that was confirmed";

@@ -1,7 +1,7 @@
 package io.claviger.server;
 
 import io.claviger.server.log.DamagedLogException;
-import io.claviger.server.log.ExplainedException;
+import io.claviger.server.log.UserFacingIOException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -55,7 +55,7 @@ public final class ServerStartException extends Exception {
      */
     private static String describe(IOException failed) {
         String message = String.valueOf(failed.getMessage());
-        if (failed instanceof ExplainedException) {
+        if (failed instanceof UserFacingIOException) {
             return message;
         }
         if (failed instanceof DamagedLogException) {

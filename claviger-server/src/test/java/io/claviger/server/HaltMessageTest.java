@@ -2,7 +2,7 @@ package io.claviger.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.log.ExplainedException;
+import io.claviger.server.log.UserFacingIOException;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class HaltMessageTest {
     @Test
     void aFailureWithItsOwnRemedyGetsNoOtherAdvice() {
-        assertThat(ClavigerServer.haltMessage(new ExplainedException("node a also runs at b:1. Delete the other")))
+        assertThat(ClavigerServer.haltMessage(new UserFacingIOException("node a also runs at b:1. Delete the other")))
                 .isEqualTo("The server halts. Reason: node a also runs at b:1. Delete the other");
     }
 

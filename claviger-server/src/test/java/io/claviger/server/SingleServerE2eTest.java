@@ -28,7 +28,7 @@ class SingleServerE2eTest {
                 .start();
         List<String> lines = process.inputReader(UTF_8).lines().toList();
         assertThat(process.waitFor()).isZero();
-        assertThat(lines).anyMatch(line -> line.contains("io.claviger.server.log.FileLog "));
+        assertThat(lines).anyMatch(line -> line.contains("io.claviger.server.log.WriteAheadLog "));
         assertThat(lines).filteredOn(line -> line.contains("com.alipay.")).isEmpty();
     }
 

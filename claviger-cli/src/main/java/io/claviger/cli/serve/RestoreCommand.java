@@ -7,7 +7,7 @@ import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.ShellQuoter;
 import io.claviger.server.durable.Backup;
-import io.claviger.server.log.FileLog;
+import io.claviger.server.log.WriteAheadLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +41,7 @@ public final class RestoreCommand extends DataDirectoryCommand {
     @Override
     int run(Path file, Path directory) throws IOException, InterruptedException {
         Backup backup = Backup.read(file);
-        FileLog.requireUnused(directory);
+        WriteAheadLog.requireUnused(directory);
         Duration wait = now ? Duration.ZERO : max(NEWER_SESSIONS, backup.longestLease());
         if (!wait.isZero()) {
             printError("waiting " + LockFormatter.age(wait)

@@ -10,7 +10,7 @@ import io.claviger.server.cluster.survey.NodeHello;
 import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.limits.LogRateLimiter;
-import io.claviger.server.log.ClusterDirectory;
+import io.claviger.server.log.NodeDataDirectory;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ final class ClusterBootstrapper {
     private static final Logger log = LoggerFactory.getLogger(ClusterBootstrapper.class);
 
     private final ClusterConfig config;
-    private final ClusterDirectory directory;
+    private final NodeDataDirectory directory;
     private final Supplier<String> ports;
     private final ReplicatedEngineState state;
     private final RaftLog raftLog;
@@ -71,7 +71,7 @@ final class ClusterBootstrapper {
      */
     ClusterBootstrapper(
             ClusterConfig config,
-            ClusterDirectory directory,
+            NodeDataDirectory directory,
             RaftLog raftLog,
             Supplier<String> ports,
             ReplicatedEngineState state) {
@@ -124,7 +124,7 @@ final class ClusterBootstrapper {
     NodeHello hello() {
         try {
             String group = directory.group().map(UUID::toString).orElse("");
-            boolean hasData = group.isEmpty() && directory.hasDataOfOneServer();
+            boolean hasData = group.isEmpty() && directory.hasSingleServerData();
             return new NodeHello(config.node(), directory.peer(), configuredMembers(), group, hasData, ports.get());
         } catch (IOException unreadable) {
             throw new IllegalStateException(unreadable);
@@ -153,11 +153,11 @@ final class ClusterBootstrapper {
                             + " belongs to another cluster. Stop it, delete its data directory, and"
                             + " start it again";
                 }
-                if (directory.hasDataOfOneServer()) {
+                if (directory.hasSingleServerData()) {
                     return "node " + config.node() + " has data of its own";
                 }
                 raftLog.join(group);
-                directory.agree(group);
+                directory.assignToGroup(group);
                 trackMovedMembers(group);
                 log.info("This node belongs to a cluster now");
             }
@@ -210,7 +210,7 @@ final class ClusterBootstrapper {
 
     private boolean createCluster() throws IOException {
         raftLog.bootstrap(newGroup);
-        directory.agree(newGroup);
+        directory.assignToGroup(newGroup);
         trackMovedMembers(newGroup);
         log.info("This node has bootstrapped the cluster");
         return true;
@@ -275,8 +275,8 @@ final class ClusterBootstrapper {
     /** Deletes the data of the single server that this node was, because the log of the cluster has it. */
     private void deleteSingleServerData() {
         try {
-            if (!state.isEmpty() && directory.hasDataOfOneServer()) {
-                directory.deleteDataOfOneServer();
+            if (!state.isEmpty() && directory.hasSingleServerData()) {
+                directory.deleteSingleServerData();
             }
         } catch (IOException failed) {
             log.warn("The data of the former single server cannot be deleted: {}", failed.getMessage());

@@ -16,8 +16,8 @@ import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.history.HistoryReplicator;
-import io.claviger.server.log.CallerLog;
-import io.claviger.server.log.ClusterDirectory;
+import io.claviger.server.log.SynchronousWal;
+import io.claviger.server.log.NodeDataDirectory;
 import io.claviger.server.sequencer.Sequencer;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.EventExecutor;
@@ -60,7 +60,7 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
     private final Duration keptLease;
     private final EventExecutor machineLoop;
     private final LockEventHistory history;
-    private final ClusterDirectory directory;
+    private final NodeDataDirectory directory;
     private final ReplicatedEngineState state;
     private final ClusterBootstrapper bootstrapper;
     private final RaftLog raftLog;
@@ -125,7 +125,7 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
             RoleListener roleListener,
             Consumer<Throwable> halt)
             throws IOException {
-        this(config, path, CallerLog::open, transportFactory, ports, keptLease, machineLoop, history, roleListener, halt);
+        this(config, path, SynchronousWal::open, transportFactory, ports, keptLease, machineLoop, history, roleListener, halt);
     }
 
     /** Starts a node whose journal is on a disk of the caller's choice. */
@@ -147,7 +147,7 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
         this.keptLease = keptLease;
         this.machineLoop = machineLoop;
         this.history = history;
-        this.directory = ClusterDirectory.open(path, config.node());
+        this.directory = NodeDataDirectory.open(path, config.node());
         this.state = new ReplicatedEngineState(halt);
         // The log reports elections as soon as it is open, but the start can still fail then.
         CompletableFuture<Void> complete = new CompletableFuture<>();

@@ -8,7 +8,7 @@ import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.MemberNetwork;
 import io.claviger.server.limits.LogRateLimiter;
-import io.claviger.server.log.ExplainedException;
+import io.claviger.server.log.UserFacingIOException;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -150,8 +150,8 @@ final class MovedMembers {
                         config.address()));
     }
 
-    private ExplainedException duplicateAt(String address) {
-        return new ExplainedException("node " + config.node() + " also runs at " + address
+    private UserFacingIOException duplicateAt(String address) {
+        return new UserFacingIOException("node " + config.node() + " also runs at " + address
                 + ", with a copy of this data directory. Keep the directory that was used last, and delete the other");
     }
 

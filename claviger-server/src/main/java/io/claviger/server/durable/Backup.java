@@ -2,7 +2,7 @@ package io.claviger.server.durable;
 
 import io.claviger.engine.CorruptDataException;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.log.FileLog;
+import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.log.ReplicatedLog;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -50,7 +50,7 @@ public final class Backup {
     public static Backup of(Path directory) throws IOException {
         Instant begun = Instant.now();
         try {
-            return of(directory, FileLog.copy(directory, ReplayedState::withHeapGuard), begun);
+            return of(directory, WriteAheadLog.copy(directory, ReplayedState::withHeapGuard), begun);
         } catch (InsufficientHeapException tooLarge) {
             throw tooLarge.asCommandFailure();
         } catch (CorruptDataException | IllegalStateException unreadable) {
@@ -161,7 +161,7 @@ public final class Backup {
     /**
      * Creates a data directory with this backup for a new server. Its tokens and versions continue from the wall clock.
      *
-     * @param directory must be unused, see {@link FileLog#requireUnused}
+     * @param directory must be unused, see {@link WriteAheadLog#requireUnused}
      * @throws IOException if the directory has data, or the wall clock is earlier than this backup
      */
     public void restore(Path directory) throws IOException {
@@ -172,7 +172,7 @@ public final class Backup {
         }
         long start = new WallClockTokenFloor(wallMillis).start();
         LockMachine restored = LockMachine.withRecordsOf(machine, start, new SecureRandom().nextLong());
-        FileLog.create(directory, log -> {
+        WriteAheadLog.create(directory, log -> {
             log.start(new NoOpReplica());
             LogRecovery.writeInitialState(log, restored);
         });

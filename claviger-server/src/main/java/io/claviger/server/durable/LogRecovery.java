@@ -5,8 +5,8 @@ import io.claviger.engine.EngineObserver;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.log.ClusterDirectory;
-import io.claviger.server.log.FileLog;
+import io.claviger.server.log.NodeDataDirectory;
+import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.log.ReplicatedLog;
 import io.claviger.server.log.SnapshotTask;
 import io.claviger.spi.TimeSource;
@@ -54,7 +54,7 @@ public final class LogRecovery {
             EngineObserver observer,
             MemoryPlan memory)
             throws IOException {
-        FileLog log = FileLog.open(directory);
+        WriteAheadLog log = WriteAheadLog.open(directory);
         try {
             ReplicatedEngineState state = new ReplicatedEngineState(halt, memory);
             log.start(state);
@@ -136,8 +136,8 @@ public final class LogRecovery {
      *
      * @throws IOException if the data cannot be read, or the log cannot be written
      */
-    public static void writeInitialState(ReplicatedLog log, ClusterDirectory directory) throws IOException {
-        if (!directory.hasDataOfOneServer()) {
+    public static void writeInitialState(ReplicatedLog log, NodeDataDirectory directory) throws IOException {
+        if (!directory.hasSingleServerData()) {
             writeInitialState(log, newMachine(System.currentTimeMillis(), MemoryPlan.OF_PROCESS));
             return;
         }
@@ -148,9 +148,9 @@ public final class LogRecovery {
         }
     }
 
-    private static void copySingleServerData(ClusterDirectory directory, OutputStream out) throws IOException {
+    private static void copySingleServerData(NodeDataDirectory directory, OutputStream out) throws IOException {
         ReplayedState before = new ReplayedState();
-        directory.readDataOfOneServer(before);
+        directory.readSingleServerData(before);
         LockMachine machine = before.machine();
         ReplayedState.writeSnapshot(
                 machine == null ? newMachine(System.currentTimeMillis(), MemoryPlan.OF_PROCESS) : machine, out);
@@ -166,7 +166,7 @@ public final class LogRecovery {
         writeInitialState(log, out -> ReplayedState.writeSnapshot(machine, out));
     }
 
-    private static void writeInitialState(ReplicatedLog log, FileLog.Snapshot state) throws IOException {
+    private static void writeInitialState(ReplicatedLog log, WriteAheadLog.SnapshotContent state) throws IOException {
         LogEntryCodec.InitialStateWriter entries = new LogEntryCodec.InitialStateWriter(
                 entry -> log.append(entry).toCompletableFuture().join());
         try {

@@ -2,7 +2,7 @@ package io.claviger.server.durable;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.log.FileLog;
+import io.claviger.server.log.WriteAheadLog;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -19,7 +19,7 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /** Rebuilds the state of the engine from the log, for a server that starts, or for a snapshot. */
-public class ReplayedState implements FileLog.Copy {
+public class ReplayedState implements WriteAheadLog.SnapshotSource {
     /** Only digests of the same version are comparable. It must change with the bytes of {@link LockMachine#snapshot}. */
     public static final String DIGEST_VERSION = "sha256-" + LockMachine.LEVEL;
 

@@ -15,8 +15,8 @@ import java.util.concurrent.ConcurrentSkipListSet;
 
 /** The file operations of the log. Tests replace them to simulate a power loss, a full disk and a failed fsync. */
 interface Disk {
-    /** The end of the names of incomplete files. */
-    String PART = ".part";
+    /** The suffix of the names of incomplete files. */
+    String PARTIAL_SUFFIX = ".part";
 
     /** How many bytes {@link #extend} writes at once: 64 KiB. */
     int ZEROS_PER_WRITE = 64 << 10;
@@ -79,8 +79,8 @@ interface Disk {
     }
 
     /** Writes a file that appears either complete or not at all, even if the power fails. */
-    default void writeAtomically(Path directory, String name, Content content) throws IOException {
-        Path part = directory.resolve(name + PART);
+    default void writeAtomically(Path directory, String name, ContentWriter content) throws IOException {
+        Path part = directory.resolve(name + PARTIAL_SUFFIX);
         try {
             try (SeekableByteChannel file = open(
                     part, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
@@ -107,7 +107,7 @@ interface Disk {
 
     /** Writes the content of a new file. */
     @FunctionalInterface
-    interface Content {
+    interface ContentWriter {
         void writeTo(SeekableByteChannel file) throws IOException;
     }
 }

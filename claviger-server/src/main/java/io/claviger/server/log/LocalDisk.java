@@ -28,7 +28,7 @@ class LocalDisk implements Disk {
         return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(text));
     }
 
-    /** Returns a disk for the reader of another process's directory, which must not tidy up. */
+    /** Returns a disk for the reader of another process's directory, which must not delete files. */
     static Disk withoutDeleting() {
         return new LocalDisk() {
             @Override
@@ -54,12 +54,12 @@ class LocalDisk implements Disk {
     }
 
     /** Changes the owner of all files in a directory, for an administrator who prepares it for another user. */
-    static void giveTo(UserPrincipal owner, Path directory) throws IOException {
+    static void changeOwner(UserPrincipal owner, Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file :
-                    files.filter(each -> !each.endsWith(FileLog.LOST_AND_FOUND)).toList()) {
+                    files.filter(each -> !each.endsWith(WriteAheadLog.LOST_AND_FOUND)).toList()) {
                 if (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS)) {
-                    giveTo(owner, file);
+                    changeOwner(owner, file);
                 }
                 if (!Files.getOwner(file).equals(owner)) {
                     Files.setOwner(file, owner);
@@ -70,7 +70,7 @@ class LocalDisk implements Disk {
 
     @Override
     public Closeable lock(Path directory) throws IOException {
-        return DirectoryLock.acquire(directory);
+        return DataDirectoryLock.acquire(directory);
     }
 
     @Override

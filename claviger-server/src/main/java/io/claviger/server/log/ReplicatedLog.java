@@ -14,7 +14,7 @@ public interface ReplicatedLog extends AutoCloseable {
     int MAX_ENTRY_BYTES = 1_000_000;
 
     /** A state that is restored from a snapshot and the entries after it. */
-    interface State {
+    interface ReplayTarget {
         /** Replaces the state with a snapshot, which contains all entries up to {@code index}. */
         void restore(long index, ByteBuffer snapshot) throws IOException;
 
@@ -26,7 +26,7 @@ public interface ReplicatedLog extends AutoCloseable {
      * The state of this server. During {@link #start}, the log calls these methods on the caller's thread, and later on
      * its own threads. No method may block.
      */
-    interface Replica extends State {
+    interface Replica extends ReplayTarget {
         /**
          * Returns a copy of the entry that contains the machine time. Called just before the entry is written.
          *

@@ -14,13 +14,13 @@ import org.slf4j.LoggerFactory;
  * the files. The task ends when the log is closed.
  */
 public final class SnapshotTask implements Runnable {
-    private static final long CHECK_MILLIS = 1_000;
+    private static final long CHECK_INTERVAL_MILLIS = 1_000;
     private static final long RETRY_NANOS = 60_000_000_000L;
     private static final Logger log = LoggerFactory.getLogger(SnapshotTask.class);
 
-    private final FileLog entries;
+    private final WriteAheadLog wal;
     private final long logBytes;
-    private final Supplier<FileLog.Copy> empty;
+    private final Supplier<WriteAheadLog.SnapshotSource> empty;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread created = new Thread(task, "claviger-snapshot");
         created.setDaemon(true);
@@ -28,8 +28,8 @@ public final class SnapshotTask implements Runnable {
     });
     private long nextNanos = System.nanoTime();
 
-    private SnapshotTask(FileLog entries, long logBytes, Supplier<FileLog.Copy> empty) {
-        this.entries = entries;
+    private SnapshotTask(WriteAheadLog wal, long logBytes, Supplier<WriteAheadLog.SnapshotSource> empty) {
+        this.wal = wal;
         this.logBytes = logBytes;
         this.empty = empty;
     }
@@ -42,26 +42,26 @@ public final class SnapshotTask implements Runnable {
      * @return the thread of the task. Other copies of the state must be made there too, because the memory has room for
      *     one at a time
      */
-    public static ScheduledExecutorService start(FileLog entries, long logBytes, Supplier<FileLog.Copy> empty) {
-        SnapshotTask task = new SnapshotTask(entries, logBytes, empty);
-        var unused = task.thread.scheduleWithFixedDelay(task, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    public static ScheduledExecutorService start(WriteAheadLog wal, long logBytes, Supplier<WriteAheadLog.SnapshotSource> empty) {
+        SnapshotTask task = new SnapshotTask(wal, logBytes, empty);
+        var unused = task.thread.scheduleWithFixedDelay(task, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         return task.thread;
     }
 
     @Override
     public void run() {
-        if (!entries.leads()) {
+        if (!wal.acceptsEntries()) {
             thread.shutdown();
             return;
         }
         try {
-            boolean isLong = entries.closedBytes() > (entries.isDiskFull() ? 0 : logBytes);
+            boolean isLong = wal.closedBytes() > (wal.isDiskFull() ? 0 : logBytes);
             if (isLong && System.nanoTime() - nextNanos >= 0) {
                 store();
             }
         } catch (IOException | RuntimeException | Error failed) {
             nextNanos = System.nanoTime() + RETRY_NANOS;
-            if (entries.leads()) {
+            if (wal.acceptsEntries()) {
                 log.warn("Cannot store a snapshot. The log grows until the next attempt, in 60 s", failed);
             }
         }
@@ -69,12 +69,12 @@ public final class SnapshotTask implements Runnable {
 
     private void store() throws IOException {
         long begin = System.nanoTime();
-        FileLog.Copy copy = empty.get();
-        long index = entries.replayClosed(0, copy);
+        WriteAheadLog.SnapshotSource copy = empty.get();
+        long index = wal.replayClosed(0, copy);
         if (copy.isEmpty()) {
             return;
         }
-        entries.storeSnapshot(index, copy::writeTo);
+        wal.storeSnapshot(index, copy::writeTo);
         log.info(
                 "Stored a snapshot of the first {} entries of the log in {} ms",
                 index,

@@ -10,7 +10,7 @@
  * snapshot/&lt;index&gt;        the state after that entry; the newest two are kept
  * </pre>
  *
- * <p>Start with {@link io.claviger.server.log.FileLog}.
+ * <p>Start with {@link io.claviger.server.log.WriteAheadLog}.
  *
  * <p>Internal; may change in any release.
  */

@@ -13,7 +13,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.log.FileLog;
+import io.claviger.server.log.WriteAheadLog;
 import io.claviger.test.VirtualTime;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import io.netty.util.concurrent.EventExecutor;
@@ -132,7 +132,7 @@ class LogRecoveryTest {
 
     @Test
     void aDirectoryOfFormat1GetsFormat2_soThatAnOlderVersionRefusesIt(@TempDir Path directory) throws IOException {
-        try (FileLog log = FileLog.open(directory)) {
+        try (WriteAheadLog log = WriteAheadLog.open(directory)) {
             log.start(new ReplicatedEngineState(halts::add));
             LogRecovery.writeInitialState(log, new LockMachine(1_000, 1));
         }
@@ -146,7 +146,7 @@ class LogRecoveryTest {
         }
         assertThat(properties).content().contains("format=2\n");
         assertThat(Objects.requireNonNull(
-                                FileLog.copy(directory, ReplayedState::new).machine())
+                                WriteAheadLog.copy(directory, ReplayedState::new).machine())
                         .lastToken())
                 .isGreaterThan(1_000);
     }

@@ -13,8 +13,8 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.log.ClusterDirectory;
-import io.claviger.server.log.FileLog;
+import io.claviger.server.log.NodeDataDirectory;
+import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.log.ReplicatedLog;
 import io.claviger.test.VirtualTime;
 import java.io.IOException;
@@ -172,7 +172,7 @@ class SequencerSafetyTest implements EngineObserver {
         for (Command command : List.of(open(1, SessionKind.TIMED), acquire(1, "a", 1, 0), put("a", 1))) {
             single.apply(single.lastIndex() + 1, 0, command);
         }
-        try (FileLog files = FileLog.open(data)) {
+        try (WriteAheadLog files = WriteAheadLog.open(data)) {
             files.start(new ReplicatedEngineState(halts::add));
             LogRecovery.writeInitialState(files, single);
         }
@@ -180,7 +180,7 @@ class SequencerSafetyTest implements EngineObserver {
         ReplicatedEngineState state = new ReplicatedEngineState(halts::add);
         cluster.start(state);
 
-        try (ClusterDirectory directory = ClusterDirectory.open(data, "a")) {
+        try (NodeDataDirectory directory = NodeDataDirectory.open(data, "a")) {
             var unused = directory.log();
             LogRecovery.writeInitialState(cluster, directory);
         }

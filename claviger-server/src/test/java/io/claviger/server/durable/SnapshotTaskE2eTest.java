@@ -9,7 +9,7 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.log.FileLog;
+import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.log.SnapshotTask;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ class SnapshotTaskE2eTest {
 
     private final DefaultEventExecutor loop = new DefaultEventExecutor();
 
-    private ReplicatedSequencer start(FileLog log) throws Exception {
+    private ReplicatedSequencer start(WriteAheadLog log) throws Exception {
         return LogRecovery.start(
                 loop,
                 loop::inEventLoop,
@@ -46,7 +46,7 @@ class SnapshotTaskE2eTest {
     @Timeout(60)
     void S12_aSnapshotReplacesTheLog() throws Exception {
         byte[] before;
-        try (FileLog log = FileLog.open(folder)) {
+        try (WriteAheadLog log = WriteAheadLog.open(folder)) {
             ReplicatedSequencer sequencer = start(log);
             sequencer.submit(
                     new Command.OpenSession(1, SessionKind.TIMED, 600_000_000_000L, new OwnerKey(1, 1), "client"));
@@ -64,7 +64,7 @@ class SnapshotTaskE2eTest {
             }
             before = snapshot(sequencer);
         }
-        try (FileLog log = FileLog.open(folder)) {
+        try (WriteAheadLog log = WriteAheadLog.open(folder)) {
             assertThat(snapshot(start(log))).isEqualTo(before);
         } finally {
             loop.shutdownGracefully(0, 0, java.util.concurrent.TimeUnit.SECONDS);

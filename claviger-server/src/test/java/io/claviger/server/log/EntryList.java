@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A state that is the list of all entries. */
-class EntryList implements ReplicatedLog.State {
+class EntryList implements ReplicatedLog.ReplayTarget {
     final List<String> entries = new ArrayList<>();
 
     @Override

@@ -19,11 +19,11 @@ public final class FaultyDisk {
     private volatile boolean isFull;
     private volatile CompletableFuture<Void> works = CompletableFuture.completedFuture(null);
 
-    public CallerLog open(Path directory) throws IOException {
-        LogThreads usual = LogThreads.create();
+    public SynchronousWal open(Path directory) throws IOException {
+        WalThreads usual = WalThreads.create();
         Executor later = CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, usual.space());
-        LogThreads threads = new LogThreads(usual.writer(), usual.space(), later);
-        return new CallerLog(new Faults(), directory, SEGMENT_BYTES, threads, new LinkedBlockingQueue<>());
+        WalThreads threads = new WalThreads(usual.writer(), usual.space(), later);
+        return new SynchronousWal(new Faults(), directory, SEGMENT_BYTES, threads, new LinkedBlockingQueue<>());
     }
 
     public void slowDown(Duration eachSync) {
@@ -48,7 +48,7 @@ public final class FaultyDisk {
     private final class Faults extends LocalDisk {
         @Override
         public SeekableByteChannel open(Path file, OpenOption... options) throws IOException {
-            if (isFull && file.endsWith(DiskSpace.RESERVE)) {
+            if (isFull && file.endsWith(DiskSpacePreallocator.RESERVE)) {
                 throw new IOException("No space left on device");
             }
             return super.open(file, options);

@@ -39,7 +39,7 @@ public final class RealSyncs {
     }
 
     /** Records some work. It must have ended in all threads when it returns. */
-    public static RealSyncs during(Path root, Writing work) throws IOException {
+    public static RealSyncs during(Path root, RetryableWrite work) throws IOException {
         Map<Path, Object> before = files(root);
         Path dump = Files.createTempFile("syncs", ".jfr");
         try (Recording recording = new Recording()) {

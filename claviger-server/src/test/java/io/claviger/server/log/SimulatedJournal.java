@@ -5,7 +5,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** A {@link CallerLog} on a simulated disk, for the tests of other packages. Everything runs on the test's thread. */
+/** A {@link SynchronousWal} on a simulated disk, for the tests of other packages. Everything runs on the test's thread. */
 public final class SimulatedJournal {
     private static final int ALLOCATIONS = 5;
 
@@ -14,11 +14,11 @@ public final class SimulatedJournal {
     private ManualExecutor later = new ManualExecutor(true);
 
     /** Opens the log as a new process does. */
-    public CallerLog open() throws IOException {
+    public SynchronousWal open() throws IOException {
         space = new ManualExecutor(true);
         later = new ManualExecutor(true);
-        LogThreads threads = new LogThreads(new ManualExecutor(false), space, later);
-        return new CallerLog(disk, SimulatedServer.DIRECTORY, SimulatedServer.SEGMENT_BYTES, threads, new Tasks());
+        WalThreads threads = new WalThreads(new ManualExecutor(false), space, later);
+        return new SynchronousWal(disk, SimulatedServer.DIRECTORY, SimulatedServer.SEGMENT_BYTES, threads, new Tasks());
     }
 
     /** A writer that waits for space gets it, unless the machine has crashed. */

@@ -17,12 +17,12 @@ final class SimulatedServer extends EntryList implements ReplicatedLog.Replica {
     final ManualExecutor writer = new ManualExecutor(false);
     final ManualExecutor space = new ManualExecutor(true);
     final ManualExecutor later = new ManualExecutor(true);
-    final FileLog log;
+    final WriteAheadLog log;
     boolean diskFull;
     boolean failed;
 
     private SimulatedServer(SimulatedDisk disk) throws IOException {
-        log = new FileLog(disk, DIRECTORY, SEGMENT_BYTES, new LogThreads(writer, space, later));
+        log = new WriteAheadLog(disk, DIRECTORY, SEGMENT_BYTES, new WalThreads(writer, space, later));
     }
 
     /** Starts a process, which restores the state from the disk. */

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.LogEntry;
-import io.claviger.server.log.CallerLog;
-import io.claviger.server.log.LogView;
+import io.claviger.server.log.SynchronousWal;
+import io.claviger.server.log.ReadOnlyWalView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ public final class JournalDamage {
     public static void replace(Path dataDirectory, String right, String wrong) throws IOException {
         Path folder =
                 dataDirectory.resolve("cluster").resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("journal");
-        List<LogEntry> entries = LogView.read(folder, journal -> List.copyOf(OfflineRaftLog.entriesIn(journal)));
+        List<LogEntry> entries = ReadOnlyWalView.read(folder, journal -> List.copyOf(OfflineRaftLog.entriesIn(journal)));
         List<byte[]> records = new ArrayList<>(
                 List.of(RaftJournalIndex.keep(entries.get(0).getId().getIndex(), 0)));
         for (LogEntry entry : entries) {
@@ -30,7 +30,7 @@ public final class JournalDamage {
             }
             records.add(RaftJournalIndex.encode(entry));
         }
-        CallerLog journal = CallerLog.open(folder);
+        SynchronousWal journal = SynchronousWal.open(folder);
         try {
             new JournalLogStorage(journal, new RaftJournalIndex(), new JournalLogStorage.DiskListener() {
                         @Override

@@ -2,7 +2,7 @@ package io.claviger.server.cluster.port;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
-import io.claviger.server.log.ExplainedException;
+import io.claviger.server.log.UserFacingIOException;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,18 +24,18 @@ public record NodeAddress(
     /**
      * Decides where a node listens. <b>Blocks</b> to look up names.
      *
-     * @throws ExplainedException if its host is unknown, or other machines are involved and it has no certificates
+     * @throws UserFacingIOException if its host is unknown, or other machines are involved and it has no certificates
      */
-    public static NodeAddress of(ClusterConfig config) throws ExplainedException {
+    public static NodeAddress of(ClusterConfig config) throws UserFacingIOException {
         return of(config, NodeAddress::lookUp);
     }
 
     static NodeAddress of(ClusterConfig config, Function<String, Optional<InetAddress>> names)
-            throws ExplainedException {
+            throws UserFacingIOException {
         ServerAddress own = config.address();
         ServerAddress listen = config.listen().orElse(own);
         InetAddress host = names.apply(listen.host())
-                .orElseThrow(() -> new ExplainedException("the host '" + listen.host() + "' is unknown. Correct it in "
+                .orElseThrow(() -> new UserFacingIOException("the host '" + listen.host() + "' is unknown. Correct it in "
                         + (config.listen().isPresent()
                                 ? "--node-listen"
                                 : "--cluster, or name the address to listen on with --node-listen")));
@@ -45,7 +45,7 @@ public record NodeAddress(
         boolean isLoopbackOnlyHere = isLoopback && isMachineName(own.host()) && hasRemoteMember(config, names);
         boolean isOneMachine = isLoopback && !isLoopbackOnlyHere;
         if (config.tls().isEmpty() && !(isOneMachine && host.isLoopbackAddress())) {
-            throw new ExplainedException("node " + config.node() + " is at " + (isOneMachine ? listen : own).host()
+            throw new UserFacingIOException("node " + config.node() + " is at " + (isOneMachine ? listen : own).host()
                     + ", and nodes on several machines need certificates: --node-ca, --tls-cert and --tls-key");
         }
         boolean listensOnAllInterfaces = host.isAnyLocalAddress()

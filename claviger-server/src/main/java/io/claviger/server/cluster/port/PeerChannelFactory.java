@@ -4,7 +4,7 @@ import io.claviger.ServerAddress;
 import io.claviger.internal.OsErrorCode;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.limits.LogRateLimiter;
-import io.claviger.server.log.ExplainedException;
+import io.claviger.server.log.UserFacingIOException;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.NodeTls;
 import io.claviger.server.security.TlsFailures;
@@ -128,7 +128,7 @@ final class PeerChannelFactory {
             String remedy = isLocal
                     ? ""
                     : ". This machine does not have that address. Behind NAT or in a container, use --node-listen 0.0.0.0";
-            throw new ExplainedException(
+            throw new UserFacingIOException(
                     "this node cannot listen for other nodes on " + FrontAddress.text(address) + ": "
                             + reason(bound.cause()) + remedy,
                     bound.cause());

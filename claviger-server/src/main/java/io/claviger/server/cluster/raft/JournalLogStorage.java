@@ -8,7 +8,7 @@ import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.LogStorageOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
-import io.claviger.server.log.CallerLog;
+import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.ReplicatedLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,7 +36,7 @@ final class JournalLogStorage implements LogStorage {
 
     private static final Logger log = LoggerFactory.getLogger(JournalLogStorage.class);
 
-    private final CallerLog journal;
+    private final SynchronousWal journal;
     private final AtomicLong writeNanos = new AtomicLong();
     private final RaftJournalIndex content;
     private final DiskListener listener;
@@ -61,7 +61,7 @@ final class JournalLogStorage implements LogStorage {
     }
 
     /** Reads a journal into an empty index. Closes the journal if that fails. */
-    JournalLogStorage(CallerLog journal, RaftJournalIndex content, DiskListener listener) throws IOException {
+    JournalLogStorage(SynchronousWal journal, RaftJournalIndex content, DiskListener listener) throws IOException {
         this.journal = journal;
         this.content = content;
         this.listener = listener;
@@ -108,7 +108,7 @@ final class JournalLogStorage implements LogStorage {
         }
     }
 
-    CallerLog journal() {
+    SynchronousWal journal() {
         return journal;
     }
 

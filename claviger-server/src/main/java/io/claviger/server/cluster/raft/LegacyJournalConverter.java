@@ -15,8 +15,8 @@ import io.claviger.engine.ByteReader;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.durable.ReplayedState;
-import io.claviger.server.log.FileLog;
-import io.claviger.server.log.NodeUpgrade;
+import io.claviger.server.log.WriteAheadLog;
+import io.claviger.server.log.DataDirectoryUpgrade;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * <p>A snapshot has the term and the vote, the uncommitted entries, then the index, the term and the members of the
  * last committed entry, and the engine.
  */
-final class LegacyJournalConverter implements NodeUpgrade.Translation {
+final class LegacyJournalConverter implements DataDirectoryUpgrade.JournalConverter {
     static final String JRAFT_DIRECTORY = "jraft";
 
     /** Committed entries before the newest 16 MiB go into the snapshot, because JRaft's entries stay in memory. */
@@ -82,13 +82,13 @@ final class LegacyJournalConverter implements NodeUpgrade.Translation {
     }
 
     /**
-     * Converts the directory of a node if it has format 1, see {@link NodeUpgrade}. <b>Blocks</b> until this is durable.
+     * Converts the directory of a node if it has format 1, see {@link DataDirectoryUpgrade}. <b>Blocks</b> until this is durable.
      *
      * @param directory the directory for the log of the cluster
      */
     static void convert(Path directory) throws IOException {
         LegacyJournalConverter converter = new LegacyJournalConverter(directory.resolve(JRAFT_DIRECTORY), KEPT_BYTES);
-        if (NodeUpgrade.run(converter.files, converter)) {
+        if (DataDirectoryUpgrade.run(converter.files, converter)) {
             LoggerFactory.getLogger(LegacyJournalConverter.class)
                     .info("Converted the data directory to format 2. The log ends at entry {}", converter.lastIndex());
         }
@@ -96,7 +96,7 @@ final class LegacyJournalConverter implements NodeUpgrade.Translation {
 
     /** Reads the journal in a directory, even while a node of format 1 writes it. Changes no file. */
     static OfflineRaftLog read(Path directory) throws IOException {
-        LegacyJournalConverter converter = FileLog.copy(directory, () -> new LegacyJournalConverter(directory.resolve(JRAFT_DIRECTORY), 0));
+        LegacyJournalConverter converter = WriteAheadLog.copy(directory, () -> new LegacyJournalConverter(directory.resolve(JRAFT_DIRECTORY), 0));
         LogId last = new LogId(converter.base.getLastIncludedIndex(), converter.base.getLastIncludedTerm());
         return new OfflineRaftLog(converter.engine, last, List.copyOf(converter.entries));
     }
@@ -225,7 +225,7 @@ final class LegacyJournalConverter implements NodeUpgrade.Translation {
     // ------------------------------------------------------------------------------------------ writing
 
     @Override
-    public void writeTo(NodeUpgrade target) throws IOException {
+    public void writeTo(DataDirectoryUpgrade target) throws IOException {
         if (term == 0) {
             // Every member has been in a term. A node that has forgotten its votes must not vote again.
             throw new CorruptDataException("the journal of this node is missing");

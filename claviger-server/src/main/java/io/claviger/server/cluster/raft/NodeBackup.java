@@ -6,7 +6,7 @@ import io.claviger.server.durable.Backup;
 import io.claviger.server.durable.InsufficientHeapException;
 import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.log.DamagedLogException;
-import io.claviger.server.log.NodeFiles;
+import io.claviger.server.log.ReadOnlyNodeDirectory;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ public record NodeBackup(Backup backup, String node, long term, long entry) {
      */
     public static Optional<NodeBackup> of(Path directory) throws IOException {
         for (int attempt = 1; ; attempt++) {
-            Optional<NodeFiles> files = NodeFiles.of(directory);
+            Optional<ReadOnlyNodeDirectory> files = ReadOnlyNodeDirectory.of(directory);
             try {
                 return files.isEmpty() ? Optional.empty() : Optional.of(of(files.get()));
             } catch (NoSuchFileException replaced) {
@@ -51,17 +51,17 @@ public record NodeBackup(Backup backup, String node, long term, long entry) {
         }
     }
 
-    private static NodeBackup of(NodeFiles files) throws IOException {
+    private static NodeBackup of(ReadOnlyNodeDirectory files) throws IOException {
         JRaftGlobalSettings.prepare();
         Instant begun = Instant.now();
-        OfflineRaftLog log = files.hasFormerFormat()
+        OfflineRaftLog log = files.hasLegacyFormat()
                 ? LegacyJournalConverter.read(files.log())
                 : OfflineRaftLog.read(files.log().resolve(LegacyJournalConverter.JRAFT_DIRECTORY));
         LogId last = log.replay();
         ReplayedState state = log.state();
         if (state.isEmpty()) {
             // The node may have been a single server whose data the cluster has not taken over yet.
-            files.readDataOfOneServer(state);
+            files.readSingleServerData(state);
         }
         Backup backup = Backup.of(files.directory(), state, begun);
         return new NodeBackup(backup, files.node(), last.getTerm(), last.getIndex());

@@ -5,7 +5,7 @@ import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.LogId;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.ReplayedState;
-import io.claviger.server.log.LogView;
+import io.claviger.server.log.ReadOnlyWalView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
@@ -28,7 +28,7 @@ record OfflineRaftLog(ReplayedState state, LogId base, List<LogEntry> entries) {
      * @throws NoSuchFileException if a file is missing
      */
     static OfflineRaftLog read(Path files) throws IOException {
-        return LogView.read(files.resolve("journal"), journal -> {
+        return ReadOnlyWalView.read(files.resolve("journal"), journal -> {
             // The entries first: a node deletes them only after it has stored the snapshot that replaces them.
             List<LogEntry> entries = entriesIn(journal);
             ReplayedState state = ReplayedState.withHeapGuard();
@@ -64,7 +64,7 @@ record OfflineRaftLog(ReplayedState state, LogId base, List<LogEntry> entries) {
      * Returns the entries of a journal. They can be longer than the state, so the list reads them on demand, a few at a
      * time, and may throw an {@link UncheckedIOException}.
      */
-    static List<LogEntry> entriesIn(LogView journal) throws IOException {
+    static List<LogEntry> entriesIn(ReadOnlyWalView journal) throws IOException {
         RaftJournalIndex content = new RaftJournalIndex(0);
         journal.replay(content);
         return new AbstractList<>() {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A record is an entry in JRaft's own encoding, the range of the entries that stay, or a vote. Only the newest
  * entries keep their data in memory. The others keep the number of their record.
  */
-final class RaftJournalIndex implements ReplicatedLog.State {
+final class RaftJournalIndex implements ReplicatedLog.ReplayTarget {
     /** The first byte of a range. An entry of JRaft begins with 0xBB. */
     private static final byte KEEP = 1;
 

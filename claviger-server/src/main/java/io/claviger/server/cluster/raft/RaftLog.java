@@ -14,9 +14,9 @@ import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import io.claviger.server.durable.ReplicatedEngineState;
-import io.claviger.server.log.CallerLog;
+import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.DamagedLogException;
-import io.claviger.server.log.ExplainedException;
+import io.claviger.server.log.UserFacingIOException;
 import io.claviger.server.log.ReplicatedLog;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -108,7 +108,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
     /** Opens the journal in a directory. Tests use disks that fail. */
     @FunctionalInterface
     public interface JournalFactory {
-        CallerLog open(Path directory) throws IOException;
+        SynchronousWal open(Path directory) throws IOException;
     }
 
     /**
@@ -179,8 +179,8 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
 
     // ------------------------------------------------------------------------------------------ failures
 
-    private ExplainedException withAdvice(Throwable damage) {
-        return new ExplainedException(
+    private UserFacingIOException withAdvice(Throwable damage) {
+        return new UserFacingIOException(
                 damage.getMessage() + ". If the other nodes work, delete " + directory.getParent()
                         + ", start this node again, and run: claviger cluster replace " + self.node(),
                 damage);
@@ -277,7 +277,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
                 node.open(bootstraps);
             } catch (CorruptDataException damaged) {
                 Throwable cause = Objects.requireNonNullElse(failure.get(), damaged);
-                throw cause instanceof ExplainedException noDamage ? noDamage : withAdvice(cause);
+                throw cause instanceof UserFacingIOException noDamage ? noDamage : withAdvice(cause);
             }
             isStarted = true;
             members.update();

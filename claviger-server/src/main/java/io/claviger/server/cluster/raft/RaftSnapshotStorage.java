@@ -11,8 +11,8 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.Utils;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.limits.LogRateLimiter;
-import io.claviger.server.log.ExplainedException;
-import io.claviger.server.log.FileLog;
+import io.claviger.server.log.UserFacingIOException;
+import io.claviger.server.log.WriteAheadLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -69,7 +69,7 @@ final class RaftSnapshotStorage extends LocalSnapshotStorage {
         try {
             usable = choose(directory, firstEntry);
         } catch (IOException noDamage) {
-            throw new ExplainedException(RefCountedSnapshot.notReadable(directory.toString(), noDamage), noDamage);
+            throw new UserFacingIOException(RefCountedSnapshot.notReadable(directory.toString(), noDamage), noDamage);
         }
         SnapshotDraft.delete(directory.resolve(REPAIR));
         RaftSnapshotStorage files = new RaftSnapshotStorage(directory, background, steps);
@@ -256,7 +256,7 @@ final class RaftSnapshotStorage extends LocalSnapshotStorage {
     }
 
     /** Writes the files of a snapshot anew, with the state that it should have. <b>Blocks.</b> */
-    void repair(RefCountedSnapshot damaged, FileLog.Snapshot state) throws IOException {
+    void repair(RefCountedSnapshot damaged, WriteAheadLog.SnapshotContent state) throws IOException {
         SnapshotDraft draft = new SnapshotDraft(directory.resolve(REPAIR), this, steps);
         try {
             draft.write(damaged.meta(), state);

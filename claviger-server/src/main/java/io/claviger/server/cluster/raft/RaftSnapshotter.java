@@ -11,8 +11,8 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.limits.LogRateLimiter;
-import io.claviger.server.log.FileLog;
-import io.claviger.server.log.Writing;
+import io.claviger.server.log.WriteAheadLog;
+import io.claviger.server.log.RetryableWrite;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -169,7 +169,7 @@ final class RaftSnapshotter {
         }
     }
 
-    private static FileLog.Snapshot stateAt(long index, LiveState liveState) {
+    private static WriteAheadLog.SnapshotContent stateAt(long index, LiveState liveState) {
         return out -> {
             if (!liveState.write(index, out)) {
                 throw new IllegalStateException("a new entry has changed the state");
@@ -205,7 +205,7 @@ final class RaftSnapshotter {
         long covered = newBytes.get();
         boolean isRepair = files.isDamaged();
         if (isRepair) {
-            FileLog.Snapshot state = stateAt(draft.getCurrentMeta().getLastIncludedIndex(), liveState);
+            WriteAheadLog.SnapshotContent state = stateAt(draft.getCurrentMeta().getLastIncludedIndex(), liveState);
             try {
                 storage.journal().writeWithReserve(() -> draft.writeState(state));
             } catch (IOException | RuntimeException | Error failed) {
@@ -221,7 +221,7 @@ final class RaftSnapshotter {
     private Status write(SnapshotDraft draft, boolean hasState, long covered) {
         try {
             SnapshotMeta meta = draft.getCurrentMeta();
-            Writing content;
+            RetryableWrite content;
             if (!hasState) {
                 files.notifyStep(SnapshotStep.REBUILD);
                 ReplayedState copy = copyUpTo(new LogId(meta.getLastIncludedIndex(), meta.getLastIncludedTerm()));

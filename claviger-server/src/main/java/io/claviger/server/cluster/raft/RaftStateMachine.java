@@ -10,7 +10,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.ReplicatedEngineState;
-import io.claviger.server.log.ExplainedException;
+import io.claviger.server.log.UserFacingIOException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.function.Consumer;
@@ -104,12 +104,12 @@ final class RaftStateMachine extends StateMachineAdapter implements RaftSnapshot
             applied = index;
             return true;
         } catch (IOException unreadable) {
-            failureHandler.accept(new ExplainedException(RefCountedSnapshot.notReadable(reader.getPath(), unreadable), unreadable));
+            failureHandler.accept(new UserFacingIOException(RefCountedSnapshot.notReadable(reader.getPath(), unreadable), unreadable));
         } catch (RuntimeException | InternalError damaged) {
             failureHandler.accept(new CorruptDataException(reader.getPath() + " cannot be loaded: " + damaged.getMessage()));
         } catch (Error broken) {
             // JRaft would only log it, and wait for the snapshot for ever.
-            failureHandler.accept(new ExplainedException(reader.getPath() + " cannot be loaded: " + broken, broken));
+            failureHandler.accept(new UserFacingIOException(reader.getPath() + " cannot be loaded: " + broken, broken));
         }
         return false;
     }

@@ -7,7 +7,7 @@ import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotWriter;
 import com.alipay.sofa.jraft.util.Utils;
 import com.google.protobuf.Message;
-import io.claviger.server.log.FileLog;
+import io.claviger.server.log.WriteAheadLog;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -45,13 +45,13 @@ final class SnapshotDraft extends LocalSnapshotWriter {
     }
 
     /** Writes all files, and makes them durable. May be retried after a failure. */
-    void write(SnapshotMeta meta, FileLog.Snapshot state) throws IOException {
+    void write(SnapshotMeta meta, WriteAheadLog.SnapshotContent state) throws IOException {
         writeState(state);
         complete(meta);
     }
 
     /** Begins anew with the state, and does not wait until it is durable. */
-    void writeState(FileLog.Snapshot state) throws IOException {
+    void writeState(WriteAheadLog.SnapshotContent state) throws IOException {
         begin();
         steps.before(SnapshotStep.WRITE);
         try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(directory.resolve(RaftStateMachine.STATE_FILE)))) {

@@ -15,7 +15,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.TestWait;
 import io.claviger.server.durable.ReplayedState;
-import io.claviger.server.log.CallerLog;
+import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.RealSyncs;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -77,7 +77,7 @@ class FollowerSafetyTest {
             founder.end();
         }
         Path files = founder.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("journal");
-        try (CallerLog journal = founder.disk.open(files)) {
+        try (SynchronousWal journal = founder.disk.open(files)) {
             JournalLogStorage stored = new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents());
             LOG.clear();
             for (long index = 1; index <= stored.getLastLogIndex(); index++) {

@@ -10,7 +10,7 @@ import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.LogStorageOptions;
-import io.claviger.server.log.CallerLog;
+import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.SimulatedJournal;
 import io.claviger.testkit.Effort;
 import io.claviger.testkit.Gen;
@@ -95,7 +95,7 @@ class JournalLogStorageTest {
     @Test
     void aSnapshotOnAFullDiskUsesTheReserve_andFreesTheSpaceOfOldEntries() throws IOException {
         World world = new World(1);
-        CallerLog journal = world.storage.journal();
+        SynchronousWal journal = world.storage.journal();
         int snapshotBytes = 200_000;
         journal.reserveFor(snapshotBytes);
         for (int i = 0; i < 10; i++) {

@@ -13,8 +13,8 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.ReplayedState;
-import io.claviger.server.log.CallerLog;
-import io.claviger.server.log.NodeUpgrade;
+import io.claviger.server.log.SynchronousWal;
+import io.claviger.server.log.DataDirectoryUpgrade;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -166,7 +166,7 @@ class LegacyJournalConverterTest {
         try (Stream<Path> directories = Files.list(folder.resolve("data"))) {
             for (Path directory : directories.sorted().toList()) {
                 Path files = directory.resolve("cluster").resolve(LegacyJournalConverter.JRAFT_DIRECTORY);
-                if (NodeUpgrade.run(files, new LegacyJournalConverter(files, keptBytes))) {
+                if (DataDirectoryUpgrade.run(files, new LegacyJournalConverter(files, keptBytes))) {
                     assertThat(directory.resolve("claviger.properties"))
                             .content()
                             .contains("format=2");
@@ -200,7 +200,7 @@ class LegacyJournalConverterTest {
             }
         }
         JournalLogStorage journal =
-                new JournalLogStorage(CallerLog.open(files.resolve("journal")), new RaftJournalIndex(), new DiskEvents());
+                new JournalLogStorage(SynchronousWal.open(files.resolve("journal")), new RaftJournalIndex(), new DiskEvents());
         try {
             assertThat(journal.content().isEmpty()).isFalse();
             assertThat(journal.getFirstLogIndex()).isEqualTo(snapshot.getLastIncludedIndex() + 1);

@@ -12,7 +12,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.durable.ReplayedState;
-import io.claviger.server.log.CallerLog;
+import io.claviger.server.log.SynchronousWal;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -141,7 +141,7 @@ class NodeBackupTest {
 
     @Test
     void L23_aSnapshotThatIsReplacedWhileItsDescriptionIsReadIsNoDamage() throws Exception {
-        try (CallerLog journal = CallerLog.open(folder.resolve("journal"))) {
+        try (SynchronousWal journal = SynchronousWal.open(folder.resolve("journal"))) {
             new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents()).vote(1, PeerId.emptyPeer());
         }
         JRaftGlobalSettings.prepare();

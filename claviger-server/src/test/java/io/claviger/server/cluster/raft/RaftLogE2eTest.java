@@ -20,7 +20,7 @@ import io.claviger.engine.SessionKind;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerTransport;
-import io.claviger.server.log.CallerLog;
+import io.claviger.server.log.SynchronousWal;
 import io.claviger.testkit.internal.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -299,7 +299,7 @@ class RaftLogE2eTest {
         List<PeerId> before =
                 Stream.concat(Stream.of(PeerRpcFactory.peer(a.member)), after.stream()).toList();
         for (TestNode node : all) {
-            try (CallerLog journal =
+            try (SynchronousWal journal =
                     node.disk.open(node.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("journal"))) {
                 JournalLogStorage storage = new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents());
                 storage.vote(2, PeerRpcFactory.peer(a.member));

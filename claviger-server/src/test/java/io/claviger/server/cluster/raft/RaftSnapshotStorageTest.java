@@ -21,7 +21,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Message;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.server.log.FileLog;
+import io.claviger.server.log.WriteAheadLog;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -209,7 +209,7 @@ class RaftSnapshotStorageTest {
             Files.writeString(file.toPath(), "damaged");
         }
         try (PinnedSnapshotReader damaged = Objects.requireNonNull(files.open())) {
-            FileLog.Snapshot state = out -> out.write("state".getBytes(UTF_8));
+            WriteAheadLog.SnapshotContent state = out -> out.write("state".getBytes(UTF_8));
             assertThatThrownBy(() -> files.repair(damaged.snapshot(), state)).hasMessageContaining("No space");
             assertThatThrownBy(() -> newest(files)).hasMessageContaining("is damaged");
             assertThatThrownBy(() -> open("node", 4)).hasMessageContaining("is damaged");

@@ -8,9 +8,9 @@ import io.claviger.engine.EngineObserver;
 import io.claviger.server.durable.Backup;
 import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.durable.LogRecovery;
-import io.claviger.server.log.CallerLog;
-import io.claviger.server.log.ClusterDirectory;
-import io.claviger.server.log.FileLog;
+import io.claviger.server.log.SynchronousWal;
+import io.claviger.server.log.NodeDataDirectory;
+import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.log.RealSyncs;
 import io.claviger.server.sequencer.Sequencer;
 import io.netty.util.concurrent.DefaultEventExecutor;
@@ -44,7 +44,7 @@ class RealSyncsTest {
 
     private static void serve(Path data) throws IOException {
         DefaultEventExecutor loop = new DefaultEventExecutor();
-        try (FileLog log = FileLog.open(data)) {
+        try (WriteAheadLog log = WriteAheadLog.open(data)) {
             ReplicatedEngineState state = new ReplicatedEngineState(failure -> {});
             log.start(state);
             Sequencer sequencer = LogRecovery.lead(loop, log, state, Duration.ofSeconds(5), EngineObserver.NONE);
@@ -60,9 +60,9 @@ class RealSyncsTest {
     void S12_aNodeSyncsItsIdentity_andEachVote() throws IOException {
         Path data = folder.resolve("node");
         RealSyncs voting = RealSyncs.during(folder, () -> {
-            try (ClusterDirectory directory = ClusterDirectory.open(data, "a")) {
-                directory.agree(TestNode.GROUP);
-                try (CallerLog journal = CallerLog.open(directory.log().resolve("journal"))) {
+            try (NodeDataDirectory directory = NodeDataDirectory.open(data, "a")) {
+                directory.assignToGroup(TestNode.GROUP);
+                try (SynchronousWal journal = SynchronousWal.open(directory.log().resolve("journal"))) {
                     JournalLogStorage storage = new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents());
                     RaftVoteStorage votes = new RaftVoteStorage(storage, nanos -> {});
                     for (int term = 1; term <= COMMANDS; term++) {

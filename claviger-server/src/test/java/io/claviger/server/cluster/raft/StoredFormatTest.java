@@ -2,7 +2,7 @@ package io.claviger.server.cluster.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.log.CallerLog;
+import io.claviger.server.log.SynchronousWal;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +29,7 @@ class StoredFormatTest {
         NodeBackup stored = NodeBackup.of(node).orElseThrow();
         assertThat(stored.backup().records()).isEqualTo(16);
         JournalLogStorage storage = new JournalLogStorage(
-                CallerLog.open(node.resolve("cluster/jraft/journal")), new RaftJournalIndex(), new DiskEvents());
+                SynchronousWal.open(node.resolve("cluster/jraft/journal")), new RaftJournalIndex(), new DiskEvents());
         try {
             assertThat(storage.getFirstLogIndex()).isGreaterThan(1);
             assertThat(storage.getLastLogIndex()).isEqualTo(stored.entry());

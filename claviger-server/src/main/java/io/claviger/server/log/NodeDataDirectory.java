@@ -1,6 +1,6 @@
 package io.claviger.server.log;
 
-import io.claviger.server.log.ReplicatedLog.State;
+import io.claviger.server.log.ReplicatedLog.ReplayTarget;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.SeekableByteChannel;
@@ -13,11 +13,11 @@ import java.util.Properties;
 import java.util.UUID;
 
 /**
- * The data directory of a node of a cluster. It decides to which group the node belongs, whatever the options say. A
+ * The data directory of a node of a cluster. It decides to which group the node belongs, regardless of the options. A
  * directory belongs to one group for ever. If it is lost, the node becomes a new member, because its earlier votes are
  * lost.
  */
-public final class ClusterDirectory implements Closeable {
+public final class NodeDataDirectory implements Closeable {
     static final String LOG = "cluster";
     private static final int PEER_BITS = 32;
 
@@ -28,16 +28,16 @@ public final class ClusterDirectory implements Closeable {
     private final String peer;
     private Optional<UUID> group;
 
-    private ClusterDirectory(Path directory, String node) throws IOException {
+    private NodeDataDirectory(Path directory, String node) throws IOException {
         this.directory = directory;
         this.node = node;
         disk.createDirectory(directory);
         lock = disk.lock(directory);
         try {
-            Properties known = DirectoryFormat.properties(disk, directory);
+            Properties known = DataDirectoryFormat.properties(disk, directory);
             String owner = known.getProperty("node", node);
             if (!owner.equals(node)) {
-                throw new ExplainedException(directory + " belongs to node '" + owner + "', not to '" + node
+                throw new UserFacingIOException(directory + " belongs to node '" + owner + "', not to '" + node
                         + "'. Choose another directory, or start node " + owner + ".");
             }
             peer = known.getProperty(
@@ -54,8 +54,8 @@ public final class ClusterDirectory implements Closeable {
      *
      * @throws IOException if the directory is in use, or belongs to another node
      */
-    public static ClusterDirectory open(Path directory, String node) throws IOException {
-        return new ClusterDirectory(directory, node);
+    public static NodeDataDirectory open(Path directory, String node) throws IOException {
+        return new NodeDataDirectory(directory, node);
     }
 
     /** Returns the id of this member, which begins with the name of the node. */
@@ -69,24 +69,24 @@ public final class ClusterDirectory implements Closeable {
     }
 
     /**
-     * Gives this directory to a group, for ever.
+     * Assigns this directory to a group, for ever.
      *
      * @throws IOException if it belongs to another group, or cannot be written
      */
-    public synchronized void agree(UUID joined) throws IOException {
+    public synchronized void assignToGroup(UUID joined) throws IOException {
         if (group.isPresent() && !group.get().equals(joined)) {
-            throw new ExplainedException(
+            throw new UserFacingIOException(
                     "node '" + node + "' belongs to another cluster. To use it here, delete " + directory);
         }
         if (group.isEmpty()) {
-            DirectoryFormat.giveToNode(disk, directory, node, peer, joined.toString());
+            DataDirectoryFormat.assignToNode(disk, directory, node, peer, joined.toString());
             group = Optional.of(joined);
         }
     }
 
     /**
-     * Returns the directory for the log of the cluster. Files of a group that this directory did not agree to are
-     * deleted: an earlier start was interrupted, and they contain nothing that was confirmed.
+     * Returns the directory for the log of the cluster. Files of a group that this directory was not assigned to are
+     * deleted: an earlier start was interrupted, and they contain nothing that was committed.
      */
     public Path log() throws IOException {
         Path log = directory.resolve(LOG);
@@ -98,13 +98,13 @@ public final class ClusterDirectory implements Closeable {
     }
 
     /** Returns whether the directory has the data of a single server, which has not become a cluster yet. */
-    public boolean hasDataOfOneServer() throws IOException {
-        return disk.list(directory).contains(FileLog.LOG);
+    public boolean hasSingleServerData() throws IOException {
+        return disk.list(directory).contains(WriteAheadLog.LOG);
     }
 
     /** Reads the data of a single server. */
-    public void readDataOfOneServer(State target) throws IOException {
-        FileLog.read(disk, directory, target);
+    public void readSingleServerData(ReplayTarget target) throws IOException {
+        WriteAheadLog.read(disk, directory, target);
     }
 
     /** Opens an empty file beside the log of the cluster. It is deleted when it is closed, or the process ends. */
@@ -119,8 +119,8 @@ public final class ClusterDirectory implements Closeable {
     }
 
     /** Deletes the data of a single server, because the cluster has it now. */
-    public void deleteDataOfOneServer() throws IOException {
-        for (String name : List.of(FileLog.LOG, FileLog.SNAPSHOT, DiskSpace.RESERVE)) {
+    public void deleteSingleServerData() throws IOException {
+        for (String name : List.of(WriteAheadLog.LOG, WriteAheadLog.SNAPSHOT, DiskSpacePreallocator.RESERVE)) {
             disk.deleteTree(directory.resolve(name));
         }
     }

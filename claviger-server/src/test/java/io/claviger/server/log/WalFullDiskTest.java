@@ -9,17 +9,17 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the log on a full disk. */
 @SuppressWarnings("MemberName")
-class FileLogFullDiskTest {
+class WalFullDiskTest {
     private final SimulatedDisk disk = new SimulatedDisk();
     private final SimulatedServer server;
 
-    FileLogFullDiskTest() throws IOException {
+    WalFullDiskTest() throws IOException {
         server = SimulatedServer.start(disk);
     }
 
     @BeforeEach
     void fillTheDisk() {
-        FileLogTest.fill(server, 20);
+        WriteAheadLogTest.fill(server, 20);
         disk.leaveFree(100);
     }
 
@@ -27,7 +27,7 @@ class FileLogFullDiskTest {
     void S12_aFullDiskIsReported_andTheReserveTakesTheNextEntries() throws IOException {
         int entries = 0;
         while (!server.diskFull) {
-            FileLogTest.fill(server, 1);
+            WriteAheadLogTest.fill(server, 1);
             entries++;
         }
         assertThat(entries).isLessThan(20);
@@ -44,7 +44,7 @@ class FileLogFullDiskTest {
     @Test
     void S12_theReserveTakesEntries_alsoIfTheLogHasGrownSinceTheLastSnapshot() throws IOException {
         disk.leaveFree(Long.MAX_VALUE);
-        FileLogTest.fill(server, 60);
+        WriteAheadLogTest.fill(server, 60);
         disk.leaveFree(100);
         for (int left = 2 * SimulatedServer.SEGMENT_BYTES; left > 0; left -= 1_500) {
             CompletableFuture<Void> last = server.append("x".repeat(1_000));
@@ -76,7 +76,7 @@ class FileLogFullDiskTest {
     void theReserveHasSpaceForASnapshot_whichDeletesOldSegments() throws IOException {
         disk.leaveFree(Long.MAX_VALUE);
         server.storeSnapshot();
-        FileLogTest.fill(server, 15);
+        WriteAheadLogTest.fill(server, 15);
         disk.leaveFree(100);
         assertThat(server.log.closedBytes()).isPositive();
         server.storeSnapshot();

@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Reads a log while its server changes the files. */
-class LogViewTest {
+class ReadOnlyWalViewTest {
     private static final int SEGMENT_BYTES = 64 << 10;
 
     @TempDir
     Path folder;
 
     private final List<Long> applied = new ArrayList<>();
-    private final ReplicatedLog.State state = new ReplicatedLog.State() {
+    private final ReplicatedLog.ReplayTarget state = new ReplicatedLog.ReplayTarget() {
         @Override
         public void restore(long index, ByteBuffer snapshot) {}
 
@@ -36,8 +36,8 @@ class LogViewTest {
     };
 
     private Path writeThreeBlocks(Path log, int segmentBytes) throws IOException {
-        Segments segments = new Segments(new LocalDisk(), Files.createDirectories(log), segmentBytes);
-        try (SegmentWriter segment = segments.createNext()) {
+        WalSegments segments = new WalSegments(new LocalDisk(), Files.createDirectories(log), segmentBytes);
+        try (WalSegmentWriter segment = segments.createNext()) {
             segments.begin(1);
             for (int index = 1; index <= 3; index++) {
                 segment.append(index, List.of(new byte[] {(byte) index}));
@@ -48,11 +48,11 @@ class LogViewTest {
 
     @Test
     void L23_filesThatTheServerDeletesStayReadable() throws IOException {
-        DirectoryFormat.complete(new LocalDisk(), folder);
-        Files.createDirectory(folder.resolve(FileLog.SNAPSHOT));
-        Path segment = writeThreeBlocks(folder.resolve(FileLog.LOG), FileLog.SEGMENT_BYTES);
+        DataDirectoryFormat.complete(new LocalDisk(), folder);
+        Files.createDirectory(folder.resolve(WriteAheadLog.SNAPSHOT));
+        Path segment = writeThreeBlocks(folder.resolve(WriteAheadLog.LOG), WriteAheadLog.SEGMENT_BYTES);
 
-        List<byte[]> rest = LogView.read(folder, log -> {
+        List<byte[]> rest = ReadOnlyWalView.read(folder, log -> {
             Files.delete(segment);
             log.replay(state);
             return log.readFrom(3);
@@ -67,9 +67,9 @@ class LogViewTest {
         Path segment = writeThreeBlocks(folder, SEGMENT_BYTES);
         byte[] whole = Files.readAllBytes(segment);
         byte[] overtaken = whole.clone();
-        Arrays.fill(overtaken, 2 * BlockFormat.SECTOR, 3 * BlockFormat.SECTOR, (byte) 0);
+        Arrays.fill(overtaken, 2 * WalBlockCodec.SECTOR, 3 * WalBlockCodec.SECTOR, (byte) 0);
         Files.write(segment, overtaken);
-        assertThatThrownBy(() -> new Segments(new LocalDisk(), folder, SEGMENT_BYTES).replay(0, state, true))
+        assertThatThrownBy(() -> new WalSegments(new LocalDisk(), folder, SEGMENT_BYTES).replay(0, state, true))
                 .isInstanceOf(DamagedLogException.class);
 
         Queue<byte[]> contents = new ArrayDeque<>(List.of(overtaken, whole));
@@ -80,7 +80,7 @@ class LogViewTest {
             }
         };
 
-        assertThat(new Segments(busy, folder, SEGMENT_BYTES).replay(0, state, true))
+        assertThat(new WalSegments(busy, folder, SEGMENT_BYTES).replay(0, state, true))
                 .isEqualTo(1);
     }
 }

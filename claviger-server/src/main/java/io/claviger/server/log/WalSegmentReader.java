@@ -1,7 +1,7 @@
 package io.claviger.server.log;
 
-import io.claviger.server.log.BlockFormat.Block;
-import io.claviger.server.log.ReplicatedLog.State;
+import io.claviger.server.log.WalBlockCodec.Block;
+import io.claviger.server.log.ReplicatedLog.ReplayTarget;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
@@ -13,22 +13,22 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads a segment file. Distinguishes a block that a power loss interrupted from damage. */
-final class SegmentReader {
-    private static final Logger log = LoggerFactory.getLogger(SegmentReader.class);
-    private static final byte[] ZEROS = new byte[BlockFormat.SECTOR];
+/** Reads a WAL segment. Distinguishes a torn block, whose write a power loss interrupted, from damage. */
+final class WalSegmentReader {
+    private static final Logger log = LoggerFactory.getLogger(WalSegmentReader.class);
+    private static final byte[] ZEROS = new byte[WalBlockCodec.SECTOR];
 
     private final Path file;
     private final byte[] bytes;
-    private final BlockFormat format;
+    private final WalBlockCodec format;
     private final List<Block> blocks = new ArrayList<>();
 
     /** The position of the last intact block. */
-    private int lastBegin = BlockFormat.SECTOR;
+    private int lastBegin = WalBlockCodec.SECTOR;
 
-    private int end = BlockFormat.SECTOR;
+    private int end = WalBlockCodec.SECTOR;
 
-    private SegmentReader(Path file, byte[] bytes, BlockFormat format) {
+    private WalSegmentReader(Path file, byte[] bytes, WalBlockCodec format) {
         this.file = file;
         this.bytes = bytes;
         this.format = format;
@@ -39,21 +39,21 @@ final class SegmentReader {
         }
     }
 
-    static SegmentReader read(Disk disk, Path file, int segmentBytes) throws IOException {
+    static WalSegmentReader read(Disk disk, Path file, int segmentBytes) throws IOException {
         try (SeekableByteChannel in = disk.open(file, StandardOpenOption.READ)) {
-            BlockFormat format = readFormat(in, file, segmentBytes);
+            WalBlockCodec format = readFormat(in, file, segmentBytes);
             byte[] bytes = new byte[segmentBytes];
             Channels.newInputStream(in.position(0)).readNBytes(bytes, 0, segmentBytes);
-            return new SegmentReader(file, bytes, format);
+            return new WalSegmentReader(file, bytes, format);
         }
     }
 
     /** Checks the length of a segment that was just opened, and reads its first sector. */
-    static BlockFormat readFormat(SeekableByteChannel in, Path file, int segmentBytes) throws IOException {
+    static WalBlockCodec readFormat(SeekableByteChannel in, Path file, int segmentBytes) throws IOException {
         if (in.size() != segmentBytes) {
             throw new DamagedLogException(file, in.size(), "it should have " + segmentBytes + " bytes");
         }
-        BlockFormat format = BlockFormat.withPad(Channels.newInputStream(in).readNBytes(BlockFormat.SECTOR));
+        WalBlockCodec format = WalBlockCodec.withPad(Channels.newInputStream(in).readNBytes(WalBlockCodec.SECTOR));
         if (format == null) {
             throw new DamagedLogException(file, 0, "the checksum of the first sector is wrong");
         }
@@ -68,8 +68,8 @@ final class SegmentReader {
      * @param isBeingWritten whether a server was writing the bytes after the last intact block
      * @return the index of the last entry of this segment
      */
-    long replay(long firstIndex, long after, State target, boolean isBeingWritten) throws DamagedLogException {
-        requireIntact(isBeingWritten || !hasRest(), end);
+    long replay(long firstIndex, long after, ReplayTarget target, boolean isBeingWritten) throws DamagedLogException {
+        requireIntact(isBeingWritten || !hasTrailingBytes(), end);
         long index = firstIndex - 1;
         for (Block block : blocks) {
             requireIntact(block.firstIndex() == index + 1, block.begin());
@@ -84,11 +84,11 @@ final class SegmentReader {
     }
 
     /** Returns whether there are bytes after the last intact block. */
-    boolean hasRest() {
+    boolean hasTrailingBytes() {
         return !isZero(end, bytes.length);
     }
 
-    boolean hasMoreBlocksThan(SegmentReader earlier) {
+    boolean hasMoreBlocksThan(WalSegmentReader earlier) {
         return end > earlier.end;
     }
 
@@ -99,11 +99,11 @@ final class SegmentReader {
      * fsync of that block, or because the fsync failed. In both cases the block can be in the memory of the operating
      * system but not on disk. After a failed fsync, another fsync alone would not write it.
      */
-    SegmentWriter openForAppend(Disk disk) throws IOException {
+    WalSegmentWriter openForAppend(Disk disk) throws IOException {
         if (!blocks.isEmpty() && blocks.get(blocks.size() - 1).entries().isEmpty()) {
             throw new DamagedLogException(file, lastBegin, "the segment after it is missing");
         }
-        if (hasRest()) {
+        if (hasTrailingBytes()) {
             requireIntact(isTorn(), end);
             log.warn("{}: dropped an incomplete block at byte {}. It was never confirmed.", file, end);
             Arrays.fill(bytes, end, bytes.length, (byte) 0);
@@ -111,9 +111,9 @@ final class SegmentReader {
         SeekableByteChannel out = disk.open(file, StandardOpenOption.WRITE);
         try {
             out.position(lastBegin);
-            Channels.newOutputStream(out).write(bytes, lastBegin, reach(end) - lastBegin);
+            Channels.newOutputStream(out).write(bytes, lastBegin, maxBlockEnd(end) - lastBegin);
             disk.sync(out);
-            return new SegmentWriter(disk, out, format, bytes.length, end);
+            return new WalSegmentWriter(disk, out, format, bytes.length, end);
         } catch (IOException | RuntimeException | Error failed) {
             out.close();
             throw failed;
@@ -130,16 +130,16 @@ final class SegmentReader {
         if (tornEnd > end) {
             return hasZeroSector(end, tornEnd) && isZero(tornEnd, bytes.length);
         }
-        return isZero(end, end + BlockFormat.SECTOR) && !hasBlock(end, reach(end)) && isZero(reach(end), bytes.length);
+        return isZero(end, end + WalBlockCodec.SECTOR) && !hasBlock(end, maxBlockEnd(end)) && isZero(maxBlockEnd(end), bytes.length);
     }
 
     /** Returns the largest possible end of a block. */
-    private int reach(int begin) {
-        return Math.min(bytes.length, begin + BlockFormat.maxBytes(bytes.length));
+    private int maxBlockEnd(int begin) {
+        return Math.min(bytes.length, begin + WalBlockCodec.maxBytes(bytes.length));
     }
 
     private boolean hasBlock(int from, int to) {
-        for (int at = from; at < to; at += BlockFormat.SECTOR) {
+        for (int at = from; at < to; at += WalBlockCodec.SECTOR) {
             if (format.decode(bytes, at) != null) {
                 return true;
             }
@@ -148,8 +148,8 @@ final class SegmentReader {
     }
 
     private boolean hasZeroSector(int from, int to) {
-        for (int at = from; at < to; at += BlockFormat.SECTOR) {
-            if (isZero(at, at + BlockFormat.SECTOR)) {
+        for (int at = from; at < to; at += WalBlockCodec.SECTOR) {
+            if (isZero(at, at + WalBlockCodec.SECTOR)) {
                 return true;
             }
         }
@@ -158,8 +158,8 @@ final class SegmentReader {
 
     /** Returns whether all sectors in this range consist of zeros. */
     private boolean isZero(int from, int to) {
-        for (int at = from; at < to; at += BlockFormat.SECTOR) {
-            if (!Arrays.equals(bytes, at, at + BlockFormat.SECTOR, ZEROS, 0, BlockFormat.SECTOR)) {
+        for (int at = from; at < to; at += WalBlockCodec.SECTOR) {
+            if (!Arrays.equals(bytes, at, at + WalBlockCodec.SECTOR, ZEROS, 0, WalBlockCodec.SECTOR)) {
                 return false;
             }
         }

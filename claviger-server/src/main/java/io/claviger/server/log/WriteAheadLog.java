@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log of a single server, in a directory that only this server uses.
+ * The write-ahead log (WAL) of a single server, in a directory that only this server uses.
  *
  * <p>A single thread writes all waiting entries as one block, calls fsync once, and applies the entries. A log without
  * new entries writes nothing.
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Recovery.</b> If a power loss interrupted the writing of a block, the block is dropped, because it was never
  * confirmed. All other damage causes a {@link DamagedLogException}.
  */
-public final class FileLog implements ReplicatedLog {
+public final class WriteAheadLog implements ReplicatedLog {
     /** The length of a segment: 8 MiB. */
     static final int SEGMENT_BYTES = 8 << 20;
 
@@ -47,10 +47,10 @@ public final class FileLog implements ReplicatedLog {
 
     static final String LOG = "log";
     static final String SNAPSHOT = "snapshot";
-    private static final Logger log = LoggerFactory.getLogger(FileLog.class);
+    private static final Logger log = LoggerFactory.getLogger(WriteAheadLog.class);
 
     /** A state that can make a snapshot of itself. */
-    public interface Copy extends State {
+    public interface SnapshotSource extends ReplayTarget {
         /** Returns whether there is nothing for a snapshot yet. */
         boolean isEmpty();
 
@@ -60,33 +60,33 @@ public final class FileLog implements ReplicatedLog {
 
     /** Writes a snapshot of a state. */
     @FunctionalInterface
-    public interface Snapshot {
+    public interface SnapshotContent {
         void writeTo(OutputStream out) throws IOException;
     }
 
     private final Disk disk;
     private final Path directory;
-    private final LogThreads threads;
+    private final WalThreads threads;
     private final Closeable lock;
-    private final Segments segments;
-    private final Snapshots snapshots;
+    private final WalSegments segments;
+    private final SnapshotStore snapshots;
     private final AtomicBoolean closed = new AtomicBoolean();
-    private volatile @Nullable DiskSpace space;
-    private volatile @Nullable LogWriter writer;
+    private volatile @Nullable DiskSpacePreallocator space;
+    private volatile @Nullable WalGroupCommitWriter writer;
 
     /**
      * Locks a data directory. Creates the directory if it is missing.
      *
      * @throws IOException if another server uses the directory, or a newer version of Claviger wrote it
      */
-    public static FileLog open(Path directory) throws IOException {
-        return new FileLog(new LocalDisk(), directory, SEGMENT_BYTES, LogThreads.create());
+    public static WriteAheadLog open(Path directory) throws IOException {
+        return new WriteAheadLog(new LocalDisk(), directory, SEGMENT_BYTES, WalThreads.create());
     }
 
-    /** Fills the log of a new data directory. */
+    /** Writes the first entries into the log of a new data directory. */
     @FunctionalInterface
-    public interface Filling {
-        void fill(FileLog log) throws IOException;
+    public interface LogInitializer {
+        void initialize(WriteAheadLog log) throws IOException;
     }
 
     /**
@@ -95,16 +95,16 @@ public final class FileLog implements ReplicatedLog {
      * @param directory must be unused, see {@link #requireUnused}
      * @throws java.nio.file.FileSystemException if the directory is not empty, or cannot be written
      */
-    public static void create(Path directory, Filling filling) throws IOException {
+    public static void create(Path directory, LogInitializer initializer) throws IOException {
         Disk disk = new LocalDisk();
         requireUnused(directory);
         disk.createDirectory(directory);
-        DirectoryFormat.beginRestore(disk, directory);
-        try (FileLog log = new FileLog(disk, directory, SEGMENT_BYTES, LogThreads.create(), true)) {
-            filling.fill(log);
+        DataDirectoryFormat.beginRestore(disk, directory);
+        try (WriteAheadLog log = new WriteAheadLog(disk, directory, SEGMENT_BYTES, WalThreads.create(), true)) {
+            initializer.initialize(log);
         }
-        LocalDisk.giveTo(Files.getOwner(directory), directory);
-        DirectoryFormat.complete(disk, directory);
+        LocalDisk.changeOwner(Files.getOwner(directory), directory);
+        DataDirectoryFormat.complete(disk, directory);
     }
 
     /**
@@ -125,11 +125,11 @@ public final class FileLog implements ReplicatedLog {
         }
     }
 
-    FileLog(Disk disk, Path directory, int segmentBytes, LogThreads threads) throws IOException {
+    WriteAheadLog(Disk disk, Path directory, int segmentBytes, WalThreads threads) throws IOException {
         this(disk, directory, segmentBytes, threads, false);
     }
 
-    private FileLog(Disk disk, Path directory, int segmentBytes, LogThreads threads, boolean isIncomplete)
+    private WriteAheadLog(Disk disk, Path directory, int segmentBytes, WalThreads threads, boolean isIncomplete)
             throws IOException {
         this.disk = disk;
         this.directory = directory;
@@ -138,10 +138,10 @@ public final class FileLog implements ReplicatedLog {
         lock = disk.lock(directory);
         try {
             if (!isIncomplete) {
-                DirectoryFormat.check(disk, directory, LOG);
+                DataDirectoryFormat.check(disk, directory, LOG);
             }
-            segments = new Segments(disk, subdirectory(LOG), segmentBytes);
-            snapshots = new Snapshots(disk, subdirectory(SNAPSHOT), segments);
+            segments = new WalSegments(disk, subdirectory(LOG), segmentBytes);
+            snapshots = new SnapshotStore(disk, subdirectory(SNAPSHOT), segments);
             // An earlier process may have ended before it synced the names of the subdirectories.
             disk.syncDirectory(directory);
         } catch (IOException | RuntimeException | Error failed) {
@@ -151,21 +151,21 @@ public final class FileLog implements ReplicatedLog {
     }
 
     /**
-     * Reads the state from a data directory, even while a server uses it. Begins again if that disturbs the reading.
+     * Reads the state from a data directory, even while a server uses it. Retries if that disturbs the reading.
      *
      * @param empty creates an empty state for each attempt
      */
-    public static <T extends State> T copy(Path directory, Supplier<T> empty) throws IOException {
-        return LogView.read(directory, files -> {
+    public static <T extends ReplayTarget> T copy(Path directory, Supplier<T> empty) throws IOException {
+        return ReadOnlyWalView.read(directory, files -> {
             T copy = empty.get();
             files.replay(copy);
             return copy;
         });
     }
 
-    static void read(Disk readOnly, Path directory, State target) throws IOException {
-        Segments segments = new Segments(readOnly, directory.resolve(LOG), SEGMENT_BYTES);
-        Snapshots snapshots = new Snapshots(readOnly, directory.resolve(SNAPSHOT), segments);
+    static void read(Disk readOnly, Path directory, ReplayTarget target) throws IOException {
+        WalSegments segments = new WalSegments(readOnly, directory.resolve(LOG), SEGMENT_BYTES);
+        SnapshotStore snapshots = new SnapshotStore(readOnly, directory.resolve(SNAPSHOT), segments);
         segments.replay(snapshots.restore(0, target), target, true);
     }
 
@@ -180,11 +180,11 @@ public final class FileLog implements ReplicatedLog {
     public void start(Replica replica) throws IOException {
         long begin = System.nanoTime();
         long snapshot = snapshots.restore(0, replica);
-        if (segments.isEmpty() && snapshot == 0 && !disk.list(directory).contains(DiskSpace.RESERVE)) {
+        if (segments.isEmpty() && snapshot == 0 && !disk.list(directory).contains(DiskSpacePreallocator.RESERVE)) {
             segments.createNext().close();
             segments.begin(1);
         }
-        SegmentWriter newest = segments.openNewest();
+        WalSegmentWriter newest = segments.openNewest();
         long last;
         try {
             last = segments.replay(snapshot, replica);
@@ -192,8 +192,8 @@ public final class FileLog implements ReplicatedLog {
             newest.close();
             throw failed;
         }
-        space = new DiskSpace(disk, directory, segments, snapshots, replica, threads);
-        writer = new LogWriter(segments, space, replica, threads.writer(), newest, last);
+        space = new DiskSpacePreallocator(disk, directory, segments, snapshots, replica, threads);
+        writer = new WalGroupCommitWriter(segments, space, replica, threads.writer(), newest, last);
         space.check();
         log.info(
                 "{}: recovered {} entries behind snapshot {} in {} ms",
@@ -205,7 +205,7 @@ public final class FileLog implements ReplicatedLog {
 
     /** Marks the directory with the newest format, durably. Call it before appending what older versions cannot read. */
     public void upgradeFormat() throws IOException {
-        DirectoryFormat.upgradeSingleServer(disk, directory);
+        DataDirectoryFormat.upgradeSingleServer(disk, directory);
     }
 
     @Override
@@ -217,7 +217,7 @@ public final class FileLog implements ReplicatedLog {
     }
 
     /** Returns whether this log accepts entries. */
-    boolean leads() {
+    boolean acceptsEntries() {
         return writer != null && writer.isOpen();
     }
 
@@ -238,7 +238,7 @@ public final class FileLog implements ReplicatedLog {
      * @param applied the index of the last entry that the copy contains, or 0 for an empty copy
      * @return the index of the last entry that the copy contains after the call
      */
-    public long replayClosed(long applied, State copy) throws IOException {
+    public long replayClosed(long applied, ReplayTarget copy) throws IOException {
         return segments.replayClosed(snapshots.restore(applied, copy), copy);
     }
 
@@ -248,19 +248,19 @@ public final class FileLog implements ReplicatedLog {
      * @param index the index of the last entry that the snapshot contains
      * @param snapshot writes the snapshot. It is called again if the disk was full and the log could free some space
      */
-    public synchronized void storeSnapshot(long index, Snapshot snapshot) throws IOException {
-        DiskSpace available = space();
+    public synchronized void storeSnapshot(long index, SnapshotContent snapshot) throws IOException {
+        DiskSpacePreallocator available = space();
         if (closed.get()) {
             throw new IOException("the log is closed");
         }
         available.writeWithReserve(() -> snapshots.store(index, snapshot));
     }
 
-    Segments segments() {
+    WalSegments segments() {
         return segments;
     }
 
-    DiskSpace space() {
+    DiskSpacePreallocator space() {
         return started(space);
     }
 

@@ -11,27 +11,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Allocates disk space before the log needs it, for the next segment and for the file {@code reserve}.
+ * Allocates disk space before the log needs it, for the next WAL segment and for the file {@code reserve}.
  *
  * <p>If there is no space for the next segment, the reserve shrinks to make space. From then on the disk counts as
  * full, until the reserve has its full size again. So a server with a full disk can still renew and release locks. It
  * can also store a snapshot, after which old segments are deleted.
  */
-final class DiskSpace {
+final class DiskSpacePreallocator {
     /** The name of the file that keeps space free. A directory that contains it has had a log. */
     static final String RESERVE = "reserve";
 
-    private static final Logger log = LoggerFactory.getLogger(DiskSpace.class);
+    private static final Logger log = LoggerFactory.getLogger(DiskSpacePreallocator.class);
 
     private final Disk disk;
     private final Path directory;
     private final Path reserve;
-    private final Segments segments;
-    private final Snapshots snapshots;
+    private final WalSegments segments;
+    private final SnapshotStore snapshots;
     private final Replica replica;
-    private final LogThreads threads;
-    private volatile CompletableFuture<SegmentWriter> next = new CompletableFuture<>();
-    private volatile long outsideBytes;
+    private final WalThreads threads;
+    private volatile CompletableFuture<WalSegmentWriter> next = new CompletableFuture<>();
+    private volatile long externalSnapshotBytes;
 
     // Only the thread that allocates disk space writes this field.
     private volatile boolean full;
@@ -39,7 +39,7 @@ final class DiskSpace {
     // Only that thread uses this field.
     private boolean retrying;
 
-    DiskSpace(Disk disk, Path directory, Segments segments, Snapshots snapshots, Replica replica, LogThreads threads) {
+    DiskSpacePreallocator(Disk disk, Path directory, WalSegments segments, SnapshotStore snapshots, Replica replica, WalThreads threads) {
         this.disk = disk;
         this.directory = directory;
         this.reserve = directory.resolve(RESERVE);
@@ -50,7 +50,7 @@ final class DiskSpace {
     }
 
     /** Returns the next segment. The future completes when the segment is on disk. */
-    CompletableFuture<SegmentWriter> next() {
+    CompletableFuture<WalSegmentWriter> next() {
         return next;
     }
 
@@ -71,12 +71,12 @@ final class DiskSpace {
 
     /** Keeps space for a snapshot that is stored outside the log, too. */
     void reserveFor(long snapshotBytes) {
-        outsideBytes = snapshotBytes;
+        externalSnapshotBytes = snapshotBytes;
         check();
     }
 
-    /** Writes a snapshot. If that fails, frees the reserve, and tries once more. */
-    void writeWithReserve(Writing snapshot) throws IOException {
+    /** Writes a snapshot. If that fails, frees the reserve, and retries once. */
+    void writeWithReserve(RetryableWrite snapshot) throws IOException {
         try {
             snapshot.write();
         } catch (IOException noSpace) {
@@ -147,9 +147,9 @@ final class DiskSpace {
 
     /** Frees space for one segment. The reserve got its size when the log was shorter, so this starts from its present size. */
     private synchronized void shrinkReserve() throws IOException {
-        long least = newestBytes() + segments.segmentBytes();
+        long minSize = newestBytes() + segments.segmentBytes();
         try (SeekableByteChannel file = openReserve()) {
-            long smaller = Math.max(least, file.size() - segments.segmentBytes());
+            long smaller = Math.max(minSize, file.size() - segments.segmentBytes());
             if (file.size() > smaller) {
                 file.truncate(smaller);
             }
@@ -166,7 +166,7 @@ final class DiskSpace {
     }
 
     private long newestBytes() throws IOException {
-        return snapshots.newestBytes() + outsideBytes;
+        return snapshots.newestBytes() + externalSnapshotBytes;
     }
 
     private void report(@Nullable IOException noSpace) {
@@ -185,7 +185,7 @@ final class DiskSpace {
     private void retryLater() {
         if (!retrying) {
             retrying = true;
-            threads.later().execute(() -> {
+            threads.delayed().execute(() -> {
                 retrying = false;
                 allocate();
             });

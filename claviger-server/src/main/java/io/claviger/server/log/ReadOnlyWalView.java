@@ -14,61 +14,61 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The files of a log that another process may be writing, for reading only. All are opened at once, so they stay readable
- * although a snapshot replaces them meanwhile. Not thread-safe.
+ * A read-only view of a write-ahead log that another process may be writing. All its files are opened at once, so they
+ * stay readable although a snapshot replaces them meanwhile. Not thread-safe.
  */
-public final class LogView {
-    /** How often a directory is read. */
-    private static final int ATTEMPTS = 5;
+public final class ReadOnlyWalView {
+    /** The maximum number of attempts to read a directory. */
+    private static final int MAX_ATTEMPTS = 5;
 
     private final Path directory;
-    private final OpenFiles files;
-    private final Segments segments;
+    private final PinnedFilesDisk files;
+    private final WalSegments segments;
 
-    /** Reads a log. It is repeated if the server has disturbed it. */
+    /** Reads a log. It is retried if the server has disturbed it. */
     @FunctionalInterface
-    public interface Reading<T> {
-        T read(LogView log) throws IOException;
+    public interface ViewReader<T> {
+        T read(ReadOnlyWalView log) throws IOException;
     }
 
-    private LogView(Path directory, OpenFiles files) throws IOException {
+    private ReadOnlyWalView(Path directory, PinnedFilesDisk files) throws IOException {
         this.directory = directory;
         this.files = files;
-        this.segments = new Segments(files, directory.resolve(FileLog.LOG), FileLog.SEGMENT_BYTES);
+        this.segments = new WalSegments(files, directory.resolve(WriteAheadLog.LOG), WriteAheadLog.SEGMENT_BYTES);
     }
 
     /** Reads the log in a directory. Changes no file. <b>Blocks.</b> */
-    public static <T> T read(Path directory, Reading<T> reading) throws IOException {
+    public static <T> T read(Path directory, ViewReader<T> reader) throws IOException {
         for (int attempt = 1; ; attempt++) {
-            try (OpenFiles files = new OpenFiles()) {
-                if (!files.list(directory).contains(FileLog.LOG)) {
+            try (PinnedFilesDisk files = new PinnedFilesDisk()) {
+                if (!files.list(directory).contains(WriteAheadLog.LOG)) {
                     throw new IOException(directory + " is not a data directory of a server");
                 }
-                DirectoryFormat.check(files, directory, FileLog.LOG);
-                files.openAll(directory.resolve(FileLog.SNAPSHOT));
-                files.openAll(directory.resolve(FileLog.LOG));
-                return reading.read(new LogView(directory, files));
-            } catch (NoSuchFileException | DamagedLogException unsure) {
+                DataDirectoryFormat.check(files, directory, WriteAheadLog.LOG);
+                files.openAll(directory.resolve(WriteAheadLog.SNAPSHOT));
+                files.openAll(directory.resolve(WriteAheadLog.LOG));
+                return reader.read(new ReadOnlyWalView(directory, files));
+            } catch (NoSuchFileException | DamagedLogException maybeTransient) {
                 // A server may have deleted a file before it was opened.
-                if (attempt == ATTEMPTS) {
-                    throw unsure;
+                if (attempt == MAX_ATTEMPTS) {
+                    throw maybeTransient;
                 }
             }
         }
     }
 
     /** Passes the newest snapshot and the entries after it to a state. */
-    public void replay(ReplicatedLog.State target) throws IOException {
-        FileLog.read(files, directory, target);
+    public void replay(ReplicatedLog.ReplayTarget target) throws IOException {
+        WriteAheadLog.read(files, directory, target);
     }
 
-    /** Returns an entry that {@link #replay} has passed on, and some of those after it. */
+    /** Returns an entry that {@link #replay} has delivered, and some of those after it. */
     public List<byte[]> readFrom(long index) throws IOException {
         return segments.readFrom(index);
     }
 
     /** A disk on which the numbered files of some directories stay as they were, except that they may grow. */
-    private static final class OpenFiles extends LocalDisk implements Closeable {
+    private static final class PinnedFilesDisk extends LocalDisk implements Closeable {
         private final Map<Path, List<String>> listings = new HashMap<>();
         private final Map<Path, FileChannel> channels = new HashMap<>();
 
@@ -90,7 +90,7 @@ public final class LogView {
         @Override
         public SeekableByteChannel open(Path file, OpenOption... options) throws IOException {
             FileChannel channel = channels.get(file);
-            return channel == null ? super.open(file, options) : new Borrowed(channel.position(0));
+            return channel == null ? super.open(file, options) : new UnclosableChannel(channel.position(0));
         }
 
         @Override
@@ -113,7 +113,7 @@ public final class LogView {
     }
 
     /** A channel that its user cannot close. */
-    private record Borrowed(FileChannel file) implements SeekableByteChannel {
+    private record UnclosableChannel(FileChannel file) implements SeekableByteChannel {
         @Override
         public int read(ByteBuffer target) throws IOException {
             return file.read(target);

@@ -9,7 +9,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The format of the blocks in a segment. A single write and a single fsync make a block durable.
+ * Encodes and decodes the blocks of a WAL segment. A single write and a single fsync make a block durable.
  *
  * <p>A block begins at a sector of 512 bytes and fills its last sector with zeros:
  *
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * their CRC-32C in the last 4. So no written sector consists of zeros, and no client can write an entry that looks like
  * a block. Disks write whole sectors. After a power loss, a sector therefore is either complete or still zero.
  */
-final class BlockFormat {
+final class WalBlockCodec {
     static final int SECTOR = 512;
     static final int HEADER = 20;
 
@@ -38,7 +38,7 @@ final class BlockFormat {
 
     private final byte[] pad;
 
-    private BlockFormat(byte[] pad) {
+    private WalBlockCodec(byte[] pad) {
         this.pad = pad;
     }
 
@@ -46,17 +46,17 @@ final class BlockFormat {
     record Block(int begin, int end, long firstIndex, List<byte[]> entries) {}
 
     /** Returns the format of a new segment, with a random pad. */
-    static BlockFormat create() {
+    static WalBlockCodec create() {
         byte[] pad = new byte[SECTOR];
         new SecureRandom().nextBytes(pad);
         ByteBuffer.wrap(pad).putInt(PAD_CHECKSUM_AT, checksum(pad, 0, PAD_CHECKSUM_AT));
-        return new BlockFormat(pad);
+        return new WalBlockCodec(pad);
     }
 
     /** Returns the format of a segment with this first sector, or null if the pad is damaged. */
-    static @Nullable BlockFormat withPad(byte[] pad) {
+    static @Nullable WalBlockCodec withPad(byte[] pad) {
         boolean intact = ByteBuffer.wrap(pad).getInt(PAD_CHECKSUM_AT) == checksum(pad, 0, PAD_CHECKSUM_AT);
-        return intact ? new BlockFormat(pad) : null;
+        return intact ? new WalBlockCodec(pad) : null;
     }
 
     /** Returns the first sector of the segment. */
@@ -80,7 +80,7 @@ final class BlockFormat {
     }
 
     byte[] encode(long firstIndex, List<byte[]> entries) {
-        int dataBytes = entries.stream().mapToInt(BlockFormat::size).sum();
+        int dataBytes = entries.stream().mapToInt(WalBlockCodec::size).sum();
         ByteBuffer block = ByteBuffer.allocate(sectorBytes(HEADER + dataBytes));
         block.putInt(dataBytes).putLong(firstIndex).position(HEADER);
         entries.forEach(entry -> block.putInt(entry.length).put(entry));

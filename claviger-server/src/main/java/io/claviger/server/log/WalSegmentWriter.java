@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/** Appends blocks to a segment. After an exception, the segment must not be written again before a restart. */
-final class SegmentWriter implements Closeable {
+/** Appends blocks to a WAL segment. After an exception, the segment must not be written again before a restart. */
+final class WalSegmentWriter implements Closeable {
     private final Disk disk;
     private final SeekableByteChannel file;
-    private final BlockFormat format;
+    private final WalBlockCodec format;
     private final int segmentBytes;
     private int end;
 
@@ -21,7 +21,7 @@ final class SegmentWriter implements Closeable {
      *
      * @param end the position of the next block
      */
-    SegmentWriter(Disk disk, SeekableByteChannel file, BlockFormat format, int segmentBytes, int end) {
+    WalSegmentWriter(Disk disk, SeekableByteChannel file, WalBlockCodec format, int segmentBytes, int end) {
         this.disk = disk;
         this.file = file;
         this.format = format;
@@ -30,15 +30,15 @@ final class SegmentWriter implements Closeable {
     }
 
     /** Creates an empty segment, durably. If this fails, the file is deleted. */
-    static SegmentWriter create(Disk disk, Path path, int segmentBytes) throws IOException {
+    static WalSegmentWriter create(Disk disk, Path path, int segmentBytes) throws IOException {
         disk.delete(path);
         SeekableByteChannel file = disk.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         try {
-            BlockFormat format = BlockFormat.create();
+            WalBlockCodec format = WalBlockCodec.create();
             Channels.newOutputStream(file).write(format.pad());
             Disk.extend(file, segmentBytes);
             disk.sync(file);
-            return new SegmentWriter(disk, file, format, segmentBytes, BlockFormat.SECTOR);
+            return new WalSegmentWriter(disk, file, format, segmentBytes, WalBlockCodec.SECTOR);
         } catch (IOException | RuntimeException | Error failed) {
             file.close();
             disk.delete(path);
@@ -64,9 +64,11 @@ final class SegmentWriter implements Closeable {
         disk.sync(file);
     }
 
-    /** Marks the segment as full: an empty block says that another segment follows. So a missing one is noticed. */
-    void end(long nextIndex) throws IOException {
-        if (freeBytes() >= BlockFormat.SECTOR) {
+    /**
+     * Marks the segment as full: an empty block indicates that another segment follows. So a missing one is noticed.
+     */
+    void seal(long nextIndex) throws IOException {
+        if (freeBytes() >= WalBlockCodec.SECTOR) {
             append(nextIndex, List.of());
         }
     }

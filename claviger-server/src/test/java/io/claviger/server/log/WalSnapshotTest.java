@@ -11,20 +11,20 @@ import org.junit.jupiter.api.Test;
 
 /** Tests snapshots that another thread stores while the log continues. */
 @SuppressWarnings("MemberName")
-class FileLogSnapshotTest {
+class WalSnapshotTest {
     private static final Path LOG = SimulatedServer.DIRECTORY.resolve("log");
     private static final Path SNAPSHOTS = SimulatedServer.DIRECTORY.resolve("snapshot");
 
     private final SimulatedDisk disk = new SimulatedDisk();
     private SimulatedServer server;
 
-    FileLogSnapshotTest() throws IOException {
+    WalSnapshotTest() throws IOException {
         server = SimulatedServer.start(disk);
     }
 
     @BeforeEach
     void writeSomeSegments() {
-        FileLogTest.fill(server, 50);
+        WriteAheadLogTest.fill(server, 50);
     }
 
     @Test
@@ -39,7 +39,7 @@ class FileLogSnapshotTest {
         for (int i = 0; i < 3; i++) {
             server.storeSnapshot();
             assertThat(server.log.closedBytes()).isZero();
-            FileLogTest.fill(server, 50);
+            WriteAheadLogTest.fill(server, 50);
         }
         assertThat(disk.list(SNAPSHOTS)).hasSize(2);
         long older = disk.listNumbers(SNAPSHOTS).first();
@@ -52,7 +52,7 @@ class FileLogSnapshotTest {
         long first = server.log.replayClosed(0, copy);
         assertThat(server.log.replayClosed(first, copy)).isEqualTo(first);
         server.log.storeSnapshot(first, copy::writeTo);
-        FileLogTest.fill(server, 50);
+        WriteAheadLogTest.fill(server, 50);
         long second = server.log.replayClosed(first, copy);
         assertThat(second).isGreaterThan(first);
         assertThat(copy.entries).isEqualTo(server.entries.subList(0, (int) second));
@@ -72,7 +72,7 @@ class FileLogSnapshotTest {
     void S12_aDamagedSnapshotIsReplacedByOlderData() throws IOException {
         for (int i = 0; i < 3; i++) {
             server.storeSnapshot();
-            FileLogTest.fill(server, 50);
+            WriteAheadLogTest.fill(server, 50);
             damage(disk.listNumbers(SNAPSHOTS).last());
             List<String> before = server.entries;
             server = SimulatedServer.start(disk);
@@ -84,7 +84,7 @@ class FileLogSnapshotTest {
     @Test
     void S12_damageOfBothSnapshotsIsRefused() throws IOException {
         server.storeSnapshot();
-        FileLogTest.fill(server, 50);
+        WriteAheadLogTest.fill(server, 50);
         server.storeSnapshot();
         for (long index : disk.listNumbers(SNAPSHOTS)) {
             damage(index);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the log without failures. */
 @SuppressWarnings("MemberName")
-class FileLogTest {
+class WriteAheadLogTest {
     private final SimulatedDisk disk = new SimulatedDisk();
 
     @Test
@@ -43,8 +43,8 @@ class FileLogTest {
 
     @Test
     void S12_aBlockTakesNoMoreSectorsThanItNeeds_asInStoredLogs() {
-        int filling = BlockFormat.SECTOR - BlockFormat.HEADER - Integer.BYTES;
-        BlockFormat format = BlockFormat.create();
+        int filling = WalBlockCodec.SECTOR - WalBlockCodec.HEADER - Integer.BYTES;
+        WalBlockCodec format = WalBlockCodec.create();
 
         assertThat(format.encode(1, List.of(new byte[filling]))).hasSize(512);
         assertThat(format.encode(1, List.of(new byte[filling + 1]))).hasSize(1_024);
@@ -90,7 +90,7 @@ class FileLogTest {
         server.log.close();
         server.log.close();
         assertThat(waiting).isCompleted();
-        assertThat(server.log.leads()).isFalse();
+        assertThat(server.log.acceptsEntries()).isFalse();
         assertThat(server.append("b"))
                 .failsWithin(Duration.ZERO)
                 .withThrowableThat()
@@ -121,7 +121,7 @@ class FileLogTest {
         CompletableFuture<Void> refused = server.append("c");
         server.run();
         assertThat(server.failed).isTrue();
-        assertThat(server.log.leads()).isFalse();
+        assertThat(server.log.acceptsEntries()).isFalse();
         assertThat(disk.changes()).isEqualTo(before);
         assertThat(perhaps).isCompletedExceptionally();
         assertThat(refused).isCompletedExceptionally();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests damaged files. The log either restores all confirmed entries or refuses to start. */
 @SuppressWarnings("MemberName")
-class FileLogDamageTest {
+class WalDamageTest {
     private static final Path SEGMENT = SimulatedServer.DIRECTORY.resolve("log/1");
 
     /** The end of the last block. */
@@ -81,7 +81,7 @@ class FileLogDamageTest {
     void S12_aMissingBlockBeforeAnotherOneIsRefused() throws IOException {
         SimulatedDisk other = new SimulatedDisk();
         SimulatedServer server = SimulatedServer.start(other);
-        FileLogTest.fill(server, 1);
+        WriteAheadLogTest.fill(server, 1);
         for (String text : List.of("short", "shorter")) {
             server.append(text);
             server.run();
@@ -103,7 +103,7 @@ class FileLogDamageTest {
     @Test
     void S12_aSegmentOfOtherEntriesIsRefused() throws IOException {
         SimulatedServer server = SimulatedServer.start(disk);
-        FileLogTest.fill(server, 50);
+        WriteAheadLogTest.fill(server, 50);
         Path last = SimulatedServer.DIRECTORY.resolve("log/"
                 + disk.listNumbers(SimulatedServer.DIRECTORY.resolve("log")).last());
         disk.replace(last, content);
@@ -134,7 +134,7 @@ class FileLogDamageTest {
     @Test
     void S12_aMissingFileIsRefused() throws IOException {
         SimulatedServer server = SimulatedServer.start(disk);
-        FileLogTest.fill(server, 50);
+        WriteAheadLogTest.fill(server, 50);
         disk.delete(SimulatedServer.DIRECTORY.resolve("log/1"));
         assertThatExceptionOfType(DamagedLogException.class)
                 .isThrownBy(() -> SimulatedServer.start(disk))
@@ -149,7 +149,7 @@ class FileLogDamageTest {
     void S12_aMissingNewestSegmentIsRefused() throws IOException {
         SimulatedServer server = SimulatedServer.start(disk);
         while (disk.listNumbers(SimulatedServer.DIRECTORY.resolve("log")).size() < 3) {
-            FileLogTest.fill(server, 50);
+            WriteAheadLogTest.fill(server, 50);
         }
         disk.restart();
         disk.delete(SimulatedServer.DIRECTORY
@@ -165,14 +165,14 @@ class FileLogDamageTest {
     /** With a known pad, a client could write a value that looks like a block. */
     @Test
     void S12_eachSegmentHasAPadOfItsOwn() {
-        assertThat(BlockFormat.create().pad()).isNotEqualTo(BlockFormat.create().pad());
+        assertThat(WalBlockCodec.create().pad()).isNotEqualTo(WalBlockCodec.create().pad());
     }
 
     @Test
     void S12_anEntryThatFillsItsBlockExactlyIsNotTakenForTheEndOfItsSegment() throws IOException {
         SimulatedServer server = SimulatedServer.start(disk);
-        int room = BlockFormat.maxBytes(SimulatedServer.SEGMENT_BYTES) - BlockFormat.HEADER;
-        server.append("x".repeat(room - BlockFormat.size(new byte[1])));
+        int room = WalBlockCodec.maxBytes(SimulatedServer.SEGMENT_BYTES) - WalBlockCodec.HEADER;
+        server.append("x".repeat(room - WalBlockCodec.size(new byte[1])));
         server.run();
 
         assertThat(SimulatedServer.start(disk).entries).hasSize(confirmed.size() + 1);

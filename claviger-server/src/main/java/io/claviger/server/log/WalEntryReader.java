@@ -1,6 +1,6 @@
 package io.claviger.server.log;
 
-import io.claviger.server.log.BlockFormat.Block;
+import io.claviger.server.log.WalBlockCodec.Block;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
@@ -11,22 +11,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a run of durable entries from the middle of a segment. A node does that beside two copies of its state, so it has no
- * room for the whole segment that {@link SegmentReader} takes. Thread-safe.
+ * Reads a run of durable entries from the middle of a WAL segment. A node does that beside two copies of its state, so
+ * it has no room for the whole segment that {@link WalSegmentReader} takes. Thread-safe.
  */
-final class EntryReader {
+final class WalEntryReader {
     /** No block is longer. */
-    private static final int RUN_BYTES = BlockFormat.maxBytes(FileLog.SEGMENT_BYTES);
+    private static final int RUN_BYTES = WalBlockCodec.maxBytes(WriteAheadLog.SEGMENT_BYTES);
 
     private final Disk disk;
     private final int segmentBytes;
 
     /** The last block that was read. The search for the next run usually begins there. */
-    private volatile @Nullable Position last;
+    private volatile @Nullable BlockPosition last;
 
-    private record Position(Path file, long firstIndex, int begin) {}
+    private record BlockPosition(Path file, long firstIndex, int begin) {}
 
-    EntryReader(Disk disk, int segmentBytes) {
+    WalEntryReader(Disk disk, int segmentBytes) {
         this.disk = disk;
         this.segmentBytes = segmentBytes;
     }
@@ -34,7 +34,7 @@ final class EntryReader {
     /** Returns an entry, and up to 1 MiB of those after it. A server may be writing to the end of the segment now. */
     List<byte[]> readFrom(Path file, long index) throws IOException {
         try (SeekableByteChannel in = disk.open(file, StandardOpenOption.READ)) {
-            BlockFormat format = SegmentReader.readFormat(in, file, segmentBytes);
+            WalBlockCodec format = WalSegmentReader.readFormat(in, file, segmentBytes);
             int begin = findBlock(in, format, file, index);
             byte[] run = read(in, begin, RUN_BYTES);
             List<byte[]> entries = new ArrayList<>();
@@ -45,7 +45,7 @@ final class EntryReader {
                 }
                 entries.addAll(
                         block.entries().subList((int) known, block.entries().size()));
-                last = new Position(file, block.firstIndex(), begin + block.begin());
+                last = new BlockPosition(file, block.firstIndex(), begin + block.begin());
             }
             if (entries.isEmpty()) {
                 throw new DamagedLogException(file, begin, "entry " + index + " cannot be read");
@@ -55,13 +55,13 @@ final class EntryReader {
     }
 
     /** Returns where the last block begins whose first entry is not after an index. Reads only the headers. */
-    private int findBlock(SeekableByteChannel in, BlockFormat format, Path file, long index) throws IOException {
-        Position known = last;
+    private int findBlock(SeekableByteChannel in, WalBlockCodec format, Path file, long index) throws IOException {
+        BlockPosition known = last;
         int begin = known != null && known.file.equals(file) && known.firstIndex <= index
                 ? known.begin
-                : BlockFormat.SECTOR;
+                : WalBlockCodec.SECTOR;
         for (int at = begin; at < segmentBytes; ) {
-            byte[] header = read(in, at, BlockFormat.SECTOR);
+            byte[] header = read(in, at, WalBlockCodec.SECTOR);
             int length = format.endOfBlock(header, 0);
             if (length == 0 || format.firstIndexOf(header) > index) {
                 break;

@@ -9,19 +9,19 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads of a log. Tests replace them to control the order of events.
+ * The threads of a write-ahead log. Tests replace them to control the order of events.
  *
  * @param writer writes entries. Rejects tasks after its shutdown
  * @param space allocates disk space. Ignores tasks after its shutdown
- * @param later passes tasks to {@code space} after 10 s
+ * @param delayed passes tasks to {@code space} after 10 s
  */
-record LogThreads(ExecutorService writer, ExecutorService space, Executor later) {
+record WalThreads(ExecutorService writer, ExecutorService space, Executor delayed) {
     private static final int RETRY_SECONDS = 10;
     private static final int CLOSE_SECONDS = 10;
 
-    static LogThreads create() {
+    static WalThreads create() {
         ExecutorService space = thread("claviger-log-space", new ThreadPoolExecutor.DiscardPolicy());
-        return new LogThreads(
+        return new WalThreads(
                 thread("claviger-log", new ThreadPoolExecutor.AbortPolicy()),
                 space,
                 CompletableFuture.delayedExecutor(RETRY_SECONDS, TimeUnit.SECONDS, space));

@@ -14,24 +14,24 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** Writes all waiting entries as one block, with one fsync, and then applies them. */
-final class LogWriter {
+final class WalGroupCommitWriter {
     /** An entry that is not written yet. */
-    private static final class Waiting {
+    private static final class QueuedEntry {
         final byte[] entry;
         final CompletableFuture<Void> applied = new CompletableFuture<>();
 
-        Waiting(byte[] entry) {
+        QueuedEntry(byte[] entry) {
             this.entry = entry;
         }
     }
 
-    private final Segments segments;
-    private final DiskSpace space;
+    private final WalSegments segments;
+    private final DiskSpacePreallocator space;
     private final Replica replica;
     private final Executor thread;
 
     /** The monitor of the queue guards the queue and {@code scheduled}. */
-    private final Queue<Waiting> queue = new ArrayDeque<>();
+    private final Queue<QueuedEntry> queue = new ArrayDeque<>();
 
     private boolean scheduled;
 
@@ -39,7 +39,7 @@ final class LogWriter {
     private volatile @Nullable RejectedExecutionException refusal;
 
     // Only the writing thread uses the fields below.
-    private SegmentWriter segment;
+    private WalSegmentWriter segment;
     private long lastIndex;
 
     /**
@@ -48,12 +48,12 @@ final class LogWriter {
      * @param newest the segment for the next entry
      * @param lastIndex the index of the last entry on disk
      */
-    LogWriter(
-            Segments segments,
-            DiskSpace space,
+    WalGroupCommitWriter(
+            WalSegments segments,
+            DiskSpacePreallocator space,
             Replica replica,
             Executor thread,
-            SegmentWriter newest,
+            WalSegmentWriter newest,
             long lastIndex) {
         this.segments = segments;
         this.space = space;
@@ -64,7 +64,7 @@ final class LogWriter {
     }
 
     CompletionStage<Void> append(byte[] entry) {
-        Waiting next = new Waiting(entry);
+        QueuedEntry next = new QueuedEntry(entry);
         synchronized (queue) {
             if (refusal != null) {
                 return CompletableFuture.failedFuture(refusal);
@@ -122,39 +122,39 @@ final class LogWriter {
 
     /** Returns whether an entry is waiting and a segment has room for it. */
     private boolean canWrite() throws IOException {
-        Waiting next;
+        QueuedEntry next;
         synchronized (queue) {
             next = queue.peek();
         }
-        return next != null && (freeBytes() >= BlockFormat.size(next.entry) || beginSegment());
+        return next != null && (freeBytes() >= WalBlockCodec.size(next.entry) || beginSegment());
     }
 
     /** Returns how many bytes the entries of the next block can have. */
     private int freeBytes() {
-        return Math.min(BlockFormat.maxBytes(segments.segmentBytes()), segment.freeBytes()) - BlockFormat.HEADER;
+        return Math.min(WalBlockCodec.maxBytes(segments.segmentBytes()), segment.freeBytes()) - WalBlockCodec.HEADER;
     }
 
     private boolean beginSegment() throws IOException {
-        CompletableFuture<SegmentWriter> next = space.next();
+        CompletableFuture<WalSegmentWriter> next = space.next();
         if (!next.isDone()) {
             // The next segment is not ready, because the disk is slow or full. Continue when it is.
             next.thenRun(this::schedule);
             return false;
         }
         segments.begin(lastIndex + 1);
-        segment.end(lastIndex + 1);
+        segment.seal(lastIndex + 1);
         segment.close();
         segment = next.join();
         space.nextTaken();
         return true;
     }
 
-    private List<Waiting> takeBlock() {
-        List<Waiting> block = new ArrayList<>();
+    private List<QueuedEntry> takeBlock() {
+        List<QueuedEntry> block = new ArrayList<>();
         int free = freeBytes();
         synchronized (queue) {
-            for (Waiting next = queue.peek(); next != null; next = queue.peek()) {
-                free -= BlockFormat.size(next.entry);
+            for (QueuedEntry next = queue.peek(); next != null; next = queue.peek()) {
+                free -= WalBlockCodec.size(next.entry);
                 if (free < 0) {
                     break;
                 }
@@ -164,10 +164,10 @@ final class LogWriter {
         return block;
     }
 
-    private void write(List<Waiting> block) throws IOException {
+    private void write(List<QueuedEntry> block) throws IOException {
         try {
             List<byte[]> entries = new ArrayList<>(block.size());
-            for (Waiting next : block) {
+            for (QueuedEntry next : block) {
                 entries.add(replica.stamp(next.entry));
             }
             segment.append(lastIndex + 1, entries);
@@ -183,7 +183,7 @@ final class LogWriter {
     }
 
     private void refuseWaiting() {
-        List<Waiting> refused;
+        List<QueuedEntry> refused;
         synchronized (queue) {
             refused = List.copyOf(queue);
             queue.clear();

@@ -11,9 +11,9 @@ import java.util.Properties;
 
 /**
  * Reads and writes the file {@code claviger.properties}, which contains the version of a data directory's format. In a
- * cluster, it also says to which group the directory belongs.
+ * cluster, it also records to which group the directory belongs.
  */
-final class DirectoryFormat {
+final class DataDirectoryFormat {
     private static final String FILE = "claviger.properties";
     private static final String FORMAT = "format";
 
@@ -23,10 +23,10 @@ final class DirectoryFormat {
     private static final List<String> READABLE = List.of("1", VERSION);
     private static final String NODE = "node";
 
-    /** Stands in the place of the version until a restore is complete. */
+    /** Is written instead of the version until a restore is complete. */
     private static final String RESTORING = "restoring";
 
-    private DirectoryFormat() {}
+    private DataDirectoryFormat() {}
 
     /**
      * Checks that this version of Claviger can read a directory. Writes the file into a new directory.
@@ -39,25 +39,25 @@ final class DirectoryFormat {
         if (names.contains(FILE)) {
             String node = read(disk, directory.resolve(FILE)).getProperty(NODE);
             if (node != null) {
-                throw new ExplainedException(
+                throw new UserFacingIOException(
                         directory + " belongs to node '" + node + "' of a cluster. Start it with --node " + node
                                 + " and --cluster, or choose another directory.");
             }
         } else if (names.contains(data)) {
-            throw new ExplainedException(directory + " is not a data directory of Claviger: it has a subdirectory '"
+            throw new UserFacingIOException(directory + " is not a data directory of Claviger: it has a subdirectory '"
                     + data + "', but no " + FILE + ". Choose another directory.");
         } else {
             write(disk, directory, VERSION);
         }
     }
 
-    /** Returns what a directory says about itself; empty if it is new. */
+    /** Returns the properties of a directory; empty if it is new. */
     static Properties properties(Disk disk, Path directory) throws IOException {
         return disk.list(directory).contains(FILE) ? read(disk, directory.resolve(FILE)) : new Properties();
     }
 
-    /** Gives a directory to a node of a cluster, for ever. */
-    static void giveToNode(Disk disk, Path directory, String node, String peer, String group) throws IOException {
+    /** Assigns a directory to a node of a cluster, for ever. */
+    static void assignToNode(Disk disk, Path directory, String node, String peer, String group) throws IOException {
         write(disk, directory, VERSION + "\n" + NODE + "=" + node + "\npeer=" + peer + "\ngroup=" + group);
     }
 
@@ -94,11 +94,11 @@ final class DirectoryFormat {
         }
         String format = properties.getProperty(FORMAT, "missing");
         if (format.equals(RESTORING)) {
-            throw new ExplainedException(
+            throw new UserFacingIOException(
                     file.getParent() + " contains an incomplete restore. Delete its files, and restore again.");
         }
         if (!READABLE.contains(format)) {
-            throw new ExplainedException(
+            throw new UserFacingIOException(
                     file + ": the format is " + format + ", but this version of Claviger reads only formats "
                             + String.join(" and ", READABLE)
                             + ". Start the version that wrote the directory.");

@@ -11,21 +11,21 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class EntryReaderTest {
+class WalEntryReaderTest {
     private static final int LONG_BYTES = 300_000;
 
     @Test
     void everyEntryIsFoundInAnyOrder_inARunOfLimitedLength(@TempDir Path folder) throws IOException {
-        Segments segments = new Segments(new LocalDisk(), folder, FileLog.SEGMENT_BYTES);
+        WalSegments segments = new WalSegments(new LocalDisk(), folder, WriteAheadLog.SEGMENT_BYTES);
         List<byte[]> written = new ArrayList<>();
-        try (SegmentWriter segment = segments.createNext()) {
+        try (WalSegmentWriter segment = segments.createNext()) {
             segments.begin(1);
             for (byte block = 0; block < 8; block++) {
                 List<byte[]> entries = List.of(new byte[] {block}, Arrays.copyOf(new byte[] {block}, LONG_BYTES));
                 segment.append(written.size() + 1, entries);
                 written.addAll(entries);
             }
-            segment.end(written.size() + 1);
+            segment.seal(written.size() + 1);
         }
 
         for (int index : List.of(1, 7, 8, 2, 16, 15, 6, 12)) {

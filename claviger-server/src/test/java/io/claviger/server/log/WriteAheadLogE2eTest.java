@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the log on a real disk, with its own threads and with other processes. */
 @SuppressWarnings("MemberName")
-class FileLogE2eTest {
+class WriteAheadLogE2eTest {
     @TempDir
     private Path parent = Path.of("");
 
@@ -38,7 +38,7 @@ class FileLogE2eTest {
 
     /** Runs another server, which writes one entry and then waits until it is killed. */
     public static void main(String[] directory) throws IOException {
-        FileLog log = FileLog.open(Path.of(directory[0]));
+        WriteAheadLog log = WriteAheadLog.open(Path.of(directory[0]));
         log.start(new Entries());
         log.append("written by another process".getBytes(US_ASCII))
                 .toCompletableFuture()
@@ -54,20 +54,20 @@ class FileLogE2eTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
                         System.getProperty("java.class.path"),
-                        FileLogE2eTest.class.getName(),
+                        WriteAheadLogE2eTest.class.getName(),
                         directory.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         try {
             assertThat(other.inputReader().readLine()).isEqualTo("ready");
             assertThatIOException()
-                    .isThrownBy(() -> FileLog.open(directory))
+                    .isThrownBy(() -> WriteAheadLog.open(directory))
                     .withMessage("the data directory " + directory + " is in use by another server (process "
                             + other.pid() + "). Stop that server, or choose another directory.");
         } finally {
             other.destroyForcibly().waitFor();
         }
-        try (FileLog log = FileLog.open(directory)) {
+        try (WriteAheadLog log = WriteAheadLog.open(directory)) {
             Entries entries = new Entries();
             log.start(entries);
             assertThat(entries.entries).containsExactly("written by another process");
@@ -76,19 +76,19 @@ class FileLogE2eTest {
 
     @Test
     void aSecondLogInTheSameProcessIsRefused() throws IOException {
-        try (FileLog first = FileLog.open(parent)) {
-            assertThat(first.leads()).isFalse();
+        try (WriteAheadLog first = WriteAheadLog.open(parent)) {
+            assertThat(first.acceptsEntries()).isFalse();
             assertThatIOException()
-                    .isThrownBy(() -> FileLog.open(parent))
+                    .isThrownBy(() -> WriteAheadLog.open(parent))
                     .withMessageContaining("process " + ProcessHandle.current().pid());
         }
-        FileLog.open(parent).close();
+        WriteAheadLog.open(parent).close();
     }
 
     @Test
     void S12_entriesOfManyThreadsSurviveARestart() throws Exception {
         Entries before = new Entries();
-        try (FileLog log = FileLog.open(parent)) {
+        try (WriteAheadLog log = WriteAheadLog.open(parent)) {
             log.start(before);
             List<Thread> threads = new ArrayList<>();
             for (int i = 0; i < 8; i++) {
@@ -109,7 +109,7 @@ class FileLogE2eTest {
             log.storeSnapshot(index, copy::writeTo);
         }
         Entries after = new Entries();
-        try (FileLog log = FileLog.open(parent)) {
+        try (WriteAheadLog log = WriteAheadLog.open(parent)) {
             log.start(after);
         }
         assertThat(after.entries.equals(before.entries)).isTrue();
@@ -119,7 +119,7 @@ class FileLogE2eTest {
     @Test
     void onlyTheUserOfTheServerCanReadTheLog() throws IOException {
         Path directory = parent.resolve("new/data");
-        try (FileLog log = FileLog.open(directory)) {
+        try (WriteAheadLog log = WriteAheadLog.open(directory)) {
             log.start(new Entries());
             log.append(new byte[10]).toCompletableFuture().join();
             log.storeSnapshot(1, out -> out.write(1));

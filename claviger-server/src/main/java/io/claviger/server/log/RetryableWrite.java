@@ -2,8 +2,8 @@ package io.claviger.server.log;
 
 import java.io.IOException;
 
-/** An attempt to write a file, which can be repeated. */
+/** Writes a file, and can be retried after a failure. */
 @FunctionalInterface
-public interface Writing {
+public interface RetryableWrite {
     void write() throws IOException;
 }

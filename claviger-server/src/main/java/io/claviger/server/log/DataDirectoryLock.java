@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Keeps a second server out of a data directory, by a lock on the file {@code lock}. The file contains the process id
  * of the lock's holder. If the process is killed, the operating system releases the lock.
  */
-final class DirectoryLock implements Closeable {
+final class DataDirectoryLock implements Closeable {
     private static final int MAX_PID_DIGITS = 20;
 
     /**
@@ -27,7 +27,7 @@ final class DirectoryLock implements Closeable {
     private final Path directory;
     private final FileChannel file;
 
-    private DirectoryLock(Path directory, FileChannel file) {
+    private DataDirectoryLock(Path directory, FileChannel file) {
         this.directory = directory;
         this.file = file;
     }
@@ -38,14 +38,14 @@ final class DirectoryLock implements Closeable {
      * @throws IOException if another server uses the directory; the message names the directory and the server's
      *     process
      */
-    static DirectoryLock acquire(Path directory) throws IOException {
+    static DataDirectoryLock acquire(Path directory) throws IOException {
         Path real = directory.toRealPath();
         String pid = Long.toString(ProcessHandle.current().pid());
         if (!HELD.add(real)) {
             throw inUse(directory, pid);
         }
         try {
-            return new DirectoryLock(real, lock(directory, pid));
+            return new DataDirectoryLock(real, lock(directory, pid));
         } catch (IOException | RuntimeException | Error failed) {
             HELD.remove(real);
             throw failed;
@@ -74,7 +74,7 @@ final class DirectoryLock implements Closeable {
 
     private static IOException inUse(Path directory, String pid) {
         String process = pid.matches("\\d+") ? " (process " + pid + ")" : "";
-        return new ExplainedException("the data directory " + directory + " is in use by another server" + process
+        return new UserFacingIOException("the data directory " + directory + " is in use by another server" + process
                 + ". Stop that server, or choose another directory.");
     }
 

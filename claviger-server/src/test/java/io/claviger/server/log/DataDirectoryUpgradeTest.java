@@ -13,7 +13,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class NodeUpgradeTest {
+class DataDirectoryUpgradeTest {
     private static final int SEGMENT_BYTES = 8 * 1024;
     private static final Path NODE = Path.of("/node");
     private static final Path FORMER = NODE.resolve("cluster");
@@ -34,7 +34,7 @@ class NodeUpgradeTest {
         assertThat(upgrade()).isTrue();
 
         assertConverted(ENTRIES);
-        assertThat(DirectoryFormat.properties(disk, NODE))
+        assertThat(DataDirectoryFormat.properties(disk, NODE))
                 .containsEntry("node", "a")
                 .containsEntry("peer", "a-1")
                 .containsEntry("group", "g");
@@ -112,7 +112,7 @@ class NodeUpgradeTest {
         int operation = 1;
         for (writeFormat1(); isInterrupted(operation) && format().equals("1"); writeFormat1()) {
             disk.restart();
-            try (SegmentWriter newest = new Segments(disk, FORMER.resolve(FileLog.LOG), SEGMENT_BYTES).openNewest()) {
+            try (WalSegmentWriter newest = new WalSegments(disk, FORMER.resolve(WriteAheadLog.LOG), SEGMENT_BYTES).openNewest()) {
                 newest.append(longer.size(), List.of("later".getBytes(ISO_8859_1)));
             }
             upgrade();
@@ -136,12 +136,12 @@ class NodeUpgradeTest {
     void aFullDiskWithoutTheReserve_isExplained_andLosesNothing() throws IOException {
         for (int free = 0; free <= 2 * SEGMENT_BYTES; free += SEGMENT_BYTES / 8) {
             writeFormat1();
-            disk.delete(FORMER.resolve(DiskSpace.RESERVE));
+            disk.delete(FORMER.resolve(DiskSpacePreallocator.RESERVE));
             disk.leaveFree(free);
 
             assertThatIOException()
                     .isThrownBy(this::upgrade)
-                    .isInstanceOf(ExplainedException.class)
+                    .isInstanceOf(UserFacingIOException.class)
                     .withMessageStartingWith("cannot convert /node to the format of this version: No space left")
                     .withMessageContaining("No data is lost. Free some space");
 
@@ -156,7 +156,7 @@ class NodeUpgradeTest {
     @Test
     void aJournalWithoutItsNewestSegment_isRefused_andStays() throws IOException {
         writeFormat1();
-        Path log = FORMER.resolve(FileLog.LOG);
+        Path log = FORMER.resolve(WriteAheadLog.LOG);
         disk.delete(log.resolve(disk.listNumbers(log).last().toString()));
         int changes = disk.changes();
 
@@ -168,7 +168,7 @@ class NodeUpgradeTest {
     @Test
     void aFormerJournalWithoutATranslation_isNeverDeleted() throws IOException {
         writeFormat1();
-        DirectoryFormat.giveToNode(disk, NODE, "a", "a-1", "g");
+        DataDirectoryFormat.assignToNode(disk, NODE, "a", "a-1", "g");
 
         assertThat(upgrade()).isFalse();
 
@@ -179,8 +179,8 @@ class NodeUpgradeTest {
     private void writeFormat1() throws IOException {
         disk = new SimulatedDisk();
         upgrader().writeJournal(FORMER, bytes(ENTRIES));
-        disk.createDirectory(FORMER.resolve(FileLog.SNAPSHOT));
-        disk.writeAtomically(FORMER, DiskSpace.RESERVE, file -> Disk.extend(file, 4 * SEGMENT_BYTES));
+        disk.createDirectory(FORMER.resolve(WriteAheadLog.SNAPSHOT));
+        disk.writeAtomically(FORMER, DiskSpacePreallocator.RESERVE, file -> Disk.extend(file, 4 * SEGMENT_BYTES));
         byte[] properties = "format=1\nnode=a\npeer=a-1\ngroup=g\n".getBytes(ISO_8859_1);
         disk.writeAtomically(
                 NODE,
@@ -188,8 +188,8 @@ class NodeUpgradeTest {
                 file -> Channels.newOutputStream(file).write(properties));
     }
 
-    private NodeUpgrade upgrader() {
-        return new NodeUpgrade(disk, SEGMENT_BYTES, TRANSLATED);
+    private DataDirectoryUpgrade upgrader() {
+        return new DataDirectoryUpgrade(disk, SEGMENT_BYTES, TRANSLATED);
     }
 
     private boolean upgrade() throws IOException {
@@ -231,12 +231,12 @@ class NodeUpgradeTest {
     }
 
     private String format() throws IOException {
-        return DirectoryFormat.properties(disk, NODE).getProperty("format");
+        return DataDirectoryFormat.properties(disk, NODE).getProperty("format");
     }
 
     private List<String> read(Path journal) throws IOException {
         EntryList found = new EntryList();
-        new Segments(disk, journal.resolve(FileLog.LOG), SEGMENT_BYTES).replay(0, found);
+        new WalSegments(disk, journal.resolve(WriteAheadLog.LOG), SEGMENT_BYTES).replay(0, found);
         return found.entries;
     }
 
@@ -245,9 +245,9 @@ class NodeUpgradeTest {
     }
 
     /** Writes all entries into a file, and into a journal. */
-    private static final class Copying extends EntryList implements NodeUpgrade.Translation {
+    private static final class Copying extends EntryList implements DataDirectoryUpgrade.JournalConverter {
         @Override
-        public void writeTo(NodeUpgrade target) throws IOException {
+        public void writeTo(DataDirectoryUpgrade target) throws IOException {
             target.writeFile(STATE, this::writeTo);
             target.writeJournal(JOURNAL, bytes(entries));
         }

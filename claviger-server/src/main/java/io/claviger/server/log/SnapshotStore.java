@@ -1,6 +1,6 @@
 package io.claviger.server.log;
 
-import io.claviger.server.log.ReplicatedLog.State;
+import io.claviger.server.log.ReplicatedLog.ReplayTarget;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -20,23 +20,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshots on disk. The name of a file is the index of the last entry that its snapshot contains. The file begins
- * with a CRC-32C of this index and of the snapshot, in 8 bytes.
+ * Stores and restores the snapshots of a write-ahead log. The name of a file is the index of the last entry that its
+ * snapshot contains. The file begins with a CRC-32C of this index and of the snapshot, in 8 bytes.
  *
  * <p>The newest two snapshots are kept, and so are the segments after the older one. So the log survives the damage of
  * one snapshot. Only one thread at a time may store or restore a snapshot.
  */
-final class Snapshots {
-    private static final Logger log = LoggerFactory.getLogger(Snapshots.class);
+final class SnapshotStore {
+    private static final Logger log = LoggerFactory.getLogger(SnapshotStore.class);
 
     private final Disk disk;
     private final Path directory;
-    private final Segments segments;
+    private final WalSegments segments;
 
     /** The indices of the snapshots, without those that are known to be damaged. */
     private final NavigableSet<Long> indices;
 
-    Snapshots(Disk disk, Path directory, Segments segments) throws IOException {
+    SnapshotStore(Disk disk, Path directory, WalSegments segments) throws IOException {
         this.disk = disk;
         this.directory = directory;
         this.segments = segments;
@@ -67,7 +67,7 @@ final class Snapshots {
      * @return the index of the snapshot, or {@code after} if there is none
      * @throws DamagedLogException if a snapshot is damaged and the entries that could replace it are deleted
      */
-    long restore(long after, State target) throws IOException {
+    long restore(long after, ReplayTarget target) throws IOException {
         for (long index = newest(); index > after; index = newest()) {
             if (isIntact(index)) {
                 target.restore(index, disk.read(file(index)).position(Long.BYTES));
@@ -83,7 +83,7 @@ final class Snapshots {
     }
 
     /** Stores a snapshot durably, and then deletes the files that are no longer needed. */
-    void store(long index, FileLog.Snapshot snapshot) throws IOException {
+    void store(long index, WriteAheadLog.SnapshotContent snapshot) throws IOException {
         disk.writeAtomically(directory, Long.toString(index), file -> {
             CRC32C checksum = checksum(index);
             file.position(Long.BYTES);
@@ -110,7 +110,7 @@ final class Snapshots {
             CheckedInputStream content = new CheckedInputStream(in, checksum(index));
             content.transferTo(OutputStream.nullOutputStream());
             return content.getChecksum().getValue() == expected;
-        } catch (EOFException cut) {
+        } catch (EOFException truncated) {
             return false;
         }
     }
@@ -124,7 +124,7 @@ final class Snapshots {
     /** Deletes old, damaged and incomplete snapshots. */
     private void deleteOthers() throws IOException {
         for (String name : disk.list(directory)) {
-            String index = name.replace(Disk.PART, "");
+            String index = name.replace(Disk.PARTIAL_SUFFIX, "");
             if (Disk.isNumber(index) && !(name.equals(index) && indices.contains(Long.valueOf(index)))) {
                 disk.delete(directory.resolve(name));
             }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the log when the power fails or the disk fails, at random moments. */
 @SuppressWarnings("MemberName")
 @Tag("random")
-class FileLogPowerLossTest {
+class WalPowerLossTest {
     private static final int SCHEDULES = Effort.times(50);
     private static final int LOSSES_PER_OPERATION = Effort.times(3);
 
@@ -46,7 +46,7 @@ class FileLogPowerLossTest {
 
     @Test
     void S12_noConfirmedEntryIsLost_whateverHappensToProcessAndDisk() {
-        Property.of(FileLogPowerLossTest.class, STEPS.lists(10, 100)).check(SCHEDULES / 2, steps -> {
+        Property.of(WalPowerLossTest.class, STEPS.lists(10, 100)).check(SCHEDULES / 2, steps -> {
             World world = new World(steps.hashCode());
             for (Step step : steps) {
                 world.run(step);

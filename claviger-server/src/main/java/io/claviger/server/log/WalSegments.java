@@ -1,28 +1,28 @@
 package io.claviger.server.log;
 
-import io.claviger.server.log.ReplicatedLog.State;
+import io.claviger.server.log.ReplicatedLog.ReplayTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.NavigableSet;
 
 /**
- * The segments on disk, in the order of their entries. The name of a segment is the index of its first entry. All
+ * The WAL segments on disk, in the order of their entries. The name of a segment is the index of its first entry. All
  * segments except the newest one are closed, which means that they no longer change. Safe for use by several threads.
  */
-final class Segments {
+final class WalSegments {
     private final Disk disk;
     private final Path directory;
     private final int segmentBytes;
     private final NavigableSet<Long> firstIndices;
-    private final EntryReader entries;
+    private final WalEntryReader entries;
 
-    Segments(Disk disk, Path directory, int segmentBytes) throws IOException {
+    WalSegments(Disk disk, Path directory, int segmentBytes) throws IOException {
         this.disk = disk;
         this.directory = directory;
         this.segmentBytes = segmentBytes;
         this.firstIndices = disk.listNumbers(directory);
-        this.entries = new EntryReader(disk, segmentBytes);
+        this.entries = new WalEntryReader(disk, segmentBytes);
     }
 
     int segmentBytes() {
@@ -58,8 +58,8 @@ final class Segments {
         return entries.readFrom(file(first), index);
     }
 
-    /** Opens the newest segment for more entries, as {@link SegmentReader#openForAppend} describes. */
-    SegmentWriter openNewest() throws IOException {
+    /** Opens the newest segment for more entries, as {@link WalSegmentReader#openForAppend} describes. */
+    WalSegmentWriter openNewest() throws IOException {
         if (isEmpty()) {
             throw missing(1);
         }
@@ -67,8 +67,8 @@ final class Segments {
     }
 
     /** Creates the segment that {@link #begin} will use. */
-    SegmentWriter createNext() throws IOException {
-        return SegmentWriter.create(disk, next(), segmentBytes);
+    WalSegmentWriter createNext() throws IOException {
+        return WalSegmentWriter.create(disk, next(), segmentBytes);
     }
 
     /** Makes the created segment the newest one. */
@@ -79,7 +79,7 @@ final class Segments {
     }
 
     /** Passes all entries after an index to a state. Returns the index of the last entry. */
-    long replay(long after, State target) throws IOException {
+    long replay(long after, ReplayTarget target) throws IOException {
         return replay(after, target, false);
     }
 
@@ -88,7 +88,7 @@ final class Segments {
      *
      * @param growing whether a server may be writing to the newest segment now
      */
-    long replay(long after, State target, boolean growing) throws IOException {
+    long replay(long after, ReplayTarget target, boolean growing) throws IOException {
         long index = replay(after, target, Long.MAX_VALUE, growing);
         if (index < after) {
             throw missing(index + 1);
@@ -97,11 +97,11 @@ final class Segments {
     }
 
     /** Does the same as {@link #replay}, but without the entries of the newest segment. */
-    long replayClosed(long after, State target) throws IOException {
+    long replayClosed(long after, ReplayTarget target) throws IOException {
         return Math.max(after, replay(after, target, firstIndices.last(), false));
     }
 
-    private long replay(long after, State target, long until, boolean growing) throws IOException {
+    private long replay(long after, ReplayTarget target, long until, boolean growing) throws IOException {
         Long first = firstIndices.floor(after + 1);
         if (first == null) {
             throw missing(after + 1);
@@ -111,12 +111,12 @@ final class Segments {
             if (next != index + 1) {
                 throw missing(index + 1);
             }
-            SegmentReader segment = read(next);
+            WalSegmentReader segment = read(next);
             // A server can overtake the reader, which then finds whole blocks after a gap. Unlike damage, that gap
             // closes.
             boolean isBeingWritten = growing
                     && next == firstIndices.last()
-                    && segment.hasRest()
+                    && segment.hasTrailingBytes()
                     && (segment.isTorn() || read(next).hasMoreBlocksThan(segment));
             index = segment.replay(next, after, target, isBeingWritten);
         }
@@ -134,8 +134,8 @@ final class Segments {
         }
     }
 
-    private SegmentReader read(long firstIndex) throws IOException {
-        return SegmentReader.read(disk, file(firstIndex), segmentBytes);
+    private WalSegmentReader read(long firstIndex) throws IOException {
+        return WalSegmentReader.read(disk, file(firstIndex), segmentBytes);
     }
 
     private Path file(long firstIndex) {
