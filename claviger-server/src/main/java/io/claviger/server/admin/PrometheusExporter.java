@@ -3,7 +3,7 @@ package io.claviger.server.admin;
 import io.claviger.engine.LockMachine;
 import io.claviger.metrics.JobGaugeSelector;
 import io.claviger.metrics.JobMetric;
-import io.claviger.server.metrics.LockMeters;
+import io.claviger.server.metrics.PrometheusLockMeters;
 import io.claviger.server.net.Front;
 import io.claviger.wire.Shortage;
 import io.micrometer.core.instrument.Gauge;
@@ -53,7 +53,7 @@ public final class PrometheusExporter {
 
     /** Creates the exporter of a server. Loads the libraries for it, which takes some time. */
     public PrometheusExporter(ServerStatus server) {
-        LockMeters.register(server.history().metrics(), registry);
+        PrometheusLockMeters.register(server.history().metrics(), registry);
         gauge("claviger.locks", "Locks in use", EngineCounts::locks);
         gauge("claviger.lock.holders", "Grants that are held", EngineCounts::holders);
         gauge("claviger.lock.waiters", "Requests that wait for a lock", EngineCounts::waiters);

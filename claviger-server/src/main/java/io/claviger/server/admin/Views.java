@@ -11,7 +11,7 @@ import io.claviger.internal.SessionIdFormat;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Permission;
 import io.claviger.server.access.AccessRole;
-import io.claviger.server.metrics.LockRates;
+import io.claviger.server.metrics.LockRateTimeSeries;
 import io.claviger.wire.HistoryEvent;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -72,7 +72,7 @@ final class Views {
             @Nullable Integer sessions,
             int contendedLocks,
             List<Lock> contended,
-            List<LockRates.Second> rates) {}
+            List<LockRateTimeSeries.RateSample> rates) {}
 
     record Locks(long timeMillis, int total, int found, int waited, int longHeld, int semaphores, List<Lock> locks) {}
 
@@ -232,7 +232,7 @@ final class Views {
             List<Node> nodes,
             int spareNodes,
             List<EventView> events,
-            List<LockRates.Second> rates) {}
+            List<LockRateTimeSeries.RateSample> rates) {}
 
     record Node(
             String name,

@@ -16,7 +16,7 @@ public final class LockMetrics {
     final LongAdder wrongPasswords = new LongAdder();
     final Map<EndedGrant.Cause, LongAdder> ends = new EnumMap<>(EndedGrant.Cause.class);
 
-    private final LockRates rates = new LockRates(this);
+    private final LockRateTimeSeries rates = new LockRateTimeSeries(this);
 
     /** Creates counters that start at 0. */
     public LockMetrics() {
@@ -26,7 +26,7 @@ public final class LockMetrics {
     }
 
     /** Returns the rates of the last minutes. */
-    public LockRates rates() {
+    public LockRateTimeSeries rates() {
         return rates;
     }
 

@@ -19,7 +19,7 @@ public final class MeasuredSequencer implements Sequencer {
     private final TimeHistogram times;
     private final AtomicBoolean measuring = new AtomicBoolean();
 
-    /** Creates a sequencer that passes everything on to another one. */
+    /** Creates a sequencer that delegates everything to another one. */
     public MeasuredSequencer(Sequencer sequencer, LockMetrics metrics) {
         this.sequencer = sequencer;
         this.times = metrics.confirmations;
@@ -34,10 +34,10 @@ public final class MeasuredSequencer implements Sequencer {
     public CompletionStage<Event.Reply> submit(Command command, Admission admission) {
         // The sequencer delays renewals on purpose.
         if (command instanceof Command.RenewSession || measuring.get() || !measuring.compareAndSet(false, true)) {
-            return pass(command, admission);
+            return forward(command, admission);
         }
         long begin = System.nanoTime();
-        CompletionStage<Event.Reply> reply = pass(command, admission);
+        CompletionStage<Event.Reply> reply = forward(command, admission);
         reply.whenComplete((event, failure) -> {
             if (failure == null) {
                 times.record(System.nanoTime() - begin);
@@ -47,7 +47,7 @@ public final class MeasuredSequencer implements Sequencer {
         return reply;
     }
 
-    private CompletionStage<Event.Reply> pass(Command command, Admission admission) {
+    private CompletionStage<Event.Reply> forward(Command command, Admission admission) {
         return admission == Admission.ALL ? sequencer.submit(command) : sequencer.submit(command, admission);
     }
 
@@ -77,8 +77,8 @@ public final class MeasuredSequencer implements Sequencer {
     }
 
     @Override
-    public <T> CompletionStage<T> query(Function<LockMachine, T> question) {
-        return sequencer.query(question);
+    public <T> CompletionStage<T> query(Function<LockMachine, T> query) {
+        return sequencer.query(query);
     }
 
     @Override

@@ -5,11 +5,11 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Counts lengths of time in buckets, from 0.1 ms to a day. Thread-safe; recording takes some nanoseconds. */
+/** Counts durations in buckets, from 0.1 ms to a day. Thread-safe; recording takes some nanoseconds. */
 final class TimeHistogram {
     private static final double[] STEPS = {1, 1.5, 2, 3, 4, 5, 7};
     private static final int DECADES = 9;
-    private static final double SHORTEST_NANOS = 100_000;
+    private static final double MIN_NANOS = 100_000;
 
     /** The upper bounds of the buckets, in nanoseconds. One more bucket has everything above. */
     private static final long[] BOUNDS = bounds();
@@ -21,7 +21,7 @@ final class TimeHistogram {
         long[] bounds = new long[DECADES * STEPS.length];
         for (int i = 0; i < bounds.length; i++) {
             int decade = i / STEPS.length;
-            bounds[i] = Math.round(SHORTEST_NANOS * Math.pow(10, decade) * STEPS[i % STEPS.length]);
+            bounds[i] = Math.round(MIN_NANOS * Math.pow(10, decade) * STEPS[i % STEPS.length]);
         }
         return bounds;
     }
@@ -57,12 +57,12 @@ final class TimeHistogram {
      * Estimates a quantile in milliseconds.
      *
      * @param counts counts of this class, or the difference between two of them
-     * @param part the part of all values that is at most as great, such as 0.99
+     * @param quantile the fraction of all values that is at most as great, such as 0.99
      * @return the quantile; null if there are no values
      */
-    static @Nullable Double quantileMillis(long[] counts, double part) {
+    static @Nullable Double quantileMillis(long[] counts, double quantile) {
         long all = Arrays.stream(counts).sum();
-        double left = part * all;
+        double left = quantile * all;
         for (int i = 0; i < counts.length && all > 0; i++) {
             if (left <= counts[i]) {
                 double from = i == 0 ? 0 : BOUNDS[i - 1];

@@ -1,6 +1,6 @@
 /**
  * Counts what the engine does. {@link io.claviger.server.metrics.LockMetrics} has the counters, and
- * {@link io.claviger.server.metrics.LockMeters} registers them for Prometheus.
+ * {@link io.claviger.server.metrics.PrometheusLockMeters} registers them for Prometheus.
  *
  * <p>Internal; may change in any release.
  */

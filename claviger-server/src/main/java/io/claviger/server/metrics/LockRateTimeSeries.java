@@ -5,8 +5,8 @@ import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The rates and times of the last minutes, second by second, for charts. Thread-safe. */
-public final class LockRates {
+/** Keeps the grant rates and the latencies of the last minutes, second by second, for charts. Thread-safe. */
+public final class LockRateTimeSeries {
     /** How many seconds are kept: 5 minutes. */
     public static final int SECONDS = 300;
 
@@ -14,11 +14,11 @@ public final class LockRates {
     private static final int WINDOW = 10;
 
     private final LockMetrics metrics;
-    private final ArrayDeque<Second> seconds = new ArrayDeque<>();
-    private final ArrayDeque<Counts> window = new ArrayDeque<>();
+    private final ArrayDeque<RateSample> seconds = new ArrayDeque<>();
+    private final ArrayDeque<CounterSnapshot> window = new ArrayDeque<>();
 
     /**
-     * One second.
+     * The figures of one second.
      *
      * @param timeMillis the end of the second, in milliseconds since 1970
      * @param grants the number of grants
@@ -27,7 +27,7 @@ public final class LockRates {
      * @param holdP50 how long the locks that were released in the last 10 seconds had been held
      * @param confirmP50 how long changes took in the last 10 seconds until they were confirmed; null if nothing is on disk
      */
-    public record Second(
+    public record RateSample(
             long timeMillis,
             long grants,
             long handOffs,
@@ -39,13 +39,13 @@ public final class LockRates {
             @Nullable Double confirmP99) {}
 
     /** The counters at the end of a second. */
-    private static final class Counts {
+    private static final class CounterSnapshot {
         final long[] waits;
         final long[] holds;
         final long[] confirmations;
         final long handOffs;
 
-        Counts(LockMetrics metrics) {
+        CounterSnapshot(LockMetrics metrics) {
             waits = metrics.waits.counts();
             holds = metrics.holds.counts();
             confirmations = metrics.confirmations.counts();
@@ -53,23 +53,23 @@ public final class LockRates {
         }
     }
 
-    LockRates(LockMetrics metrics) {
+    LockRateTimeSeries(LockMetrics metrics) {
         this.metrics = metrics;
-        window.add(new Counts(metrics));
+        window.add(new CounterSnapshot(metrics));
     }
 
     /** Ends a second. Must be called once a second. */
     public synchronized void tick(long nowMillis) {
-        Counts now = new Counts(metrics);
-        Counts last = window.getLast();
-        Counts first = window.getFirst();
+        CounterSnapshot now = new CounterSnapshot(metrics);
+        CounterSnapshot last = window.getLast();
+        CounterSnapshot first = window.getFirst();
         long[] waits = difference(now.waits, first.waits);
         long[] holds = difference(now.holds, first.holds);
         long[] confirmations = difference(now.confirmations, first.confirmations);
         add(
                 seconds,
                 SECONDS,
-                new Second(
+                new RateSample(
                         nowMillis,
                         sum(now.waits) - sum(last.waits),
                         now.handOffs - last.handOffs,
@@ -83,7 +83,7 @@ public final class LockRates {
     }
 
     /** Returns the seconds that ended after a time, the oldest first. */
-    public synchronized List<Second> after(long timeMillis) {
+    public synchronized List<RateSample> after(long timeMillis) {
         return seconds.stream()
                 .filter(second -> second.timeMillis() > timeMillis)
                 .toList();

@@ -3,13 +3,13 @@ package io.claviger.server.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.EndedGrant.Cause;
-import io.claviger.server.metrics.LockRates.Second;
+import io.claviger.server.metrics.LockRateTimeSeries.RateSample;
 import java.util.List;
 import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.Test;
 
 /** Tests the counters behind the charts. */
-class LockRatesTest {
+class LockRateTimeSeriesTest {
     private static final long MILLISECOND = 1_000_000;
 
     private final LockMetrics metrics = new LockMetrics();
@@ -23,10 +23,10 @@ class LockRatesTest {
         metrics.ended(Cause.RELEASED, 2_000 * MILLISECOND);
         metrics.rates().tick(1_000);
         metrics.rates().tick(2_000);
-        List<Second> seconds = metrics.rates().after(0);
-        assertThat(seconds).extracting(Second::grants).containsExactly(101L, 0L);
-        assertThat(seconds).extracting(Second::handOffs).containsExactly(100L, 0L);
-        Second quiet = seconds.get(1);
+        List<RateSample> seconds = metrics.rates().after(0);
+        assertThat(seconds).extracting(RateSample::grants).containsExactly(101L, 0L);
+        assertThat(seconds).extracting(RateSample::handOffs).containsExactly(100L, 0L);
+        RateSample quiet = seconds.get(1);
         assertThat(quiet.waitP50()).isCloseTo(50, Percentage.withPercentage(5));
         assertThat(quiet.waitP99()).isCloseTo(99, Percentage.withPercentage(5));
         assertThat(quiet.holdP50()).isBetween(1_500.0, 2_000.0);
@@ -39,8 +39,8 @@ class LockRatesTest {
         for (int i = 1; i <= 400; i++) {
             metrics.rates().tick(i * 1_000L);
         }
-        List<Second> seconds = metrics.rates().after(0);
-        assertThat(seconds).hasSize(LockRates.SECONDS);
+        List<RateSample> seconds = metrics.rates().after(0);
+        assertThat(seconds).hasSize(LockRateTimeSeries.SECONDS);
         assertThat(seconds.get(0).timeMillis()).isEqualTo(101_000);
         assertThat(seconds.get(299).waitP50()).isNull();
     }

@@ -10,16 +10,16 @@ import java.util.Locale;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Registers the counters and histograms of {@link LockMetrics} for Prometheus. */
-public final class LockMeters {
+public final class PrometheusLockMeters {
     private final PrometheusMeterRegistry registry;
 
-    private LockMeters(PrometheusMeterRegistry registry) {
+    private PrometheusLockMeters(PrometheusMeterRegistry registry) {
         this.registry = registry;
     }
 
     /** Adds the meters to a registry, which reads their current values at each scrape. */
     public static void register(LockMetrics metrics, PrometheusMeterRegistry registry) {
-        LockMeters meters = new LockMeters(registry);
+        PrometheusLockMeters meters = new PrometheusLockMeters(registry);
         meters.histogram("claviger.lock.wait.seconds", "How long requests waited for their locks", metrics.waits);
         meters.histogram("claviger.lock.hold.seconds", "How long locks were held", metrics.holds);
         meters.histogram(
