@@ -9,7 +9,7 @@ import io.claviger.server.history.HistoryFlushTask;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.ClientNetworkKey;
 import io.claviger.server.log.UserFacingIOException;
-import io.claviger.server.net.Transport;
+import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.sequencer.VolatileSequencer;
@@ -128,7 +128,7 @@ public final class ClavigerServer implements AutoCloseable {
     private static ClavigerServer open(ServerConfig config, MemoryPlan memory, LockEventHistory history, ServiceFactory serviceFactory)
             throws ServerStartException {
         Guard guard = openGuard(config, memory);
-        EventLoopGroup loops = Transport.newLoops(config.eventLoops(), "claviger");
+        EventLoopGroup loops = NettyTransport.newLoops(config.eventLoops(), "claviger");
         ClavigerServer server;
         try {
             server = new ClavigerServer(guard, loops, serviceFactory);

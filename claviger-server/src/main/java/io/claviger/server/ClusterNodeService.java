@@ -14,8 +14,8 @@ import io.claviger.server.cluster.relay.LeaderEndpoint;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.history.HistoryReplicator;
 import io.claviger.server.net.Front;
-import io.claviger.server.net.JdkListener;
-import io.claviger.server.net.Transport;
+import io.claviger.server.net.JdkSocketListener;
+import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.NodeGuard;
 import io.claviger.server.security.NodeTls;
@@ -49,7 +49,7 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
     private final ClusterConfig cluster;
     private final Guard guard;
     private final EventLoopGroup loops;
-    private final EventLoopGroup httpLoop = Transport.newJdkLoop("claviger-http-port");
+    private final EventLoopGroup httpLoop = NettyTransport.newJdkLoop("claviger-http-port");
     private final EventExecutor machineLoop;
     private final Runnable shutdown;
     private final LockEventHistory history;
@@ -102,12 +102,12 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
                 cluster.members().values().stream().map(ServerAddress::host).toList();
         nodeGuard.tls().ifPresent(tls -> tls.checkFor(cluster.address().host(), hosts));
         AdvertisedClientPorts.HttpTlsMode httpTlsMode = httpTlsMode(nodeGuard);
-        bind("text", config.text(), () -> Transport.bootstrap(loops), false);
-        bind("gRPC", config.grpc(), () -> Transport.bootstrap(loops), false);
+        bind("text", config.text(), () -> NettyTransport.bootstrap(loops), false);
+        bind("gRPC", config.grpc(), () -> NettyTransport.bootstrap(loops), false);
         bind(
                 "HTTP",
                 config.http(),
-                () -> Transport.bootstrap(httpLoop, new JdkListener()),
+                () -> NettyTransport.bootstrap(httpLoop, new JdkSocketListener()),
                 httpTlsMode != AdvertisedClientPorts.HttpTlsMode.NONE);
         ClusterNode member = join(nodeGuard, httpTlsMode);
         node = member;

@@ -16,9 +16,9 @@ import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.metrics.MeasuredSequencer;
 import io.claviger.server.net.BindFailure;
 import io.claviger.server.net.Front;
-import io.claviger.server.net.Inlet;
-import io.claviger.server.net.Protocol;
-import io.claviger.server.net.Transport;
+import io.claviger.server.net.VirtualServerChannel;
+import io.claviger.server.net.ListenerProtocol;
+import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.NodeGuard;
 import io.claviger.server.sequencer.MachineLoop;
@@ -149,7 +149,7 @@ final class ProtocolListeners implements ClientFacingService {
             sockets.open(
                     text,
                     config.text(),
-                    (listener, address) -> text.open(Transport.bootstrap(loops, listener), address));
+                    (listener, address) -> text.open(NettyTransport.bootstrap(loops, listener), address));
             open.add(text);
         }
         if (config.grpc().isOpen()) {
@@ -157,7 +157,7 @@ final class ProtocolListeners implements ClientFacingService {
             sockets.open(
                     grpc,
                     config.grpc(),
-                    (listener, address) -> grpc.open(Transport.grpc(loops, listener, address, grpc.acceptor())));
+                    (listener, address) -> grpc.open(NettyTransport.grpc(loops, listener, address, grpc.acceptor())));
             open.add(grpc);
         }
         if (config.http().isOpen()) {
@@ -239,7 +239,7 @@ final class ProtocolListeners implements ClientFacingService {
     private static final class OwnSocketSource implements SocketSource {
         @Override
         public void open(Front front, ListenAddress where, NettyFrontStarter starter) throws ServerStartException {
-            listen(front.name(), where, address -> starter.start(Transport.newListener(), address));
+            listen(front.name(), where, address -> starter.start(NettyTransport.newListener(), address));
         }
 
         @Override
@@ -252,7 +252,7 @@ final class ProtocolListeners implements ClientFacingService {
             implements SocketSource {
         @Override
         public void open(Front front, ListenAddress where, NettyFrontStarter starter) throws ServerStartException {
-            Inlet serverChannel = new Inlet();
+            VirtualServerChannel serverChannel = new VirtualServerChannel();
             try {
                 starter.start(serverChannel, of(front).address());
             } catch (IOException failed) {
@@ -286,7 +286,7 @@ final class ProtocolListeners implements ClientFacingService {
         } catch (UnknownHostException unknown) {
             throw new ServerStartException(Reason.UNKNOWN_HOST, messagePrefix + "unknown host", unknown);
         } catch (IOException failed) {
-            throw Reasons.attach(startFailure(messagePrefix, failed), Protocol.named(front));
+            throw Reasons.attach(startFailure(messagePrefix, failed), ListenerProtocol.named(front));
         }
     }
 

@@ -16,7 +16,7 @@ import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.SocketConfig;
-import io.claviger.server.net.Protocol;
+import io.claviger.server.net.ListenerProtocol;
 import io.claviger.server.security.Security;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -146,9 +146,9 @@ public final class ServeCommand extends CliCommand {
         if (failed.reason() != ServerStartException.Reason.ADDRESS_IN_USE) {
             return "";
         }
-        String option = Reasons.has(failed, Protocol.GRPC)
+        String option = Reasons.has(failed, ListenerProtocol.GRPC)
                 ? "--grpc-port"
-                : Reasons.has(failed, Protocol.HTTP) ? "--http-port" : "--text-port";
+                : Reasons.has(failed, ListenerProtocol.HTTP) ? "--http-port" : "--text-port";
         return ". Is a server running already? To use another port: " + option;
     }
 

@@ -2,7 +2,7 @@ package io.claviger.server.gate;
 
 import io.claviger.server.access.Caller;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.net.LogText;
+import io.claviger.server.net.LogSanitizer;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +25,7 @@ final class DenialAuditLog {
     }
 
     void recordDenial(Caller caller, String denial) {
-        log.atWarn().addKeyValue("identity", caller.name()).log("Refused: {}", LogText.of(denial));
+        log.atWarn().addKeyValue("identity", caller.name()).log("Refused: {}", LogSanitizer.of(denial));
         if (isDue(caller.name())) {
             history.denied(caller.name(), denial);
         }

@@ -3,7 +3,7 @@ package io.claviger.server.grpc;
 import io.claviger.server.limits.ForcedClose;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
-import io.claviger.server.net.Transport;
+import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.wire.NativeConnection;
@@ -124,7 +124,7 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
 
     private void serveNative(NativeSessions sessions, Channel channel, Slot slot) {
         slot.resize(ConnectionLimiter.PLAIN_BYTES);
-        Transport.keepAlive(channel);
+        NettyTransport.keepAlive(channel);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         channel.pipeline()
                 .addLast(new NativeConnection(

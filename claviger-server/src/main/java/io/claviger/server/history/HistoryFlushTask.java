@@ -1,6 +1,6 @@
 package io.claviger.server.history;
 
-import io.claviger.server.net.LogText;
+import io.claviger.server.net.LogSanitizer;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.HistoryEvent.Kind;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -130,10 +130,10 @@ public final class HistoryFlushTask implements AutoCloseable {
     static String text(HistoryEvent event) {
         StringBuilder text = new StringBuilder(event.title());
         if (!event.lock().isEmpty()) {
-            text.append(" '").append(LogText.of(event.lock())).append('\'');
+            text.append(" '").append(LogSanitizer.of(event.lock())).append('\'');
         }
         if (!event.client().isEmpty()) {
-            text.append(": ").append(LogText.of(event.client()));
+            text.append(": ").append(LogSanitizer.of(event.client()));
         }
         if (event.heldMillis() != HistoryEvent.NONE) {
             text.append(", held for ")
@@ -145,7 +145,7 @@ public final class HistoryFlushTask implements AutoCloseable {
         }
         return event.detail().isEmpty()
                 ? text.toString()
-                : text.append(", ").append(LogText.of(event.detail())).toString();
+                : text.append(", ").append(LogSanitizer.of(event.detail())).toString();
     }
 
     /**

@@ -14,7 +14,7 @@ public enum BindFailure {
 
     /**
      * Translates the exception of a bind. The JDK throws the same class for all reasons and has no error number, so only
-     * the text of the operating system tells them apart.
+     * the text of the operating system distinguishes them.
      */
     public static BindFailure of(IOException failed) {
         String text = String.valueOf(failed.getMessage()).toLowerCase(Locale.ROOT);

@@ -7,7 +7,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.LossReason;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.gate.Operation;
-import io.claviger.server.net.LogText;
+import io.claviger.server.net.LogSanitizer;
 import io.claviger.server.text.Request.Form;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -271,8 +271,8 @@ final class SessionMode implements LineHandler {
         log.info(
                 "Lock lost ({}): Lock: '{}', client-id: '{}'{}",
                 lost.reason(),
-                LogText.of(lost.name()),
-                LogText.of(label),
+                LogSanitizer.of(lost.name()),
+                LogSanitizer.of(label),
                 connection.shownIdentity());
         CommonAnswers.lost(connection.line(), lost).end();
         if (lost.reason() == LossReason.REVOKED) {
@@ -308,8 +308,8 @@ final class SessionMode implements LineHandler {
         if (log.isDebugEnabled()) {
             log.debug(
                     "Lock granted: Lock: '{}', client-id: '{}'{}",
-                    LogText.of(granted.name()),
-                    LogText.of(label),
+                    LogSanitizer.of(granted.name()),
+                    LogSanitizer.of(label),
                     connection.shownIdentity());
         }
         LineWriter line = connection.line().add(OK).add(id);

@@ -6,7 +6,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.gate.Operation;
-import io.claviger.server.net.LogText;
+import io.claviger.server.net.LogSanitizer;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.text.Request.Form;
 import java.util.concurrent.Future;
@@ -92,7 +92,7 @@ final class SingleLockHandler implements LineHandler {
         } else if (request.form() == Form.WELL_FORMED) {
             first(request);
         } else {
-            log.warn("Received invalid request: '{}'", LogText.of(request.lineText()));
+            log.warn("Received invalid request: '{}'", LogSanitizer.of(request.lineText()));
             finish(BAD_REQUEST);
         }
     }
@@ -136,7 +136,7 @@ final class SingleLockHandler implements LineHandler {
                 connection.become(new SessionMode(connection, label(request)));
             }
             default -> {
-                log.warn("Received invalid action: '{}'", LogText.of(request.lineText()));
+                log.warn("Received invalid action: '{}'", LogSanitizer.of(request.lineText()));
                 finish(BAD_ACTION);
             }
         }
@@ -175,7 +175,7 @@ final class SingleLockHandler implements LineHandler {
         try {
             lock = LockRequest.of(request);
         } catch (Refusal refusal) {
-            log.warn("Received {}: '{}'", refusal.reason(), LogText.of(request.lineText()));
+            log.warn("Received {}: '{}'", refusal.reason(), LogSanitizer.of(request.lineText()));
             finish(ascii("err," + refusal.reason()));
             return;
         }
@@ -387,7 +387,7 @@ final class SingleLockHandler implements LineHandler {
     private String shownLock() {
         String name = asked == null ? "" : asked.name();
         long age = (System.nanoTime() - sinceNanos) / 1_000_000_000L;
-        return "Lock: '" + LogText.of(name) + "', client-id: '" + LogText.of(clientId) + "', age: " + age
+        return "Lock: '" + LogSanitizer.of(name) + "', client-id: '" + LogSanitizer.of(clientId) + "', age: " + age
                 + connection.shownIdentity();
     }
 }

@@ -8,7 +8,7 @@ import io.claviger.server.access.AccessRole;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.net.LogText;
+import io.claviger.server.net.LogSanitizer;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.List;
@@ -123,10 +123,10 @@ final class NativeClient {
         } else if (request.nextLeader().isPresent()) {
             act().log(
                             "The leadership was moved to the node {}",
-                            LogText.of(request.nextLeader().get()));
+                            LogSanitizer.of(request.nextLeader().get()));
         } else {
             String change = request.isRemoval() ? "removed" : "added";
-            act().log("The node {} was {}", LogText.of(request.node()), change);
+            act().log("The node {} was {}", LogSanitizer.of(request.node()), change);
             sessions.status().history().membersChanged(request.node(), change + " by " + administrator);
         }
         return answer;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.engine.OwnerKey;
-import io.claviger.server.net.LogText;
+import io.claviger.server.net.LogSanitizer;
 import io.claviger.server.sequencer.OwnerKeys;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -87,7 +87,7 @@ class PiecesTest {
 
     @Test
     void textOfClientsIsShownOnOneLine() {
-        assertThat(LogText.of("a\nb\u001b[31m\\ \u202e é")).isEqualTo("a\\x0ab\\x1b[31m\\\\ \\u202e é");
-        assertThat(LogText.of("x".repeat(1_000))).hasSize(203);
+        assertThat(LogSanitizer.of("a\nb\u001b[31m\\ \u202e é")).isEqualTo("a\\x0ab\\x1b[31m\\\\ \\u202e é");
+        assertThat(LogSanitizer.of("x".repeat(1_000))).hasSize(203);
     }
 }

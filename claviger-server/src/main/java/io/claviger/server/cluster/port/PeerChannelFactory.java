@@ -5,7 +5,7 @@ import io.claviger.internal.OsErrorCode;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.log.UserFacingIOException;
-import io.claviger.server.net.Transport;
+import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.NodeTls;
 import io.claviger.server.security.TlsFailures;
 import io.netty.bootstrap.Bootstrap;
@@ -74,7 +74,7 @@ final class PeerChannelFactory {
 
     private static final Logger log = LoggerFactory.getLogger(PeerChannelFactory.class);
 
-    final EventLoopGroup loop = Transport.newLoops(1, "claviger-raft");
+    final EventLoopGroup loop = NettyTransport.newLoops(1, "claviger-raft");
 
     /** Runs the tasks that may block. */
     final ExecutorService blockingExecutor = Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-node", true));
@@ -111,7 +111,7 @@ final class PeerChannelFactory {
      * @throws IOException if the port is in use
      */
     void listen(Function<Channel, ChannelHandler> handlers) throws IOException {
-        ChannelFuture bound = Transport.bootstrap(loop)
+        ChannelFuture bound = NettyTransport.bootstrap(loop)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator())
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
@@ -165,7 +165,7 @@ final class PeerChannelFactory {
     /** Connects to a node. Looks up its name on a thread of its own, because that can take seconds. */
     CompletableFuture<Channel> connect(ServerAddress node, ChannelHandler handler) {
         CompletableFuture<Channel> connected = new CompletableFuture<>();
-        Bootstrap bootstrap = Transport.connector(loop)
+        Bootstrap bootstrap = NettyTransport.connector(loop)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMillis)
                 .option(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_WATER_MARK)
                 .handler(new ChannelInitializer<Channel>() {

@@ -1,6 +1,6 @@
 package io.claviger.server.cluster.relay;
 
-import io.claviger.server.net.Transport;
+import io.claviger.server.net.NettyTransport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.Unpooled;
@@ -68,7 +68,7 @@ final class RelayHandler extends ChannelInboundHandlerAdapter {
         InetSocketAddress address =
                 port.getAddress().isAnyLocalAddress() ? new InetSocketAddress(local, port.getPort()) : port;
         CompletableFuture<Channel> result = new CompletableFuture<>();
-        Transport.connector(loop)
+        NettyTransport.connector(loop)
                 .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.AUTO_CLOSE, false)
                 .option(ChannelOption.ALLOW_HALF_CLOSURE, true)

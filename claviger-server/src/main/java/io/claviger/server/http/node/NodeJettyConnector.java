@@ -2,7 +2,7 @@ package io.claviger.server.http.node;
 
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.limits.RelayedClientRegistry;
-import io.claviger.server.net.JdkListener;
+import io.claviger.server.net.JdkSocketListener;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -52,9 +52,9 @@ public final class NodeJettyConnector extends ServerConnector {
         return outer instanceof EndPoint.Wrapper encrypted ? encrypted.unwrap() : outer;
     }
 
-    /** Serves a connection of a {@link JdkListener}. */
+    /** Serves a connection of a {@link JdkSocketListener}. */
     public void serve(Channel client) {
-        SocketChannel socket = JdkListener.socketOf(client);
+        SocketChannel socket = JdkSocketListener.socketOf(client);
         if (!arrived.offer(socket) || !isRunning()) {
             IO.close(socket);
         }

@@ -7,7 +7,7 @@ import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.limits.RelayedClientRegistry;
-import io.claviger.server.net.Transport;
+import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.NodeTls;
 import io.claviger.testkit.internal.FreePorts;
@@ -73,7 +73,7 @@ class ClientTunnelsTest {
     /** On two hosts without {@code --listen}, the leader's address for clients is that of the follower. */
     @Test
     void aClientReachesALeaderThatHasTheAddressOfItsRelay(@TempDir Path folder) throws Exception {
-        EventLoopGroup clientLoop = Transport.newLoops(1, "clients");
+        EventLoopGroup clientLoop = NettyTransport.newLoops(1, "clients");
         NodeTls tls = tls(folder);
         ServerAddress leader = freeAddress();
         PeerTransport ofLeader = new PeerTransport(new Member("a-1", leader), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
@@ -84,7 +84,7 @@ class ClientTunnelsTest {
         RoutingClientPort relay = new RoutingClientPort(
                 "text",
                 Guard.none().places(),
-                Transport.bootstrap(clientLoop),
+                NettyTransport.bootstrap(clientLoop),
                 new InetSocketAddress(LOOPBACK, 0),
                 new LeaderRoute(clientLoop, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT));
         relay.start(client -> client.unsafe().closeForcibly());

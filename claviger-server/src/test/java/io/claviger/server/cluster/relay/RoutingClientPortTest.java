@@ -6,8 +6,8 @@ import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.NodeAddress;
 import io.claviger.server.limits.RelayedClientRegistry;
-import io.claviger.server.net.Inlet;
-import io.claviger.server.net.Transport;
+import io.claviger.server.net.VirtualServerChannel;
+import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.Guard;
 import io.claviger.testkit.internal.FreePorts;
 import io.netty.buffer.Unpooled;
@@ -37,11 +37,11 @@ class RoutingClientPortTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
     private static final String KEY = "key";
 
-    private final EventLoopGroup loops = Transport.newLoops(1, "test");
+    private final EventLoopGroup loops = NettyTransport.newLoops(1, "test");
     private final ServerSocket leader = new ServerSocket(0, 1, LOOPBACK);
     private final LeaderRoute route = new LeaderRoute(loops, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
     private final RoutingClientPort port = new RoutingClientPort(
-            "text", Guard.none().places(), Transport.bootstrap(loops), new InetSocketAddress(LOOPBACK, 0), route);
+            "text", Guard.none().places(), NettyTransport.bootstrap(loops), new InetSocketAddress(LOOPBACK, 0), route);
 
     RoutingClientPortTest() throws IOException {
         port.start(front("s"));
@@ -49,8 +49,8 @@ class RoutingClientPortTest {
 
     /** Returns a front that greets its clients. */
     private Consumer<Channel> front(String greeting) {
-        Inlet inlet = new Inlet();
-        Transport.bootstrap(loops, inlet)
+        VirtualServerChannel inlet = new VirtualServerChannel();
+        NettyTransport.bootstrap(loops, inlet)
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel client) {

@@ -28,8 +28,10 @@ import java.util.Map;
 import jdk.net.ExtendedSocketOptions;
 
 /** Creates sockets and event loops: with epoll if the system has it, otherwise with the JDK's selector. */
-public final class Transport {
-    /** If a client's machine dies, its connection ends after 30 s of silence and 3 unanswered probes in 10 s each. */
+public final class NettyTransport {
+    /**
+     * If a client's machine dies, its connection ends after 30 s of silence and 3 probes that time out after 10 s each.
+     */
     private static final int KEEP_IDLE_SECONDS = 30;
 
     private static final int KEEP_INTERVAL_SECONDS = 10;
@@ -39,18 +41,18 @@ public final class Transport {
     private static final int BACKLOG = 4_096;
 
     /**
-     * Reads at most 4 KiB from one connection before the next one has its turn. So no client waits long, even if
+     * Reads at most 4 KiB from one connection before the next one is served. So no client waits long, even if
      * hundreds of others send without a pause.
      */
     private static final RecvByteBufAllocator FAIR_READS =
             new AdaptiveRecvByteBufAllocator(64, 1024, 4 * 1024).maxMessagesPerRead(1);
 
     /** The same for gRPC, where a call costs more time and fewer bytes. */
-    private static final RecvByteBufAllocator FAIR_READS_OF_CALLS =
+    private static final RecvByteBufAllocator FAIR_GRPC_READS =
             new AdaptiveRecvByteBufAllocator(64, 256, 512).maxMessagesPerRead(1);
 
     /**
-     * Accepts up to 1,000 connections in a row before existing connections have their turn. Otherwise a new client
+     * Accepts up to 1,000 connections in a row before existing connections are served. Otherwise a new client
      * would wait behind all others that are connecting, since Netty accepts one connection at a time by default.
      */
     private static final RecvByteBufAllocator QUICK_ACCEPTS =
@@ -63,7 +65,7 @@ public final class Transport {
      */
     private static final int SOCKET_BYTES = 64 * 1024;
 
-    private Transport() {}
+    private NettyTransport() {}
 
     /** Creates event loops with threads of this name. */
     public static EventLoopGroup newLoops(int threads, String name) {
@@ -73,7 +75,7 @@ public final class Transport {
                 Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     }
 
-    /** Creates an event loop for a {@link JdkListener}. */
+    /** Creates an event loop for a {@link JdkSocketListener}. */
     public static EventLoopGroup newJdkLoop(String name) {
         return new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory(name), NioIoHandler.newFactory());
     }
@@ -108,7 +110,7 @@ public final class Transport {
                 .childOption(ChannelOption.SO_SNDBUF, SOCKET_BYTES)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, FAIR_READS)
                 .childOption(ChannelOption.TCP_NODELAY, true);
-        keepAliveTimes(Epoll.isAvailable() && !(listener instanceof JdkListener))
+        keepAliveTimes(Epoll.isAvailable() && !(listener instanceof JdkSocketListener))
                 .forEach(bootstrap::childOption);
         ChannelFactory<ServerChannel> once = () -> listener;
         return bootstrap.channelFactory(once);
@@ -137,7 +139,7 @@ public final class Transport {
                 .withOption(ChannelOption.SO_REUSEADDR, true)
                 .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
                 .withOption(ChannelOption.RECVBUF_ALLOCATOR, QUICK_ACCEPTS)
-                .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, FAIR_READS_OF_CALLS)
+                .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, FAIR_GRPC_READS)
                 .withChildOption(ChannelOption.SO_RCVBUF, SOCKET_BYTES)
                 .withChildOption(ChannelOption.SO_SNDBUF, SOCKET_BYTES)
                 .withChildOption(ChannelOption.TCP_NODELAY, true);

@@ -7,11 +7,11 @@ import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.List;
 
-/** A listener whose connections either Netty or Jetty can serve. It needs {@link Transport#newJdkLoop}. */
-public final class JdkListener extends NioServerSocketChannel {
+/** A listener whose connections either Netty or Jetty can serve. It needs {@link NettyTransport#newJdkLoop}. */
+public final class JdkSocketListener extends NioServerSocketChannel {
     /** Returns the socket of a connection that such a listener has accepted, and that has no event loop. */
     public static SocketChannel socketOf(Channel accepted) {
-        return ((Accepted) accepted).socket;
+        return ((AcceptedChannel) accepted).socket;
     }
 
     @Override
@@ -20,14 +20,14 @@ public final class JdkListener extends NioServerSocketChannel {
         if (socket == null) {
             return 0;
         }
-        accepted.add(new Accepted(this, socket));
+        accepted.add(new AcceptedChannel(this, socket));
         return 1;
     }
 
-    private static final class Accepted extends NioSocketChannel {
+    private static final class AcceptedChannel extends NioSocketChannel {
         private final SocketChannel socket;
 
-        Accepted(Channel listener, SocketChannel socket) {
+        AcceptedChannel(Channel listener, SocketChannel socket) {
             super(listener, socket);
             this.socket = socket;
         }

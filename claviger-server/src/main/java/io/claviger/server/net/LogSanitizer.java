@@ -1,10 +1,10 @@
 package io.claviger.server.net;
 
-/** Prepares text of clients for the log: limits its length, and escapes line breaks and other control characters. */
-public final class LogText {
+/** Sanitizes text from clients for the log: limits its length, and escapes line breaks and other control characters. */
+public final class LogSanitizer {
     private static final int MAX_LENGTH = 200;
 
-    private LogText() {}
+    private LogSanitizer() {}
 
     /** Returns the text in its printable form. */
     public static String of(String text) {

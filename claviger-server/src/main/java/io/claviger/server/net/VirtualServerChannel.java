@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * A server channel without a socket, for connections that another listener has accepted. So a front can start and stop
  * while its port stays bound. Thread-safe.
  */
-public final class Inlet extends AbstractServerChannel {
+public final class VirtualServerChannel extends AbstractServerChannel {
     private final ChannelConfig config = new DefaultChannelConfig(this) {
         /** Ignores the options of a listening socket, of which Netty would warn. */
         @Override
@@ -24,7 +24,7 @@ public final class Inlet extends AbstractServerChannel {
     private volatile @Nullable SocketAddress address;
     private volatile boolean closed;
 
-    /** Passes on a connection that has no event loop yet. Closes it if the front has stopped. */
+    /** Forwards a connection that has no event loop yet to the front. Closes it if the front has stopped. */
     public void accept(Channel client) {
         eventLoop().execute(() -> {
             if (closed) {
@@ -61,8 +61,8 @@ public final class Inlet extends AbstractServerChannel {
     }
 
     @Override
-    protected void doBind(SocketAddress ofPort) {
-        address = ofPort;
+    protected void doBind(SocketAddress portAddress) {
+        address = portAddress;
     }
 
     @Override
