@@ -21,9 +21,9 @@ import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.http.route.UnreadResponseTracker;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.net.Front;
-import io.claviger.server.requests.ChangeRequests;
-import io.claviger.server.requests.LockRequests;
-import io.claviger.server.requests.RecordRequests;
+import io.claviger.server.requests.LongPollService;
+import io.claviger.server.requests.LockRequestService;
+import io.claviger.server.requests.RecordRequestService;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.NodeGuard;
 import io.claviger.server.sequencer.MachineLoop;
@@ -69,7 +69,7 @@ public final class HttpFront implements Front {
     private final LdlmSessionRegistry ldlm;
     private final LdlmRestSessionRegistry sessions;
     private final MachineLoop loop;
-    private final LockRequests requests;
+    private final LockRequestService requests;
     private final CompletableFuture<WebApp> web = new CompletableFuture<>();
     private volatile @Nullable InetSocketAddress address;
     private volatile boolean isClosing;
@@ -100,7 +100,7 @@ public final class HttpFront implements Front {
         this.console = console;
         this.ldlm = ldlm;
         this.loop = new MachineLoop(machineLoop);
-        this.requests = new LockRequests(gate, loop, guard.memory());
+        this.requests = new LockRequestService(gate, loop, guard.memory());
         this.sessions = new LdlmRestSessionRegistry(loop, ldlm, config.ldlm().restSessionIdle());
     }
 
@@ -218,8 +218,8 @@ public final class HttpFront implements Front {
             apis.add(new AdminApi(data, guard));
             apis.add(new LockAndRecordApi(
                     requests,
-                    new RecordRequests(gate, loop),
-                    new ChangeRequests(gate, loop),
+                    new RecordRequestService(gate, loop),
+                    new LongPollService(gate, loop),
                     new UnreadResponseTracker(guard.backlog()),
                     bodies));
         });

@@ -24,7 +24,7 @@ public record RecordWrite(String key, Optional<Bytes> value, long ttlNanos, long
     }
 
     /** Returns whether the write must work for an identity at its limit: a deletion (A5), or a job's own record. */
-    boolean isDueAtALimit() {
+    boolean isExemptFromLimits() {
         return value.isEmpty()
                 || guard.map(RecordWriteGuard::name)
                         .filter(lock -> JobAndPoolNames.ownerOfRecord(key).equals(Optional.of(lock)))
@@ -33,7 +33,7 @@ public record RecordWrite(String key, Optional<Bytes> value, long ttlNanos, long
 
     /** Returns bits that differ for every other write, and for every other seed. */
     ByteBuffer fingerprint(long seed) {
-        return new Digest("write")
+        return new KeyDerivationDigest("write")
                 .add(seed)
                 .add(key)
                 .add(value.isPresent() ? 1 : 0)

@@ -1,6 +1,6 @@
 /**
- * The meaning of the HTTP API's requests for locks and records, without HTTP itself. Start with
- * {@link io.claviger.server.requests.LockRequests}.
+ * Implements the HTTP API's requests for locks and records, without HTTP itself. Start with
+ * {@link io.claviger.server.requests.LockRequestService}.
  *
  * <p>Internal; may change in any release.
  */

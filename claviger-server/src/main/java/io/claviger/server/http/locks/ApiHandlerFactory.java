@@ -3,7 +3,7 @@ package io.claviger.server.http.locks;
 import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.limits.ClientNetworkKey;
-import io.claviger.server.requests.Outcome;
+import io.claviger.server.requests.ApiCallOutcome;
 import io.claviger.server.requests.Requester;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -20,7 +20,7 @@ final class ApiHandlerFactory {
     /** Reads a call and passes it to the engine. */
     interface Endpoint {
         /** @throws InvalidRequestException if the call is not valid */
-        CompletableFuture<Outcome> call(Context context, Requester from, byte[] body);
+        CompletableFuture<ApiCallOutcome> call(Context context, Requester from, byte[] body);
     }
 
     ApiHandlerFactory(RequestBodyReader bodies) {

@@ -1,7 +1,7 @@
 package io.claviger.server.http.locks;
 
-import io.claviger.server.requests.Outcome;
-import io.claviger.server.requests.RecordRequests;
+import io.claviger.server.requests.ApiCallOutcome;
+import io.claviger.server.requests.RecordRequestService;
 import io.claviger.server.requests.RecordWrite;
 import io.claviger.server.requests.Requester;
 import io.claviger.wire.ProtocolTexts;
@@ -18,17 +18,17 @@ import java.util.concurrent.CompletableFuture;
  * @param write its own expected version is ignored
  */
 record ConditionalWrite(
-        RecordRequests records, Requester from, RecordWrite write, EntityTags tags, Optional<String> key) {
+        RecordRequestService records, Requester from, RecordWrite write, EntityTags tags, Optional<String> key) {
     private static final int MAX_ATTEMPTS = 100;
 
-    CompletableFuture<Outcome> run() {
+    CompletableFuture<ApiCallOutcome> run() {
         // It depends on the tags, so that the same key with other tags counts as another write.
         long impossible = Long.MAX_VALUE
                 - (tags.any() ? 0 : Integer.toUnsignedLong(tags.versions().hashCode()));
         return attempt(1, tags.versions().size() == 1 ? tags.versions().get(0) : impossible);
     }
 
-    private CompletableFuture<Outcome> attempt(int number, long version) {
+    private CompletableFuture<ApiCallOutcome> attempt(int number, long version) {
         if (number > MAX_ATTEMPTS) {
             throw ApiErrorCode.OVERLOADED.exception("other writes keep changing the record. " + ProtocolTexts.NOTHING_CHANGED
                     + ". Repeat the call," + " with a new Idempotency-Key if it has one");
@@ -37,7 +37,7 @@ record ConditionalWrite(
         // No key of a client has a line end.
         return key.map(given -> records.writeOnce(from, exact, number == 1 ? given : given + "\n" + number))
                 .orElseGet(() -> records.write(from, exact))
-                .thenCompose(outcome -> outcome instanceof Outcome.Mismatch found && tags.matches(found.version())
+                .thenCompose(outcome -> outcome instanceof ApiCallOutcome.VersionMismatch found && tags.matches(found.version())
                         ? attempt(number + 1, found.version())
                         : CompletableFuture.completedFuture(outcome));
     }

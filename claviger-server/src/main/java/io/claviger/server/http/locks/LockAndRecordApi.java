@@ -8,9 +8,9 @@ import io.claviger.server.http.route.HttpRefusalReason;
 import io.claviger.server.http.route.Route;
 import io.claviger.server.http.route.UnreadResponseTracker;
 import io.claviger.server.limits.RefusedConnectionLimiter;
-import io.claviger.server.requests.ChangeRequests;
-import io.claviger.server.requests.LockRequests;
-import io.claviger.server.requests.RecordRequests;
+import io.claviger.server.requests.LongPollService;
+import io.claviger.server.requests.LockRequestService;
+import io.claviger.server.requests.RecordRequestService;
 import io.javalin.http.Context;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +25,7 @@ public final class LockAndRecordApi implements HttpApi {
 
     /** Creates the API. */
     public LockAndRecordApi(
-            LockRequests locks, RecordRequests records, ChangeRequests changes, UnreadResponseTracker unread, RequestBodyReader bodies) {
+            LockRequestService locks, RecordRequestService records, LongPollService changes, UnreadResponseTracker unread, RequestBodyReader bodies) {
         ApiHandlerFactory handlers = new ApiHandlerFactory(bodies);
         this.locks = new LockApi(locks, handlers);
         this.records = new RecordApi(records, handlers);

@@ -12,11 +12,11 @@ import io.claviger.server.http.route.InvalidRequestException;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.http.route.Route;
 import io.claviger.server.http.route.WaitingCallAdmission;
-import io.claviger.server.requests.LockRequests;
-import io.claviger.server.requests.Outcome;
+import io.claviger.server.requests.LockRequestService;
+import io.claviger.server.requests.ApiCallOutcome;
 import io.claviger.server.requests.Requester;
-import io.claviger.server.requests.Terms;
-import io.claviger.server.requests.Wait;
+import io.claviger.server.requests.LockRequestParameters;
+import io.claviger.server.requests.CallWaitPolicy;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
@@ -47,10 +47,10 @@ final class LockApi {
     /** The maximum length of a label and of an actor. */
     private static final int MAX_LABEL_LENGTH = 256;
 
-    private final LockRequests requests;
+    private final LockRequestService requests;
     private final ApiHandlerFactory handlers;
 
-    LockApi(LockRequests requests, ApiHandlerFactory handlers) {
+    LockApi(LockRequestService requests, ApiHandlerFactory handlers) {
         this.requests = requests;
         this.handlers = handlers;
     }
@@ -76,11 +76,11 @@ final class LockApi {
         return new Route(method, PATH + "/{id}" + afterId, RouteAccessLevel.PRIVATE, handler);
     }
 
-    private CompletableFuture<Outcome> put(Context context, Requester from, byte[] body) {
+    private CompletableFuture<ApiCallOutcome> put(Context context, Requester from, byte[] body) {
         String id = id(context);
         RequestFields.ofQuery(context.queryString(), List.of());
         RequestFields fields = json(context, body, FIELDS);
-        Terms parameters = parameters(fields);
+        LockRequestParameters parameters = parameters(fields);
         if (isMadeOf(id, parameters.name())) {
             throw ApiErrorCode.INVALID_ID.fieldException(
                     "id",
@@ -101,18 +101,18 @@ final class LockApi {
                 .equalsIgnoreCase(PUNCTUATION.matcher(name).replaceAll("-"));
     }
 
-    private CompletableFuture<Outcome> get(Context context, Requester from, byte[] body) {
+    private CompletableFuture<ApiCallOutcome> get(Context context, Requester from, byte[] body) {
         String id = id(context);
         return requests.get(from, id, wait(context, query(context, body, "wait"), "wait"));
     }
 
-    private CompletableFuture<Outcome> renew(Context context, Requester from, byte[] body) {
+    private CompletableFuture<ApiCallOutcome> renew(Context context, Requester from, byte[] body) {
         String id = id(context);
         query(context, body);
         return requests.renew(from, id);
     }
 
-    private CompletableFuture<Outcome> delete(Context context, Requester from, byte[] body) {
+    private CompletableFuture<ApiCallOutcome> delete(Context context, Requester from, byte[] body) {
         String id = id(context);
         Optional<String> unused = query(context, body, "unused").choice("unused", "true", "false");
         return requests.delete(from, id, unused.equals(Optional.of("true")));
@@ -151,7 +151,7 @@ final class LockApi {
         return RequestFields.ofJson(body, known);
     }
 
-    private static Terms parameters(RequestFields fields) {
+    private static LockRequestParameters parameters(RequestFields fields) {
         String name = fields.required("name", EngineLimits.MAX_NAME_LENGTH);
         int capacity = fields.count("capacity", Integer.MAX_VALUE);
         int permits = fields.count("permits", capacity);
@@ -166,7 +166,7 @@ final class LockApi {
             capacity = EngineLimits.READ_WRITE_CAPACITY;
             permits = mode.get().equals("read") ? 1 : capacity;
         }
-        return new Terms(
+        return new LockRequestParameters(
                 name,
                 permits,
                 capacity,
@@ -176,8 +176,8 @@ final class LockApi {
                 fields.text("actor", MAX_LABEL_LENGTH));
     }
 
-    static Wait wait(Context context, RequestFields fields, String field) {
+    static CallWaitPolicy wait(Context context, RequestFields fields, String field) {
         long nanos = fields.nanos(field, 0, MAX_WAIT_SECONDS, 0);
-        return nanos == 0 ? Wait.NONE : new Wait(nanos, WaitingCallAdmission.admission(context));
+        return nanos == 0 ? CallWaitPolicy.NONE : new CallWaitPolicy(nanos, WaitingCallAdmission.admission(context));
     }
 }

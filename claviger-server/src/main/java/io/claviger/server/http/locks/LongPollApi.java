@@ -8,9 +8,9 @@ import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.ClientDisconnectMonitor;
 import io.claviger.server.http.route.Route;
 import io.claviger.server.http.route.UnreadResponseTracker;
-import io.claviger.server.requests.ChangeRequests;
-import io.claviger.server.requests.Outcome;
-import io.claviger.server.requests.Wait;
+import io.claviger.server.requests.LongPollService;
+import io.claviger.server.requests.ApiCallOutcome;
+import io.claviger.server.requests.CallWaitPolicy;
 import io.claviger.wire.Request.Watch;
 import io.claviger.wire.Response;
 import io.javalin.http.Context;
@@ -30,10 +30,10 @@ final class LongPollApi {
     /** The index of a command, and perhaps the view of the caller. */
     private static final Pattern POSITION = Pattern.compile("([0-9]{1,18})(?:-([0-9a-f]{1,16}))?");
 
-    private final ChangeRequests changes;
+    private final LongPollService changes;
     private final LongPollResponseWriter writer;
 
-    LongPollApi(ChangeRequests changes, UnreadResponseTracker unread) {
+    LongPollApi(LongPollService changes, UnreadResponseTracker unread) {
         this.changes = changes;
         this.writer = new LongPollResponseWriter(unread.backlog());
     }
@@ -55,11 +55,11 @@ final class LongPollApi {
         }
         long view = after.group(2) == null ? 0 : Long.parseUnsignedLong(after.group(2), 16);
         Watch request = new Watch(0, selection, Long.parseLong(after.group(1)), view);
-        Wait wait = LockApi.wait(context, query, "wait");
+        CallWaitPolicy wait = LockApi.wait(context, query, "wait");
         Request call = HttpCallContext.jetty(context);
         EndPoint client = call.getConnectionMetaData().getConnection().getEndPoint();
         context.future(() -> {
-            ChangeRequests.Poll poll = changes.poll(HttpCallContext.of(context).caller(), request, wait, client::close);
+            LongPollService.LongPoll poll = changes.poll(HttpCallContext.of(context).caller(), request, wait, client::close);
             Request.addCompletionListener(call, failure -> poll.close());
             Optional<ClientDisconnectMonitor> disconnectMonitor =
                     wait.nanos() == 0 ? Optional.empty() : Optional.of(ClientDisconnectMonitor.observe(call, poll::abandon));
@@ -88,15 +88,15 @@ final class LongPollApi {
                 : new WatchSelection(ofLocks, query.text("prefix", maxLength), true);
     }
 
-    private void send(Outcome outcome, Context context) {
-        if (!(outcome instanceof Outcome.Watched watched)) {
-            if (outcome == Outcome.Plain.NO_TURN) {
+    private void send(ApiCallOutcome outcome, Context context) {
+        if (!(outcome instanceof ApiCallOutcome.PollResult watched)) {
+            if (outcome == ApiCallOutcome.Status.THROTTLED) {
                 context.header("Retry-After", "1");
             }
             OutcomeResponseWriter.send(outcome, context);
-        } else if (watched.answer() instanceof Response.Changes found) {
+        } else if (watched.response() instanceof Response.Changes found) {
             writer.write(found, !prefersMinimal(context), context);
-        } else if (watched.answer() instanceof Response.WatchRefused refused) {
+        } else if (watched.response() instanceof Response.WatchRefused refused) {
             ApiResponse response = switch (refused.reason()) {
                 case NOT_ALLOWED -> ApiErrorCode.NOT_ALLOWED.response(refused.message());
                 case TOO_MANY -> OutcomeResponseWriter.atLimit(refused.message(), context);

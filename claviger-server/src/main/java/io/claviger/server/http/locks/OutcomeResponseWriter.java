@@ -9,7 +9,7 @@ import io.claviger.engine.LockView;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.Rejection;
 import io.claviger.server.http.route.ApiResponse;
-import io.claviger.server.requests.Outcome;
+import io.claviger.server.requests.ApiCallOutcome;
 import io.claviger.wire.ProtocolTexts;
 import io.javalin.http.Context;
 import java.math.BigDecimal;
@@ -27,29 +27,29 @@ final class OutcomeResponseWriter {
 
     private OutcomeResponseWriter() {}
 
-    static void send(Outcome outcome, Context context) {
-        if (outcome instanceof Outcome.Held held) {
+    static void send(ApiCallOutcome outcome, Context context) {
+        if (outcome instanceof ApiCallOutcome.Held held) {
             JsonObject body = state("held", held.name());
             body.addProperty("token", held.token());
             body.addProperty("valid_seconds", seconds(held.validNanos()));
             new ApiResponse(200, ApiResponse.JSON, body + "\n").send(context);
-        } else if (outcome instanceof Outcome.Queued queued) {
+        } else if (outcome instanceof ApiCallOutcome.Queued queued) {
             context.header("Retry-After", "0");
             new ApiResponse(429, ApiResponse.JSON, queued(queued) + "\n").send(context);
-        } else if (outcome instanceof Outcome.Busy busy) {
+        } else if (outcome instanceof ApiCallOutcome.Busy busy) {
             busy(busy).send(context);
-        } else if (outcome instanceof Outcome.Refused refused) {
+        } else if (outcome instanceof ApiCallOutcome.Refused refused) {
             refused(refused.reply(), context).send(context);
-        } else if (outcome instanceof Outcome.Found found) {
+        } else if (outcome instanceof ApiCallOutcome.RecordFound found) {
             send(found.record(), context);
-        } else if (outcome instanceof Outcome.Written written) {
+        } else if (outcome instanceof ApiCallOutcome.RecordWritten written) {
             noContent(context.header(ETAG, EntityTags.of(written.version())));
-        } else if (outcome instanceof Outcome.Mismatch mismatch) {
+        } else if (outcome instanceof ApiCallOutcome.VersionMismatch mismatch) {
             mismatch(mismatch.version()).send(context);
-        } else if (outcome == Outcome.Plain.DONE) {
+        } else if (outcome == ApiCallOutcome.Status.DONE) {
             noContent(context);
         } else {
-            failure((Outcome.Plain) outcome).send(context);
+            failure((ApiCallOutcome.Status) outcome).send(context);
         }
     }
 
@@ -60,7 +60,7 @@ final class OutcomeResponseWriter {
         return body;
     }
 
-    private static JsonObject queued(Outcome.Queued queued) {
+    private static JsonObject queued(ApiCallOutcome.Queued queued) {
         String state = queued.ready() ? "ready" : "queued";
         JsonObject body = state(state, queued.name());
         body.addProperty("code", state);
@@ -72,7 +72,7 @@ final class OutcomeResponseWriter {
         return body;
     }
 
-    private static ApiResponse busy(Outcome.Busy busy) {
+    private static ApiResponse busy(ApiCallOutcome.Busy busy) {
         JsonObject body = ApiErrorCode.BUSY.body("the lock is taken. To wait for it, set wait_seconds");
         body.addProperty("state", "busy");
         body.addProperty("name", busy.name());
@@ -129,14 +129,14 @@ final class OutcomeResponseWriter {
         context.status(204).res().setContentType(null);
     }
 
-    private static ApiResponse failure(Outcome.Plain outcome) {
+    private static ApiResponse failure(ApiCallOutcome.Status outcome) {
         return switch (outcome) {
             case LOST -> ApiErrorCode.LOST.response("the request has expired, or never existed. Stop the work under its lock");
             case REVOKED ->
                 ApiErrorCode.REVOKED.response("an administrator has revoked the lock. Stop the work, then DELETE the request");
             case RELEASED -> ApiErrorCode.RELEASED.response("the request was deleted. Use a new id for each request");
             case NOT_HELD -> ApiErrorCode.NOT_HELD.response("the request does not hold its lock yet. Repeat its PUT");
-            case OTHER_TERMS ->
+            case OTHER_PARAMETERS ->
                 ApiErrorCode.OTHER_FIELDS.response("this id belongs to a request with other fields. Only wait_seconds may"
                         + " change. Use a new id for each request");
             case NO_RECORD -> ApiErrorCode.NO_RECORD.response("the record does not exist");
@@ -145,10 +145,10 @@ final class OutcomeResponseWriter {
                         "this Idempotency-Key belongs to another write. Use a new key for each write");
             case TOO_MANY_WAITING ->
                 ApiErrorCode.OVERLOADED.response("too many calls are waiting. The request stays as it is. Repeat the call");
-            case NO_TURN ->
+            case THROTTLED ->
                 ApiErrorCode.OVERLOADED.response(
                         "many watches are getting long answers, and must take turns. Repeat the call");
-            case UNANSWERED ->
+            case TIMED_OUT ->
                 ApiErrorCode.UNAVAILABLE.response(
                         "the server could not finish the call, which has perhaps taken effect. Repeat it");
             case DONE -> throw new IllegalArgumentException("not a failure");

@@ -12,8 +12,8 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.Route;
-import io.claviger.server.requests.Outcome;
-import io.claviger.server.requests.RecordRequests;
+import io.claviger.server.requests.ApiCallOutcome;
+import io.claviger.server.requests.RecordRequestService;
 import io.claviger.server.requests.RecordWrite;
 import io.claviger.server.requests.Requester;
 import io.claviger.wire.ProtocolTexts;
@@ -49,10 +49,10 @@ final class RecordApi {
     private static final Pattern KEY = Pattern.compile("[ -~]{1,255}");
     private static final long MAX_TTL_SECONDS = TimeUnit.NANOSECONDS.toSeconds(EngineLimits.MAX_LEASE_NANOS);
 
-    private final RecordRequests records;
+    private final RecordRequestService records;
     private final ApiHandlerFactory handlers;
 
-    RecordApi(RecordRequests records, ApiHandlerFactory handlers) {
+    RecordApi(RecordRequestService records, ApiHandlerFactory handlers) {
         this.records = records;
         this.handlers = handlers;
     }
@@ -66,11 +66,11 @@ final class RecordApi {
         return new Route(method, PATH, RouteAccessLevel.PRIVATE, handlers.handler("value", EngineLimits.MAX_VALUE_BYTES, endpoint));
     }
 
-    private CompletableFuture<Outcome> get(Context context, Requester from, byte[] body) {
+    private CompletableFuture<ApiCallOutcome> get(Context context, Requester from, byte[] body) {
         return records.read(from, key(RequestFields.ofQuery(context.queryString(), List.of("key"))));
     }
 
-    private CompletableFuture<Outcome> put(Context context, Requester from, byte[] body) {
+    private CompletableFuture<ApiCallOutcome> put(Context context, Requester from, byte[] body) {
         RequestFields query = RequestFields.ofQuery(context.queryString(), List.of("key", "ttl"));
         long ttlNanos = query.nanos("ttl", 0, MAX_TTL_SECONDS, 0);
         if (ttlNanos == 0 && query.has("ttl")) {
@@ -87,7 +87,7 @@ final class RecordApi {
         return write(context, from, new RecordWrite(key(query), value, ttlNanos, expected, guard(context)));
     }
 
-    private CompletableFuture<Outcome> delete(Context context, Requester from, byte[] body) {
+    private CompletableFuture<ApiCallOutcome> delete(Context context, Requester from, byte[] body) {
         String key = key(RequestFields.ofQuery(context.queryString(), List.of("key")));
         RequestFields.ofJson(body, List.of());
         if (header(context, IF_NONE_MATCH).isPresent()) {
@@ -96,7 +96,7 @@ final class RecordApi {
         return write(context, from, new RecordWrite(key, Optional.empty(), 0, Command.ANY_VERSION, guard(context)));
     }
 
-    private CompletableFuture<Outcome> write(Context context, Requester from, RecordWrite write) {
+    private CompletableFuture<ApiCallOutcome> write(Context context, Requester from, RecordWrite write) {
         HttpCallContext.jetty(context).getHeaders().forEach(RecordApi::refuseIfIgnored);
         Optional<String> key = header(context, IDEMPOTENCY_KEY);
         if (key.isPresent() && !KEY.matcher(key.get()).matches()) {

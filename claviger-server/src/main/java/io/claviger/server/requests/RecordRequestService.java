@@ -9,7 +9,7 @@ import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
-import io.claviger.server.requests.Outcome.Plain;
+import io.claviger.server.requests.ApiCallOutcome.Status;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.OwnerKeys;
 import io.claviger.server.sequencer.Sequencer;
@@ -21,43 +21,43 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Reads and writes records for clients without a session. Thread-safe; the results never fail. */
-public final class RecordRequests {
+public final class RecordRequestService {
 
     private final AuthorizationGate gate;
     private final MachineLoop loop;
-    private final Patience patience = new Patience(System::nanoTime);
+    private final AdaptiveTimeout timeout = new AdaptiveTimeout(System::nanoTime);
 
     /** Confined to the engine's thread. */
     private final OwnerKeys secrets = new OwnerKeys();
 
-    /** Creates the calls of a server. */
-    public RecordRequests(AuthorizationGate gate, MachineLoop loop) {
+    /** Creates the service of a server. */
+    public RecordRequestService(AuthorizationGate gate, MachineLoop loop) {
         this.gate = gate;
         this.loop = loop;
     }
 
     /** Reads a record (K6). */
-    public CompletableFuture<Outcome> read(Requester from, String key) {
+    public CompletableFuture<ApiCallOutcome> read(Requester from, String key) {
         return call(
                 from,
-                engine -> engine.refusal(Operation.READ_RECORD, key)
+                engine -> engine.denial(Operation.READ_RECORD, key)
                         .map(CompletableFuture::completedStage)
                         .orElseGet(() -> engine.query(machine -> machine.record(key)
                                 .filter(record -> record.leftNanos() > 0)
-                                .<Outcome>map(Outcome.Found::new)
-                                .orElse(Plain.NO_RECORD))));
+                                .<ApiCallOutcome>map(ApiCallOutcome.RecordFound::new)
+                                .orElse(Status.NO_RECORD))));
     }
 
     /** Writes a record. Its session ends at once, so it needs no room in the limits. */
-    public CompletableFuture<Outcome> write(Requester from, RecordWrite write) {
+    public CompletableFuture<ApiCallOutcome> write(Requester from, RecordWrite write) {
         return call(from, engine -> {
             long session = secrets.next().high();
             return ifAllowed(engine, session, write, () -> {
-                CompletionStage<Event.Reply> reply = Engine.inSession(
+                CompletionStage<Event.Reply> reply = EngineClient.inSession(
                         engine.submitBeyondLimits(engine.open(session, SessionKind.KEPT, 0, secrets.next(), "")),
                         engine.submit(write.command(Origin.unnumbered(session))));
                 engine.send(new Command.DetachSession(session, 0));
-                return reply.thenApply(RecordRequests::outcome);
+                return reply.thenApply(RecordRequestService::outcome);
             });
         });
     }
@@ -66,21 +66,21 @@ public final class RecordRequests {
      * Writes a record unless a call with this key has done so, and returns the first outcome (H6).
      *
      * <p>The key selects a session, in which the write has the number 1. So the engine keeps its reply (S8). The secret and
-     * the connection epoch follow from the write. So another write can neither attach, nor have an effect (S4).
+     * the connection epoch are derived from the write. So another write can neither attach, nor have an effect (S4).
      */
-    public CompletableFuture<Outcome> writeOnce(Requester from, RecordWrite write, String idempotencyKey) {
-        ByteBuffer ofKey =
-                new Digest("key").add(from.owner()).add(idempotencyKey).finish();
-        long session = ofKey.getLong();
-        ByteBuffer ofWrite = write.fingerprint(ofKey.getLong());
-        OwnerKey secret = AuxiliarySessionMarker.secret(session, ofWrite.getLong());
-        int epoch = 2 + (ofWrite.getInt() >>> 2);
+    public CompletableFuture<ApiCallOutcome> writeOnce(Requester from, RecordWrite write, String idempotencyKey) {
+        ByteBuffer keyDigest =
+                new KeyDerivationDigest("key").add(from.owner()).add(idempotencyKey).finish();
+        long session = keyDigest.getLong();
+        ByteBuffer writeDigest = write.fingerprint(keyDigest.getLong());
+        OwnerKey secret = AuxiliarySessionMarker.secret(session, writeDigest.getLong());
+        int epoch = 2 + (writeDigest.getInt() >>> 2);
         return call(
                 from,
                 engine -> ifAllowed(engine, session, write, () -> {
                     Command open = engine.open(session, SessionKind.TIMED, AuxiliarySessionMarker.WRITE_NANOS, secret, "");
-                    CompletionStage<Event.Reply> attached = Engine.inSession(
-                            write.isDueAtALimit() ? engine.submitBeyondLimits(open) : engine.submit(open),
+                    CompletionStage<Event.Reply> attached = EngineClient.inSession(
+                            write.isExemptFromLimits() ? engine.submitBeyondLimits(open) : engine.submit(open),
                             engine.submit(new Command.AttachSession(session, secret, epoch)));
                     CompletionStage<Event.Reply> written =
                             engine.submit(write.command(new Origin(session, epoch, 1, 0)));
@@ -90,44 +90,44 @@ public final class RecordRequests {
     }
 
     /**
-     * Refuses a write before it opens a session (A1). A repetition goes on, because it may have taken effect before the
-     * role was removed (K4).
+     * Refuses a write before it opens a session (A1). A retry is not refused, because it may have taken effect before
+     * the role was removed (K4).
      */
-    private static CompletionStage<Outcome> ifAllowed(
-            Engine engine, long session, RecordWrite write, Supplier<CompletionStage<Outcome>> step) {
+    private static CompletionStage<ApiCallOutcome> ifAllowed(
+            EngineClient engine, long session, RecordWrite write, Supplier<CompletionStage<ApiCallOutcome>> step) {
         if (!engine.requester().caller().isNamed()) {
             return step.get();
         }
         return engine.query(machine -> machine.hasSession(session)
                         ? Optional.<Event.Rejected>empty()
-                        : engine.pass().denial(write.command(Origin.unnumbered(session)), machine))
-                .thenCompose(refusal -> refusal.isEmpty()
+                        : engine.submitter().denial(write.command(Origin.unnumbered(session)), machine))
+                .thenCompose(denial -> denial.isEmpty()
                         ? step.get()
-                        : CompletableFuture.completedStage(new Outcome.Refused(refusal.get())));
+                        : CompletableFuture.completedStage(new ApiCallOutcome.Refused(denial.get())));
     }
 
-    private static Outcome outcome(Event.Reply reply) {
+    private static ApiCallOutcome outcome(Event.Reply reply) {
         if (reply instanceof Event.RecordPut put) {
-            return new Outcome.Written(put.version());
+            return new ApiCallOutcome.RecordWritten(put.version());
         }
         if (reply instanceof Event.RecordDeleted deleted) {
-            return deleted.version() == 0 ? Plain.NO_RECORD : Plain.DONE;
+            return deleted.version() == 0 ? Status.NO_RECORD : Status.DONE;
         }
         if (reply instanceof Event.VersionMismatch mismatch) {
-            return new Outcome.Mismatch(mismatch.version());
+            return new ApiCallOutcome.VersionMismatch(mismatch.version());
         }
-        if (Engine.isRejected(reply, Rejection.WRONG_SECRET)) {
-            return Plain.OTHER_WRITE;
+        if (EngineClient.isRejected(reply, Rejection.WRONG_SECRET)) {
+            return Status.OTHER_WRITE;
         }
-        return Engine.lacksSession(reply) ? Plain.UNANSWERED : new Outcome.Refused(reply);
+        return EngineClient.lacksSession(reply) ? Status.TIMED_OUT : new ApiCallOutcome.Refused(reply);
     }
 
-    private CompletableFuture<Outcome> call(Requester from, Function<Engine, CompletionStage<Outcome>> work) {
-        CompletableFuture<Outcome> result = new CompletableFuture<>();
+    private CompletableFuture<ApiCallOutcome> call(Requester from, Function<EngineClient, CompletionStage<ApiCallOutcome>> work) {
+        CompletableFuture<ApiCallOutcome> result = new CompletableFuture<>();
         loop.run(() -> Sequencer.pass(
-                CompletableFuture.completedStage(new Engine(gate, from, loop)).thenCompose(work),
+                CompletableFuture.completedStage(new EngineClient(gate, from, loop)).thenCompose(work),
                 result::complete,
-                failure -> result.complete(Engine.unanswered(failure))));
-        return patience.limit(result, Plain.UNANSWERED);
+                failure -> result.complete(EngineClient.outcomeOfFailure(failure))));
+        return timeout.apply(result, Status.TIMED_OUT);
     }
 }

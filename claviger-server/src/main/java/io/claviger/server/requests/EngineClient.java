@@ -19,11 +19,14 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The engine as one requester uses it. Used on the engine's thread, where all its stages complete too. */
-record Engine(AuthorizationGate gate, AuthorizationGate.CommandSubmitter pass, Requester requester, MachineLoop loop) {
-    private static final Logger log = LoggerFactory.getLogger(Engine.class);
+/**
+ * Submits the commands and queries of one requester to the engine. Used on the engine's thread, where all its stages
+ * complete too.
+ */
+record EngineClient(AuthorizationGate gate, AuthorizationGate.CommandSubmitter submitter, Requester requester, MachineLoop loop) {
+    private static final Logger log = LoggerFactory.getLogger(EngineClient.class);
 
-    Engine(AuthorizationGate gate, Requester requester, MachineLoop loop) {
+    EngineClient(AuthorizationGate gate, Requester requester, MachineLoop loop) {
         this(gate, gate.submitterFor(requester.caller()), requester, loop);
     }
 
@@ -34,16 +37,17 @@ record Engine(AuthorizationGate gate, AuthorizationGate.CommandSubmitter pass, R
     }
 
     CompletionStage<Event.Reply> submit(Command command) {
-        return onLoop(pass.submit(command));
+        return onLoop(submitter.submit(command));
     }
 
     /** Submits a command that gives the requester nothing new, so that its limits do not apply (A5). */
     CompletionStage<Event.Reply> submitBeyondLimits(Command command) {
-        return onLoop(pass.submitBeyondLimits(command));
+        return onLoop(submitter.submitBeyondLimits(command));
     }
 
     /**
-     * Returns the reply to a command in a new session, or the reply to the opening if that says why there is no session.
+     * Returns the reply to a command in a new session, or the reply to the opening if that explains why there is no
+     * session.
      */
     static CompletionStage<Event.Reply> inSession(
             CompletionStage<Event.Reply> open, CompletionStage<Event.Reply> command) {
@@ -56,27 +60,27 @@ record Engine(AuthorizationGate gate, AuthorizationGate.CommandSubmitter pass, R
 
     /** Submits a command whose reply does not matter. */
     void send(Command command) {
-        var unused = pass.submit(command);
+        var unused = submitter.submit(command);
     }
 
-    <T> CompletionStage<T> query(Function<LockMachine, T> question) {
-        return onLoop(gate.sequencer().query(question));
+    <T> CompletionStage<T> query(Function<LockMachine, T> query) {
+        return onLoop(gate.sequencer().query(query));
     }
 
-    /** Returns and records the refusal if the requester lacks a role (S14). */
-    Optional<Outcome> refusal(Operation need, String name) {
-        return need.isAllowed(requester.caller(), name)
+    /** Returns and records the denial if the requester lacks a role (S14). */
+    Optional<ApiCallOutcome> denial(Operation operation, String name) {
+        return operation.isAllowed(requester.caller(), name)
                 ? Optional.empty()
-                : Optional.of(new Outcome.Refused(gate.notAllowed(requester.caller(), need, name)));
+                : Optional.of(new ApiCallOutcome.Refused(gate.notAllowed(requester.caller(), operation, name)));
     }
 
-    /** Returns the outcome of a call that has failed, and logs the failure unless it is one of the sequencer. */
-    static Outcome unanswered(Throwable failure) {
+    /** Returns the outcome of a call that has failed, and logs the failure unless it comes from the sequencer. */
+    static ApiCallOutcome outcomeOfFailure(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        if (!(cause instanceof NoAnswerException)) {
+        if (!(cause instanceof NoReplyException)) {
             log.error("A call of the HTTP API failed", cause);
         }
-        return Outcome.Plain.UNANSWERED;
+        return ApiCallOutcome.Status.TIMED_OUT;
     }
 
     static boolean lacksSession(Event.Reply reply) {
@@ -92,15 +96,15 @@ record Engine(AuthorizationGate gate, AuthorizationGate.CommandSubmitter pass, R
         Sequencer.pass(
                 stage,
                 value -> loop.run(() -> result.complete(value)),
-                failure -> loop.run(() -> result.completeExceptionally(new NoAnswerException(failure))));
+                failure -> loop.run(() -> result.completeExceptionally(new NoReplyException(failure))));
         return result;
     }
 
     /** The sequencer has failed, for example because this server no longer leads. */
-    private static final class NoAnswerException extends RuntimeException {
+    private static final class NoReplyException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        NoAnswerException(Throwable cause) {
+        NoReplyException(Throwable cause) {
             super(null, cause, false, false);
         }
     }

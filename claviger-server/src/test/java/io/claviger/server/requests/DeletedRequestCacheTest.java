@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class EndedRequestsTest {
+class DeletedRequestCacheTest {
     @Test
     void A6_manyDeletionsDisplaceOnlyThoseOfTheSameIdentity() {
-        EndedRequests ended = new EndedRequests(() -> 0, 1_000);
-        ended.add(RequestKeys.of("@hr", "0"), true);
-        List<RequestKeys> many = IntStream.range(0, 30)
-                .mapToObj(i -> RequestKeys.of("@billing", "" + i))
+        DeletedRequestCache ended = new DeletedRequestCache(() -> 0, 1_000);
+        ended.add(LockRequestKeys.of("@hr", "0"), true);
+        List<LockRequestKeys> many = IntStream.range(0, 30)
+                .mapToObj(i -> LockRequestKeys.of("@billing", "" + i))
                 .toList();
         many.forEach(keys -> ended.add(keys, true));
-        assertThat(ended.contains(RequestKeys.of("@hr", "0"))).isTrue();
+        assertThat(ended.contains(LockRequestKeys.of("@hr", "0"))).isTrue();
         assertThat(many).filteredOn(ended::contains).isEqualTo(many.subList(21, 30));
     }
 }

@@ -8,13 +8,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a request, as the engine has it. The server keeps no other, so a restart or a failure between two
+ * The state of a request, as the engine has it. The server keeps no other state, so a restart or a failure between two
  * commands loses nothing.
  *
  * @param found the claim of the request; null if it has none
  * @param hasWaitingSession whether the session of the waiter is live
  */
-record RequestState(Stage stage, @Nullable ClaimLookupResult found, boolean hasWaitingSession) {
+record LockRequestState(Stage stage, @Nullable ClaimLookupResult found, boolean hasWaitingSession) {
 
     /** The stages of a request, in their order. */
     enum Stage {
@@ -29,20 +29,20 @@ record RequestState(Stage stage, @Nullable ClaimLookupResult found, boolean hasW
         PARKED,
         HELD,
         REVOKED,
-        /** The grant has ended, and only its minimum time is still running. */
+        /** The grant has ended, and only its minimum hold time is still running. */
         ENDED
     }
 
-    static RequestState read(LockMachine machine, RequestKeys keys) {
+    static LockRequestState read(LockMachine machine, LockRequestKeys keys) {
         ClaimLookupResult claim = machine.claim(keys.grant())
                 .or(() -> machine.claim(keys.waiter()))
                 .or(() -> machine.claim(keys.ticket()))
                 .orElse(null);
         Stage stage = claim == null ? Stage.NONE : stage(claim.view(), keys);
-        return new RequestState(stage, claim, machine.hasSession(keys.waiting()));
+        return new LockRequestState(stage, claim, machine.hasSession(keys.waiting()));
     }
 
-    private static Stage stage(ClaimView claim, RequestKeys keys) {
+    private static Stage stage(ClaimView claim, LockRequestKeys keys) {
         if (claim.kept()) {
             return Stage.ENDED;
         }
@@ -58,8 +58,8 @@ record RequestState(Stage stage, @Nullable ClaimLookupResult found, boolean hasW
         return claim.revoked() ? Stage.READY_REVOKED : Stage.READY;
     }
 
-    /** Returns whether a session of the request was opened for other terms. */
-    static boolean hasOtherTerms(LockMachine machine, RequestKeys keys, RequestKeys.Secrets secrets) {
+    /** Returns whether a session of the request was opened for other parameters. */
+    static boolean hasOtherParameters(LockMachine machine, LockRequestKeys keys, LockRequestKeys.Secrets secrets) {
         return (machine.hasSession(keys.holding()) && !machine.hasSession(keys.holding(), secrets.holding()))
                 || (machine.hasSession(keys.waiting()) && !machine.hasSession(keys.waiting(), secrets.waiting()));
     }

@@ -9,17 +9,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** Answers long polls for changes. Each call is a watch that ends with its first answer. Thread-safe; the results never fail. */
-public final class ChangeRequests {
-    /** How long an answer may wait for its turn beyond the wait of its call. Clients give a call 4 s. */
-    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(2);
+/**
+ * Serves long polls for changes. Each call is a watch that ends with its first response. Thread-safe; the results never
+ * fail.
+ */
+public final class LongPollService {
+    /** How long a response may stay queued in the scheduler beyond the wait of its call. Clients allow a call 4 s. */
+    private static final long MAX_QUEUED_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final AuthorizationGate gate;
     private final MachineLoop loop;
-    private final Patience patience = new Patience(System::nanoTime);
+    private final AdaptiveTimeout timeout = new AdaptiveTimeout(System::nanoTime);
 
-    /** Creates the calls of a server. */
-    public ChangeRequests(AuthorizationGate gate, MachineLoop loop) {
+    /** Creates the service of a server. */
+    public LongPollService(AuthorizationGate gate, MachineLoop loop) {
         this.gate = gate;
         this.loop = loop;
     }
@@ -29,26 +32,26 @@ public final class ChangeRequests {
      *
      * @param disconnect closes the client's connection
      */
-    public Poll poll(Caller caller, Request.Watch request, Wait wait, Runnable disconnect) {
-        Poll poll = new Poll(caller, wait, disconnect);
+    public LongPoll poll(Caller caller, Request.Watch request, CallWaitPolicy wait, Runnable disconnect) {
+        LongPoll poll = new LongPoll(caller, wait, disconnect);
         loop.run(() -> poll.start(request));
         return poll;
     }
 
-    /** One call. It must be closed when its answer has been sent, or cannot be. */
-    public final class Poll implements WatchRegistry.WatchOwner {
-        private final CompletableFuture<Outcome> result = new CompletableFuture<>();
+    /** One call. It must be closed when its response has been sent, or cannot be. */
+    public final class LongPoll implements WatchRegistry.WatchOwner {
+        private final CompletableFuture<ApiCallOutcome> result = new CompletableFuture<>();
         private final CompletableFuture<Boolean> opened = new CompletableFuture<>();
         private final CompletableFuture<Void> closed = new CompletableFuture<>();
         private final CompletableFuture<Void> abandoned = new CompletableFuture<>();
         private final Caller caller;
-        private final Wait wait;
+        private final CallWaitPolicy wait;
         private final Runnable disconnect;
 
-        /** Whether the wait has passed. */
+        /** Whether the wait has expired. */
         private boolean isDue;
 
-        private Poll(Caller caller, Wait wait, Runnable disconnect) {
+        private LongPoll(Caller caller, CallWaitPolicy wait, Runnable disconnect) {
             this.caller = caller;
             this.wait = wait;
             this.disconnect = disconnect;
@@ -56,16 +59,16 @@ public final class ChangeRequests {
         }
 
         /** Returns the outcome. */
-        public CompletableFuture<Outcome> result() {
+        public CompletableFuture<ApiCallOutcome> result() {
             return result;
         }
 
-        /** Ends the wait now, because the client has probably left. The call still gets a valid answer. */
+        /** Ends the wait now, because the client has probably left. The call still gets a valid response. */
         public void abandon() {
             abandoned.complete(null);
         }
 
-        /** Frees the watch and its turn. */
+        /** Closes the watch, and removes it from the scheduler. */
         public void close() {
             closed.complete(null);
         }
@@ -73,21 +76,21 @@ public final class ChangeRequests {
         private void start(Request.Watch request) {
             WatchRegistry.Watcher watcher = gate.watches().open(this, request);
             var unused = closed.thenRun(() -> loop.run(watcher::close));
-            unused = patience.limit(opened, false).thenAccept(inTime -> {
+            unused = timeout.apply(opened, false).thenAccept(inTime -> {
                 if (!inTime) {
-                    result.complete(Outcome.Plain.UNANSWERED);
+                    result.complete(ApiCallOutcome.Status.TIMED_OUT);
                 }
             });
         }
 
-        private void answer(WatchRegistry.Watcher watcher) {
+        private void respond(WatchRegistry.Watcher watcher) {
             if (result.isDone()) {
                 return;
             }
             if (watcher.isInterrupted()) {
-                result.complete(Outcome.Plain.UNANSWERED);
+                result.complete(ApiCallOutcome.Status.TIMED_OUT);
             }
-            watcher.read(isDue).map(Outcome.Watched::new).ifPresent(result::complete);
+            watcher.read(isDue).map(ApiCallOutcome.PollResult::new).ifPresent(result::complete);
             if (opened.complete(true) && !result.isDone()) {
                 beginWait(watcher);
             }
@@ -95,18 +98,18 @@ public final class ChangeRequests {
 
         private void beginWait(WatchRegistry.Watcher watcher) {
             if (!isDue && !wait.admission().getAsBoolean()) {
-                result.complete(Outcome.Plain.TOO_MANY_WAITING);
+                result.complete(ApiCallOutcome.Status.TOO_MANY_WAITING);
                 return;
             }
-            after(wait.nanos(), () -> endWait(watcher, TURN_NANOS));
+            after(wait.nanos(), () -> endWait(watcher, MAX_QUEUED_NANOS));
             var unused = abandoned.thenRun(() -> loop.run(() -> endWait(watcher, 0)));
         }
 
-        private void endWait(WatchRegistry.Watcher watcher, long turnNanos) {
+        private void endWait(WatchRegistry.Watcher watcher, long maxQueuedNanos) {
             isDue = true;
-            answer(watcher);
+            respond(watcher);
             if (!result.isDone()) {
-                after(turnNanos, () -> result.complete(Outcome.Plain.NO_TURN));
+                after(maxQueuedNanos, () -> result.complete(ApiCallOutcome.Status.THROTTLED));
             }
         }
 
@@ -127,7 +130,7 @@ public final class ChangeRequests {
 
         @Override
         public void wake(WatchRegistry.Watcher watcher) {
-            later(() -> answer(watcher));
+            later(() -> respond(watcher));
         }
 
         @Override
@@ -140,7 +143,7 @@ public final class ChangeRequests {
             return true;
         }
 
-        /** The answer occupies a thread, so it cannot simply stay. */
+        /** The response occupies a thread, so the connection must be closed. */
         @Override
         public void overdue() {
             disconnect.run();

@@ -6,51 +6,51 @@ import io.claviger.engine.RecordView;
 import io.claviger.wire.Response;
 import java.util.Optional;
 
-/** The result of a call. */
-public sealed interface Outcome {
+/** The outcome of a call of the HTTP API for locks and records. */
+public sealed interface ApiCallOutcome {
 
     /**
      * The request holds its lock.
      *
      * @param validNanos how long the client may rely on that, from the sending of its call (H4)
      */
-    record Held(String name, long token, long validNanos) implements Outcome {}
+    record Held(String name, long token, long validNanos) implements ApiCallOutcome {}
 
     /**
-     * The request has a place in the queue, and the client must repeat it.
+     * The request has a position in the queue, and the client must repeat it.
      *
      * @param ready whether the next repetition gets the lock
      */
-    record Queued(String name, boolean ready) implements Outcome {}
+    record Queued(String name, boolean ready) implements ApiCallOutcome {}
 
     /**
-     * The lock is taken, and the request may not wait. Nothing stays behind.
+     * The lock is taken, and the request may not wait. It leaves no state behind.
      *
      * @param lock the state of the lock a moment later; empty if it has become free
      */
-    record Busy(String name, Optional<LockView> lock) implements Outcome {}
+    record Busy(String name, Optional<LockView> lock) implements ApiCallOutcome {}
 
-    /** The engine has refused a command, or would have the request wait forever. */
-    record Refused(Event.Reply reply) implements Outcome {}
+    /** The engine has rejected a command, or the request would deadlock. */
+    record Refused(Event.Reply reply) implements ApiCallOutcome {}
 
     /** A record was read. */
-    record Found(RecordView record) implements Outcome {}
+    record RecordFound(RecordView record) implements ApiCallOutcome {}
 
-    /** A poll for changes has its answer. */
-    record Watched(Response.OfWatch answer) implements Outcome {}
+    /** A poll for changes has its response. */
+    record PollResult(Response.OfWatch response) implements ApiCallOutcome {}
 
     /** A record was written. */
-    record Written(long version) implements Outcome {}
+    record RecordWritten(long version) implements ApiCallOutcome {}
 
     /**
      * A record does not have the expected version.
      *
      * @param version its current version; 0 if it does not exist
      */
-    record Mismatch(long version) implements Outcome {}
+    record VersionMismatch(long version) implements ApiCallOutcome {}
 
     /** The outcomes without data. */
-    enum Plain implements Outcome {
+    enum Status implements ApiCallOutcome {
         /** The request was released or withdrawn, or the record was deleted. */
         DONE,
         /** The request has expired, or never existed. */
@@ -61,17 +61,17 @@ public sealed interface Outcome {
         RELEASED,
         /** The request waits, so it has nothing to renew. */
         NOT_HELD,
-        /** The id is in use with other terms. */
-        OTHER_TERMS,
+        /** The id is in use with other parameters. */
+        OTHER_PARAMETERS,
         /** The record does not exist. */
         NO_RECORD,
         /** The idempotency key is in use for another write. */
         OTHER_WRITE,
         /** The call cannot wait, because too many others do. The request is unchanged. */
         TOO_MANY_WAITING,
-        /** The answer of a watch has waited too long for its turn. */
-        NO_TURN,
-        /** The engine gave no answer. The call has perhaps taken effect. */
-        UNANSWERED
+        /** The response of a watch was queued for too long. */
+        THROTTLED,
+        /** The engine did not reply. The call has perhaps taken effect. */
+        TIMED_OUT
     }
 }

@@ -9,12 +9,12 @@ import java.security.NoSuchAlgorithmException;
  * The SHA-512 of a list of values. Keys and session ids are derived from it and stored, so its input must never change
  * (H5). Not thread-safe.
  */
-final class Digest {
+final class KeyDerivationDigest {
     private final MessageDigest hash;
     private final ByteBuffer number = ByteBuffer.allocate(Long.BYTES);
 
     /** @param purpose keeps the results for different purposes apart */
-    Digest(String purpose) {
+    KeyDerivationDigest(String purpose) {
         try {
             hash = MessageDigest.getInstance("SHA-512");
         } catch (NoSuchAlgorithmException missing) {
@@ -23,18 +23,18 @@ final class Digest {
         add(purpose);
     }
 
-    Digest add(long value) {
+    KeyDerivationDigest add(long value) {
         hash.update(number.putLong(0, value).array());
         return this;
     }
 
-    Digest add(byte[] bytes) {
+    KeyDerivationDigest add(byte[] bytes) {
         add(bytes.length);
         hash.update(bytes);
         return this;
     }
 
-    Digest add(String text) {
+    KeyDerivationDigest add(String text) {
         return add(text.getBytes(StandardCharsets.UTF_8));
     }
 
