@@ -10,7 +10,7 @@ import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.ClientNetworkKey;
 import io.claviger.server.log.UserFacingIOException;
 import io.claviger.server.net.NettyTransport;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.sequencer.VolatileSequencer;
 import io.claviger.tls.BadSecurityFileException;
@@ -50,7 +50,7 @@ public final class ClavigerServer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ClavigerServer.class);
 
-    private final Guard guard;
+    private final ConnectionSecurityGuard guard;
     private final EventLoopGroup loops;
     private final ClientFacingService service;
     private volatile @Nullable HistoryFlushTask historyTask;
@@ -63,7 +63,7 @@ public final class ClavigerServer implements AutoCloseable {
         Sequencer create(EventExecutor machineLoop) throws IOException;
     }
 
-    private ClavigerServer(Guard guard, EventLoopGroup loops, ServiceFactory serviceFactory) throws IOException {
+    private ClavigerServer(ConnectionSecurityGuard guard, EventLoopGroup loops, ServiceFactory serviceFactory) throws IOException {
         this.guard = guard;
         this.loops = loops;
         this.service = serviceFactory.create(guard, loops, this::shutdownRequested);
@@ -72,7 +72,7 @@ public final class ClavigerServer implements AutoCloseable {
     /** Creates the service of a server. */
     @FunctionalInterface
     private interface ServiceFactory {
-        ClientFacingService create(Guard guard, EventLoopGroup loops, Runnable shutdown) throws IOException;
+        ClientFacingService create(ConnectionSecurityGuard guard, EventLoopGroup loops, Runnable shutdown) throws IOException;
     }
 
     /**
@@ -127,7 +127,7 @@ public final class ClavigerServer implements AutoCloseable {
 
     private static ClavigerServer open(ServerConfig config, MemoryPlan memory, LockEventHistory history, ServiceFactory serviceFactory)
             throws ServerStartException {
-        Guard guard = openGuard(config, memory);
+        ConnectionSecurityGuard guard = openGuard(config, memory);
         EventLoopGroup loops = NettyTransport.newLoops(config.eventLoops(), "claviger");
         ClavigerServer server;
         try {
@@ -151,7 +151,7 @@ public final class ClavigerServer implements AutoCloseable {
         }
     }
 
-    private static void stop(EventLoopGroup loops, Guard guard) {
+    private static void stop(EventLoopGroup loops, ConnectionSecurityGuard guard) {
         loops.shutdownGracefully(0, 0, TimeUnit.MILLISECONDS);
         guard.close();
     }
@@ -172,7 +172,7 @@ public final class ClavigerServer implements AutoCloseable {
     }
 
     private void startHistory(LockEventHistory history, ServerConfig config) {
-        guard.password().ifPresent(check -> check.onWrong(address -> history.refused(ClientNetworkKey.of(address))));
+        guard.authenticator().ifPresent(check -> check.onWrongPassword(address -> history.refused(ClientNetworkKey.of(address))));
         String node = config.cluster().map(ClusterConfig::node).orElse("");
         history.started(node, "version " + Version.number() + ", " + ProtocolListeners.durability(config));
         historyTask = HistoryFlushTask.start(history, config.dataDirectory(), service.nodes());
@@ -193,7 +193,7 @@ public final class ClavigerServer implements AutoCloseable {
                 : advice;
     }
 
-    Guard guard() {
+    ConnectionSecurityGuard guard() {
         return guard;
     }
 
@@ -243,9 +243,9 @@ public final class ClavigerServer implements AutoCloseable {
         terminated.join();
     }
 
-    private static Guard openGuard(ServerConfig config, MemoryPlan memory) throws ServerStartException {
+    private static ConnectionSecurityGuard openGuard(ServerConfig config, MemoryPlan memory) throws ServerStartException {
         try {
-            return Guard.open(config.security(), config.maxConnections(), memory);
+            return ConnectionSecurityGuard.open(config.security(), config.maxConnections(), memory);
         } catch (BadSecurityFileException bad) {
             throw new ServerStartException(Reason.BAD_FILE, String.valueOf(bad.getMessage()), bad);
         }

@@ -16,8 +16,8 @@ import io.claviger.server.history.HistoryReplicator;
 import io.claviger.server.net.Front;
 import io.claviger.server.net.JdkSocketListener;
 import io.claviger.server.net.NettyTransport;
-import io.claviger.server.security.Guard;
-import io.claviger.server.security.NodeGuard;
+import io.claviger.server.security.ConnectionSecurityGuard;
+import io.claviger.server.security.NodeSecurityGuard;
 import io.claviger.server.security.NodeTls;
 import io.claviger.server.sequencer.OutageSequencer;
 import io.claviger.server.sequencer.Sequencer;
@@ -47,7 +47,7 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
 
     private final ServerConfig config;
     private final ClusterConfig cluster;
-    private final Guard guard;
+    private final ConnectionSecurityGuard guard;
     private final EventLoopGroup loops;
     private final EventLoopGroup httpLoop = NettyTransport.newJdkLoop("claviger-http-port");
     private final EventExecutor machineLoop;
@@ -71,7 +71,7 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
     ClusterNodeService(
             ServerConfig config,
             ClusterConfig cluster,
-            Guard guard,
+            ConnectionSecurityGuard guard,
             EventLoopGroup loops,
             EventExecutor machineLoop,
             Runnable shutdown,
@@ -89,7 +89,7 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
 
     @Override
     public synchronized void open() throws ServerStartException {
-        NodeGuard nodeGuard;
+        NodeSecurityGuard nodeGuard;
         try {
             ClusterConfig.NodeTls files = cluster.tls().orElse(null);
             nodeGuard = guard.joinCluster(
@@ -116,11 +116,11 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
         standbyFronts.openBehind(ports, RoutingClientPort::start);
     }
 
-    private AdvertisedClientPorts.HttpTlsMode httpTlsMode(NodeGuard nodeGuard) {
+    private AdvertisedClientPorts.HttpTlsMode httpTlsMode(NodeSecurityGuard nodeGuard) {
         if (!nodeGuard.isVerifiableByNodes()) {
             return AdvertisedClientPorts.HttpTlsMode.NONE;
         }
-        if (nodeGuard.asksClients()) {
+        if (nodeGuard.requiresClientCertificate()) {
             return AdvertisedClientPorts.HttpTlsMode.CLIENT_CERTIFICATES;
         }
         return config.security().encrypts() ? AdvertisedClientPorts.HttpTlsMode.TLS : AdvertisedClientPorts.HttpTlsMode.PLAIN;
@@ -133,11 +133,11 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
             ProtocolListeners.listen(
                     name,
                     where,
-                    address -> ports.add(new RoutingClientPort(name, guard.places(), bootstrap.get(), address, route)));
+                    address -> ports.add(new RoutingClientPort(name, guard.connections(), bootstrap.get(), address, route)));
         }
     }
 
-    private ClusterNode join(NodeGuard nodeGuard, AdvertisedClientPorts.HttpTlsMode httpTlsMode) throws ServerStartException {
+    private ClusterNode join(NodeSecurityGuard nodeGuard, AdvertisedClientPorts.HttpTlsMode httpTlsMode) throws ServerStartException {
         try {
             NodeAddress address = NodeAddress.of(cluster);
             portList = new AdvertisedClientPorts(address, guard.relayed().orElseThrow().key(), httpTlsMode);

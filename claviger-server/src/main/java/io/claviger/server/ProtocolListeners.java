@@ -19,8 +19,8 @@ import io.claviger.server.net.Front;
 import io.claviger.server.net.VirtualServerChannel;
 import io.claviger.server.net.ListenerProtocol;
 import io.claviger.server.net.NettyTransport;
-import io.claviger.server.security.Guard;
-import io.claviger.server.security.NodeGuard;
+import io.claviger.server.security.ConnectionSecurityGuard;
+import io.claviger.server.security.NodeSecurityGuard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.OwnerKeys;
 import io.claviger.server.sequencer.Sequencer;
@@ -58,7 +58,7 @@ final class ProtocolListeners implements ClientFacingService {
     private static final Logger log = LoggerFactory.getLogger(ProtocolListeners.class);
 
     private final ServerConfig config;
-    private final Guard guard;
+    private final ConnectionSecurityGuard guard;
     private final EventLoopGroup loops;
     private final EventExecutor machineLoop;
     private final Sequencer sequencer;
@@ -82,7 +82,7 @@ final class ProtocolListeners implements ClientFacingService {
      */
     ProtocolListeners(
             ServerConfig config,
-            Guard guard,
+            ConnectionSecurityGuard guard,
             EventLoopGroup loops,
             EventExecutor machineLoop,
             Sequencer sequencer,
@@ -111,7 +111,7 @@ final class ProtocolListeners implements ClientFacingService {
                 sequencer::isDiskFull,
                 gate::isShareFull,
                 guard.memory(),
-                guard.node().flatMap(NodeGuard::warning).stream().toList());
+                guard.node().flatMap(NodeSecurityGuard::warning).stream().toList());
         this.nativeSessions = new NativeSessions(
                 gate, sessions::next, new OwnerKeys()::next, machineLoop, machine::afterOthers, status);
         this.ldlm = new LdlmSessionRegistry(gate, machine, sessions::next, new OwnerKeys()::next, config.ldlm());

@@ -37,7 +37,7 @@ class MessagesArchitectureTest {
             "OsErrorCode.java",
             "BindFailure.java",
             "TlsFailure.java",
-            "TlsFailures.java",
+            "PeerTlsErrorFormatter.java",
             "MixedVersionsAnalyzer.java",
             "JsonErrorPosition.java",
             "_background.py",

@@ -7,8 +7,8 @@ import io.claviger.server.ClusterConfig;
 import io.claviger.server.ListenAddress;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.cluster.port.NodeAddress;
-import io.claviger.server.security.Guard;
-import io.claviger.server.security.NodeAuthority;
+import io.claviger.server.security.ConnectionSecurityGuard;
+import io.claviger.server.security.NodeCaValidator;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.Pem;
 import java.io.IOException;
@@ -70,9 +70,9 @@ final class ServerSetupCheck {
     private boolean readsAllFiles() {
         try {
             if (config.cluster().isPresent()) {
-                NodeAuthority.check(config.security(), nodeCa()).ifPresent(findings::fault);
+                NodeCaValidator.check(config.security(), nodeCa()).ifPresent(findings::fault);
             }
-            Guard.open(config.security(), config.maxConnections()).close();
+            ConnectionSecurityGuard.open(config.security(), config.maxConnections()).close();
             return true;
         } catch (BadSecurityFileException unusable) {
             findings.unusable(unusable);

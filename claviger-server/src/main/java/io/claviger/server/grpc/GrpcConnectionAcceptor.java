@@ -4,7 +4,7 @@ import io.claviger.server.limits.ForcedClose;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.server.net.NettyTransport;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.wire.NativeConnection;
 import io.claviger.server.wire.NativeSessions;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Sharable
 final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
-    private final Guard guard;
+    private final ConnectionSecurityGuard guard;
     private final OverLimitConnectionHandler refused;
     private final MachineLoop machine;
     private final @Nullable NativeSessions nativeSessions;
@@ -40,7 +40,7 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
 
     private record AcceptedConnection(Channel channel, Slot slot, Optional<ProtocolDetector> detector) {}
 
-    GrpcConnectionAcceptor(Guard guard, OverLimitConnectionHandler refused, MachineLoop machine, @Nullable NativeSessions nativeSessions) {
+    GrpcConnectionAcceptor(ConnectionSecurityGuard guard, OverLimitConnectionHandler refused, MachineLoop machine, @Nullable NativeSessions nativeSessions) {
         this.guard = guard;
         this.refused = refused;
         this.machine = machine;
@@ -95,7 +95,7 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
     /** Prepares a connection for its calls, or for their refusal. Returns false if it must be closed at once. */
     private boolean admit(SocketAddress client, Channel channel) {
         Optional<Slot> slot =
-                guard.places().tryAdmit(client, GrpcLimits.CONNECTION_BYTES, () -> ForcedClose.closeSoon(channel));
+                guard.connections().tryAdmit(client, GrpcLimits.CONNECTION_BYTES, () -> ForcedClose.closeSoon(channel));
         if (slot.isEmpty() && !refused.add(client, channel)) {
             return false;
         }
@@ -128,6 +128,6 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         channel.pipeline()
                 .addLast(new NativeConnection(
-                        sessions, machine, guard.password(), false, channel, slot, guard.backlog()));
+                        sessions, machine, guard.authenticator(), false, channel, slot, guard.backlog()));
     }
 }

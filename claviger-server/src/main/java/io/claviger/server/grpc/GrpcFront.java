@@ -5,7 +5,7 @@ import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.net.Front;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.wire.NativeSessions;
 import io.grpc.Server;
@@ -45,7 +45,7 @@ public final class GrpcFront implements Front {
     /** How long pending calls may take to learn that the server is closing, before their connections are closed. */
     private static final long SHUTDOWN_GRACE_MILLIS = 500;
 
-    private final Guard guard;
+    private final ConnectionSecurityGuard guard;
     private final MachineLoop loop;
     private final OverLimitConnectionHandler refused;
     private final GrpcConnectionAcceptor acceptor;
@@ -65,10 +65,10 @@ public final class GrpcFront implements Front {
      * @param nativeSessions the sessions of the native protocol; null = the native protocol is disabled
      */
     public GrpcFront(
-            ServerConfig config, Guard guard, MachineLoop loop, LdlmSessionRegistry ldlm, @Nullable NativeSessions nativeSessions) {
+            ServerConfig config, ConnectionSecurityGuard guard, MachineLoop loop, LdlmSessionRegistry ldlm, @Nullable NativeSessions nativeSessions) {
         this.guard = guard;
         this.loop = loop;
-        this.refused = new OverLimitConnectionHandler(guard.places().refusedConnections());
+        this.refused = new OverLimitConnectionHandler(guard.connections().refusedConnections());
         this.acceptor = new GrpcConnectionAcceptor(guard, refused, loop, nativeSessions);
         this.sessionInterceptor = new LdlmSessionInterceptor(loop, ldlm, acceptor);
         this.ldlmService = new LdlmGrpcEndpoint(loop);

@@ -5,7 +5,7 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.limits.ClientNetworkKey;
-import io.claviger.server.security.PasswordInterceptor;
+import io.claviger.server.security.GrpcAuthInterceptor;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.ProtocolTexts;
 import io.grpc.Attributes;
@@ -70,7 +70,7 @@ final class LdlmSessionInterceptor extends ServerTransportFilter implements Serv
             call.close(Status.UNAVAILABLE.withDescription(outage.get()), new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        Caller caller = PasswordInterceptor.caller();
+        Caller caller = GrpcAuthInterceptor.caller();
         LdlmSession session =
                 Objects.requireNonNull(call.getAttributes().get(CONNECTION_KEY)).session(caller);
         if (!session.accepts(caller)) {

@@ -1,6 +1,6 @@
 package io.claviger.server.grpc;
 
-import io.claviger.server.security.TlsEvents;
+import io.claviger.server.security.TlsConnectionShutdown;
 import io.claviger.wire.Protocol;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -84,7 +84,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        if (TlsEvents.isCausedByClient(cause)) {
+        if (TlsConnectionShutdown.isCausedByClient(cause)) {
             log.debug("Connection of {} broke: {}", context.channel().remoteAddress(), cause.getMessage());
         } else {
             log.error("Connection of {} failed", context.channel().remoteAddress(), cause);

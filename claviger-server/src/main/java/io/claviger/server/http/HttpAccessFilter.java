@@ -8,9 +8,9 @@ import io.claviger.server.http.route.HttpRefusalReason;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.RelayedClientRegistry;
-import io.claviger.server.security.Guard;
-import io.claviger.server.security.PasswordCheck;
-import io.claviger.server.security.PasswordCheck.Judgement;
+import io.claviger.server.security.ConnectionSecurityGuard;
+import io.claviger.server.security.ClientAuthenticator;
+import io.claviger.server.security.ClientAuthenticator.AuthResult;
 import io.claviger.server.security.TrustedProxies;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -42,15 +42,15 @@ final class HttpAccessFilter {
     private final RouteTable routes;
     private final Backlog backlog;
     private final TrustedProxies proxies;
-    private final Optional<PasswordCheck> authenticator;
+    private final Optional<ClientAuthenticator> authenticator;
     private final CrossSiteRequestCheck crossSite;
     private final boolean hasAccessFile;
 
-    HttpAccessFilter(RouteTable routes, Guard guard, TrustedProxies proxies) {
+    HttpAccessFilter(RouteTable routes, ConnectionSecurityGuard guard, TrustedProxies proxies) {
         this.proxies = proxies;
         this.routes = routes;
         this.backlog = guard.backlog();
-        this.authenticator = guard.password();
+        this.authenticator = guard.authenticator();
         this.hasAccessFile = guard.access().isPresent();
         this.crossSite = new CrossSiteRequestCheck(authenticator.isPresent());
     }
@@ -111,7 +111,7 @@ final class HttpAccessFilter {
     }
 
     /** A header without the right password never falls through to the certificate. */
-    private void identify(Context context, PasswordCheck clientAuthenticator) {
+    private void identify(Context context, ClientAuthenticator clientAuthenticator) {
         String header = context.header("Authorization");
         if (header == null) {
             clientAuthenticator.byCertificate(ForwardedCertificateHandler.of(connection(context)))
@@ -130,14 +130,14 @@ final class HttpAccessFilter {
                 .ifPresentOrElse(caller -> accept(context, caller), () -> authenticate(context, clientAuthenticator, attempt));
     }
 
-    private void authenticate(Context context, PasswordCheck clientAuthenticator, byte[] attempt) {
-        Judgement result = clientAuthenticator.judge(HttpCallContext.of(context).client(), attempt);
+    private void authenticate(Context context, ClientAuthenticator clientAuthenticator, byte[] attempt) {
+        AuthResult result = clientAuthenticator.authenticate(HttpCallContext.of(context).client(), attempt);
         Executor later =
                 CompletableFuture.delayedExecutor(result.delayNanos(), TimeUnit.NANOSECONDS, HttpCallContext.threads(context));
         context.future(() -> CompletableFuture.runAsync(() -> applyResult(context, result), later));
     }
 
-    private static void applyResult(Context context, Judgement result) {
+    private static void applyResult(Context context, AuthResult result) {
         switch (result.verdict()) {
             case RIGHT -> accept(context, result.caller());
             case TOO_MANY -> refuse(context, HttpRefusalReason.TOO_MANY_ATTEMPTS);

@@ -24,8 +24,8 @@ import io.claviger.server.net.Front;
 import io.claviger.server.requests.LongPollService;
 import io.claviger.server.requests.LockRequestService;
 import io.claviger.server.requests.RecordRequestService;
-import io.claviger.server.security.Guard;
-import io.claviger.server.security.NodeGuard;
+import io.claviger.server.security.ConnectionSecurityGuard;
+import io.claviger.server.security.NodeSecurityGuard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
@@ -63,7 +63,7 @@ public final class HttpFront implements Front {
     private static final Logger log = LoggerFactory.getLogger(HttpFront.class);
 
     private final ServerConfig config;
-    private final Guard guard;
+    private final ConnectionSecurityGuard guard;
     private final AuthorizationGate gate;
     private final Optional<AdminConsoleService> console;
     private final LdlmSessionRegistry ldlm;
@@ -89,7 +89,7 @@ public final class HttpFront implements Front {
      */
     public HttpFront(
             ServerConfig config,
-            Guard guard,
+            ConnectionSecurityGuard guard,
             AuthorizationGate gate,
             EventExecutor machineLoop,
             LdlmSessionRegistry ldlm,
@@ -142,7 +142,7 @@ public final class HttpFront implements Front {
      * Starts behind the port of a node, and returns the consumer of its connections. <b>Blocks</b> until Jetty runs.
      */
     public Consumer<Channel> openBehind(RoutingClientPort port) {
-        NodeGuard node = guard.node().orElseThrow();
+        NodeSecurityGuard node = guard.node().orElseThrow();
         Server server = web.join().connector().getServer();
         if (ldlm.outage().isPresent()) {
             leader = port.route();
@@ -256,7 +256,7 @@ public final class HttpFront implements Front {
         http.setRequestHeaderSize(HttpLimits.MAX_HEADER_BYTES);
         // Otherwise each connection keeps a large table of the headers that it has seen.
         http.setHeaderCacheSize(0);
-        LimitedHttpConnectionFactory connections = new LimitedHttpConnectionFactory(http, guard.places(), guard.backlog(), HttpLimits.ARRIVAL_TIMEOUT);
+        LimitedHttpConnectionFactory connections = new LimitedHttpConnectionFactory(http, guard.connections(), guard.backlog(), HttpLimits.ARRIVAL_TIMEOUT);
         ServerConnector connector = guard.relayed()
                 .<ServerConnector>map(clients -> new NodeJettyConnector(server, connections, clients))
                 .orElseGet(() -> new ServerConnector(server, connections));

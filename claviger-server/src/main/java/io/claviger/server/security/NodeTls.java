@@ -20,15 +20,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The TLS contexts for connections between nodes. Both sides need a certificate of the nodes' CA. New connections follow
- * changes of the files, and existing ones continue. Thread-safe.
+ * The TLS contexts for connections between nodes. Both sides need a certificate of the nodes' CA. New connections use
+ * the reloaded files, and existing ones continue. Thread-safe.
  */
 public final class NodeTls {
     private static final int HANDSHAKE_BYTES = 128 * 1024;
     private static final Logger log = LoggerFactory.getLogger(NodeTls.class);
 
-    final TlsFiles names;
-    final FollowedFiles<Contexts> files;
+    final TlsFiles paths;
+    final TlsFileReloader<Contexts> files;
 
     record Contexts(
             SslContext accept,
@@ -37,10 +37,10 @@ public final class NodeTls {
             Instant validUntil,
             Instant authorityValidUntil) {}
 
-    private NodeTls(TlsFiles names) throws BadSecurityFileException {
-        this.names = names;
-        files = new FollowedFiles<>(
-                names,
+    private NodeTls(TlsFiles paths) throws BadSecurityFileException {
+        this.paths = paths;
+        files = new TlsFileReloader<>(
+                paths,
                 NodeTls::parse,
                 log,
                 next -> log.info(
@@ -71,8 +71,8 @@ public final class NodeTls {
                                     .endpointIdentificationAlgorithm("HTTPS"),
                             authority),
                     build(SslContextBuilder.forClient().endpointIdentificationAlgorithm(null), authority),
-                    TlsContexts.end(chain),
-                    TlsContexts.end(authority));
+                    TlsContexts.earliestExpiry(chain),
+                    TlsContexts.earliestExpiry(authority));
         } catch (SSLException | IllegalArgumentException unusable) {
             throw new BadSecurityFileException(
                     TlsFiles.CERTIFICATE, files.certificate(), "cannot be used: " + unusable.getMessage());
@@ -90,33 +90,33 @@ public final class NodeTls {
     public void checkFor(String ownHost, Collection<String> allHosts) {
         allHosts.stream()
                 .distinct()
-                .flatMap(host -> refusal(files.current(), host).stream())
+                .flatMap(host -> handshakeProblem(files.current(), host).stream())
                 .findFirst()
-                .ifPresent(problem -> log.warn("TLS certificate file {}: {}", names.certificate(), problem));
+                .ifPresent(problem -> log.warn("TLS certificate file {}: {}", paths.certificate(), problem));
         files.require(changed -> {
-            Optional<String> problem = refusal(parse(names, changed), ownHost);
-            if (problem.isPresent() && refusal(files.current(), ownHost).isEmpty()) {
-                throw new BadSecurityFileException(TlsFiles.CERTIFICATE, names.certificate(), problem.get());
+            Optional<String> problem = handshakeProblem(parse(paths, changed), ownHost);
+            if (problem.isPresent() && handshakeProblem(files.current(), ownHost).isEmpty()) {
+                throw new BadSecurityFileException(TlsFiles.CERTIFICATE, paths.certificate(), problem.get());
             }
         });
     }
 
     /** Makes a handshake between two nodes with the same files, in memory. Returns why it fails. */
-    private static Optional<String> refusal(Contexts contexts, String host) {
+    private static Optional<String> handshakeProblem(Contexts contexts, String host) {
         // Without a port, no earlier session is resumed.
         SSLEngine client = contexts.connect().newEngine(ByteBufAllocator.DEFAULT, host, -1);
         SSLEngine server = contexts.accept().newEngine(ByteBufAllocator.DEFAULT);
         ByteBuffer toServer = ByteBuffer.allocate(HANDSHAKE_BYTES);
         ByteBuffer toClient = ByteBuffer.allocate(HANDSHAKE_BYTES);
         try {
-            boolean hasMoved = true;
-            while (hasMoved) {
-                hasMoved = step(client, toClient, toServer);
-                hasMoved |= step(server, toServer, toClient);
+            boolean hasProgressed = true;
+            while (hasProgressed) {
+                hasProgressed = step(client, toClient, toServer);
+                hasProgressed |= step(server, toServer, toClient);
             }
             return Optional.empty();
         } catch (SSLException refused) {
-            return Optional.of("a node at " + host + " would be refused, because " + TlsFailures.explain(refused));
+            return Optional.of("a node at " + host + " would be refused, because " + PeerTlsErrorFormatter.explain(refused));
         }
     }
 
@@ -144,7 +144,7 @@ public final class NodeTls {
     }
 
     /** Checks the files. A change takes effect when two checks in a row find it. <b>Blocks</b> to read them. */
-    public void look() {
-        files.look();
+    public void reloadIfChanged() {
+        files.reloadIfChanged();
     }
 }

@@ -18,8 +18,8 @@ final class Password {
     /** The digests of {@link PasswordParser#acceptedForms}. */
     private final List<byte[]> digests;
 
-    private Password(List<String> readings) {
-        this.digests = readings.stream()
+    private Password(List<String> variants) {
+        this.digests = variants.stream()
                 .map(text -> digest(text.getBytes(StandardCharsets.UTF_8)))
                 .toList();
     }

@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The TLS contexts of the ports for clients, which follow changes of the files.
+ * The TLS contexts of the ports for clients, which are reloaded when the files change.
  *
  * <p>Each content of the files gets its own contexts, and so its own TLS sessions. So a client whose certificate is no
  * longer trusted cannot resume an earlier session. Existing connections continue.
@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 final class ReloadingTls {
     private static final Logger log = LoggerFactory.getLogger(ReloadingTls.class);
 
-    final FollowedFiles<TlsContexts> files;
+    final TlsFileReloader<TlsContexts> files;
     private final SslContext text;
     private final SslContext grpc;
 
@@ -24,15 +24,15 @@ final class ReloadingTls {
      *
      * @throws BadSecurityFileException if the files cannot be used
      */
-    ReloadingTls(TlsFiles names) throws BadSecurityFileException {
-        this.files = new FollowedFiles<>(
-                names,
+    ReloadingTls(TlsFiles paths) throws BadSecurityFileException {
+        this.files = new TlsFileReloader<>(
+                paths,
                 TlsContexts::of,
                 log,
                 next -> log.info(
-                        "TLS certificate reloaded from {}, valid until {}", names.certificate(), next.validUntil()));
-        this.text = new FollowingSslContext(() -> files.current().text());
-        this.grpc = new FollowingSslContext(() -> files.current().grpc());
+                        "TLS certificate reloaded from {}, valid until {}", paths.certificate(), next.validUntil()));
+        this.text = new ReloadingSslContext(() -> files.current().text());
+        this.grpc = new ReloadingSslContext(() -> files.current().grpc());
     }
 
     SslContext text() {
@@ -49,7 +49,7 @@ final class ReloadingTls {
     }
 
     /** Checks the files for changes. Must be called regularly. */
-    void look() {
-        files.look();
+    void reloadIfChanged() {
+        files.reloadIfChanged();
     }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a server for TLS, passwords and identities. Immutable. By default, the server uses plain text and accepts every
- * client. This class contains only the names of the files; {@link Guard#open} reads them.
+ * client. This class contains only the names of the files; {@link ConnectionSecurityGuard#open} reads them.
  *
  * <p>Example:
  *
@@ -59,7 +59,7 @@ public final class Security {
 
     /** Returns whether clients must authenticate, by a password or a certificate. */
     public boolean authenticates() {
-        return hasPassword() || accessFile != null || (tls != null && tls.asksClients());
+        return hasPassword() || accessFile != null || (tls != null && tls.requiresClientCertificate());
     }
 
     /** Returns the file with the identities and their roles; empty if every accepted client may do everything. */
@@ -186,8 +186,8 @@ public final class Security {
         }
 
         /**
-         * Sets a file with identities, their roles and their limits. Every client must then prove an identity, or send
-         * the shared {@link #password}. The server follows changes of the file.
+         * Sets a file with identities, their roles and their limits. Every client must then authenticate as an
+         * identity, or send the shared {@link #password}. The server reloads the file when it changes.
          */
         public Builder accessFile(Path file) {
             this.accessFile = file;

@@ -63,7 +63,7 @@ record TlsContexts(
         SslContextBuilder text = SslContextBuilder.forServer(key, chain).sslProvider(SslProvider.JDK);
         SslContextBuilder grpc = GrpcSslContexts.configure(SslContextBuilder.forServer(key, chain), SslProvider.JDK);
         X509Certificate[] authorities = files.authorities(content);
-        TrustManagerFactory clients = files.asksClients() ? trusting(authorities, files.clientCa() == null) : null;
+        TrustManagerFactory clients = files.requiresClientCertificate() ? trusting(authorities, files.clientCa() == null) : null;
         if (clients != null) {
             text.trustManager(clients).clientAuth(ClientAuth.REQUIRE);
             grpc.trustManager(clients).clientAuth(ClientAuth.REQUIRE);
@@ -74,16 +74,16 @@ record TlsContexts(
                     text.protocols(PROTOCOLS).build(),
                     grpc.protocols(PROTOCOLS).build(),
                     chain[0],
-                    end(chain),
+                    earliestExpiry(chain),
                     clients,
-                    authorities.length == 0 ? Optional.empty() : Optional.of(end(authorities)));
+                    authorities.length == 0 ? Optional.empty() : Optional.of(earliestExpiry(authorities)));
         } catch (SSLException | IllegalArgumentException unusable) {
             throw new BadSecurityFileException(
                     TlsFiles.CERTIFICATE, files.certificate(), "cannot be used: " + unusable.getMessage());
         }
     }
 
-    private static TrustManagerFactory trusting(X509Certificate[] authorities, boolean ofSystem) {
+    private static TrustManagerFactory trusting(X509Certificate[] authorities, boolean useSystemCas) {
         try {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
@@ -91,7 +91,7 @@ record TlsContexts(
                 store.setCertificateEntry(String.valueOf(store.size()), authority);
             }
             TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trust.init(ofSystem ? null : store);
+            trust.init(useSystemCas ? null : store);
             return trust;
         } catch (GeneralSecurityException | IOException missing) {
             throw new IllegalStateException("every Java runtime has CAs that it trusts", missing);
@@ -106,7 +106,7 @@ record TlsContexts(
         try {
             certificate.checkValidity();
         } catch (CertificateExpiredException expired) {
-            log.warn("TLS certificate file {}: expired at {}", file, end(certificate));
+            log.warn("TLS certificate file {}: expired at {}", file, earliestExpiry(certificate));
         } catch (CertificateNotYetValidException early) {
             log.warn("TLS certificate file {}: is not valid yet", file);
         }
@@ -114,7 +114,7 @@ record TlsContexts(
 
     /** Returns when the first of these certificates expires. */
     @SuppressWarnings("JavaUtilDate") // X509Certificate returns a java.util.Date.
-    static Instant end(X509Certificate... certificates) {
+    static Instant earliestExpiry(X509Certificate... certificates) {
         return Stream.of(certificates)
                 .map(each -> each.getNotAfter().toInstant())
                 .min(Instant::compareTo)

@@ -42,7 +42,7 @@ record TlsFiles(Path certificate, Path key, @Nullable Path clientCa, boolean sys
     }
 
     /** Returns whether clients need a certificate. */
-    boolean asksClients() {
+    boolean requiresClientCertificate() {
         return clientCa != null || systemAuthorities;
     }
 

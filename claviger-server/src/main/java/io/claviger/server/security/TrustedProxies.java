@@ -10,9 +10,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.eclipse.jetty.util.InetAddressPattern;
 
-/** The reverse proxies whose header {@code X-Forwarded-For} the server believes (H8). Immutable; never asks the DNS. */
+/**
+ * The reverse proxies whose header {@code X-Forwarded-For} the server trusts (H8). Immutable; never queries the DNS.
+ */
 public final class TrustedProxies {
-    /** Believes no header. */
+    /** Trusts no header. */
     public static final TrustedProxies NONE = new TrustedProxies(List.of());
 
     /** Some proxies append the client's port. */

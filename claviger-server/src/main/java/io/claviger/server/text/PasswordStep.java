@@ -5,8 +5,8 @@ import static io.claviger.server.text.LineWriter.ascii;
 import io.claviger.server.access.Caller;
 import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.limits.RelayedClientRegistry;
-import io.claviger.server.security.PasswordCheck;
-import io.claviger.server.security.PasswordCheck.Judgement;
+import io.claviger.server.security.ClientAuthenticator;
+import io.claviger.server.security.ClientAuthenticator.AuthResult;
 import io.netty.channel.Channel;
 import java.util.Optional;
 import java.util.concurrent.Future;
@@ -27,7 +27,7 @@ final class PasswordStep implements LineHandler {
     private static final byte[] TOO_MANY = ascii("err,too many attempts");
 
     private final TextConnection connection;
-    private final PasswordCheck password;
+    private final ClientAuthenticator password;
     private final Channel channel;
 
     /**
@@ -37,7 +37,7 @@ final class PasswordStep implements LineHandler {
 
     private boolean judged;
 
-    PasswordStep(TextConnection connection, PasswordCheck password, Channel channel) {
+    PasswordStep(TextConnection connection, ClientAuthenticator password, Channel channel) {
         this.channel = channel;
         this.connection = connection;
         this.password = password;
@@ -68,7 +68,7 @@ final class PasswordStep implements LineHandler {
             return;
         }
         judged = true;
-        Judgement judgement = password.judge(connection.peer(), request.password());
+        AuthResult judgement = password.authenticate(connection.peer(), request.password());
         if (judgement.delayNanos() == 0) {
             tell(judgement);
         } else {
@@ -107,7 +107,7 @@ final class PasswordStep implements LineHandler {
         return Optional.of(next);
     }
 
-    private void tell(Judgement judgement) {
+    private void tell(AuthResult judgement) {
         if (connection.isEnding()) {
             return;
         }

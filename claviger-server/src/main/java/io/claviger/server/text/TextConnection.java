@@ -7,7 +7,7 @@ import io.claviger.server.gate.Operation;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.server.limits.RefusedConnectionLimiter;
-import io.claviger.server.security.TlsEvents;
+import io.claviger.server.security.TlsConnectionShutdown;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -268,7 +268,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-        if (TlsEvents.isInputEnd(event)) {
+        if (TlsConnectionShutdown.isInputEnd(event)) {
             inputEnded = true;
             if (answersWritten) {
                 linger();
@@ -336,7 +336,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
             drop("there is no memory for it");
             return;
         }
-        if (TlsEvents.isCausedByClient(cause)) {
+        if (TlsConnectionShutdown.isCausedByClient(cause)) {
             log.debug("Connection of {} broke: {}", peer(), cause.getMessage());
         } else {
             log.error("Connection of {} failed", peer(), cause);
@@ -472,7 +472,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         if (channel instanceof DuplexChannel duplex && !duplex.isOutputShutdown()) {
-            TlsEvents.endOutput(channel, duplex);
+            TlsConnectionShutdown.endOutput(channel, duplex);
             duplex.config().setAutoRead(true);
             after(TextLimits.LINGER_MILLIS, TimeUnit.MILLISECONDS, channel::close);
         }

@@ -8,8 +8,8 @@ import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.net.Front;
-import io.claviger.server.security.Guard;
-import io.claviger.server.security.PasswordCheck;
+import io.claviger.server.security.ConnectionSecurityGuard;
+import io.claviger.server.security.ClientAuthenticator;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.sequencer.SessionIds;
@@ -44,7 +44,7 @@ public final class TextFront implements Front {
     private static final Logger log = LoggerFactory.getLogger(TextFront.class);
 
     private final ServerConfig config;
-    private final Guard guard;
+    private final ConnectionSecurityGuard guard;
     private final AuthorizationGate gate;
     private final Sequencer sequencer;
     private final Runnable shutdown;
@@ -69,7 +69,7 @@ public final class TextFront implements Front {
      */
     public TextFront(
             ServerConfig config,
-            Guard guard,
+            ConnectionSecurityGuard guard,
             AuthorizationGate gate,
             SessionIds sessions,
             Runnable shutdown,
@@ -144,8 +144,8 @@ public final class TextFront implements Front {
     }
 
     /** Returns the password check; empty if clients need no password. */
-    Optional<PasswordCheck> password() {
-        return guard.password();
+    Optional<ClientAuthenticator> password() {
+        return guard.authenticator();
     }
 
     AuthorizationGate gate() {
@@ -184,7 +184,7 @@ public final class TextFront implements Front {
     Optional<Slot> accepted(Channel channel) {
         stats.requests.increment();
         connections.add(channel);
-        Optional<Slot> place = guard.places().tryAdmit(channel.remoteAddress(), channel::close);
+        Optional<Slot> place = guard.connections().tryAdmit(channel.remoteAddress(), channel::close);
         place.ifPresent(taken -> channel.closeFuture().addListener(closed -> taken.release()));
         return place;
     }
@@ -194,7 +194,7 @@ public final class TextFront implements Front {
      * many of them.
      */
     boolean isTimeToRefuse(Channel channel) {
-        RefusedConnectionLimiter refusals = guard.places().refusedConnections();
+        RefusedConnectionLimiter refusals = guard.connections().refusedConnections();
         if (!refusals.tryAdmit()) {
             return false;
         }
@@ -213,6 +213,6 @@ public final class TextFront implements Front {
         return natives == null || firstByte != Protocol.FIRST_BYTE
                 ? Optional.empty()
                 : Optional.of(new NativeConnection(
-                        natives, machine, guard.password(), false, channel, place, guard.backlog()));
+                        natives, machine, guard.authenticator(), false, channel, place, guard.backlog()));
     }
 }

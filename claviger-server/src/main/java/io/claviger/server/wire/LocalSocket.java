@@ -5,8 +5,8 @@ import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
-import io.claviger.server.security.Guard;
-import io.claviger.server.security.PasswordCheck;
+import io.claviger.server.security.ConnectionSecurityGuard;
+import io.claviger.server.security.ClientAuthenticator;
 import io.claviger.server.sequencer.MachineLoop;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -44,7 +44,7 @@ public final class LocalSocket implements AutoCloseable {
     /** Administration needs few connections. If there are too many, idle ones without a session are closed first. */
     private final ConnectionLimiter places = new ConnectionLimiter(ConnectionLimiter.MIN_SLOTS_PER_ADDRESS, true);
 
-    private final Guard guard;
+    private final ConnectionSecurityGuard guard;
     private final Consumer<AccessRules> rulesChanged;
 
     private final SocketFile socket;
@@ -53,7 +53,7 @@ public final class LocalSocket implements AutoCloseable {
             1, new DefaultThreadFactory("claviger-socket", true), NioIoHandler.newFactory());
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
-    private LocalSocket(SocketFile socket, Guard guard) throws IOException {
+    private LocalSocket(SocketFile socket, ConnectionSecurityGuard guard) throws IOException {
         this.socket = socket;
         this.guard = guard;
         this.rulesChanged = rules -> guard.access().ifPresent(this::follow);
@@ -68,7 +68,7 @@ public final class LocalSocket implements AutoCloseable {
      * @param file the path of the socket; its folder must exist
      * @throws SocketFileException if the socket cannot be created; then nothing has changed
      */
-    public static LocalSocket open(Path file, NativeSessions sessions, MachineLoop machine, Guard guard)
+    public static LocalSocket open(Path file, NativeSessions sessions, MachineLoop machine, ConnectionSecurityGuard guard)
             throws SocketFileException {
         SocketFile made = SocketFile.create(file);
         try {
@@ -115,7 +115,7 @@ public final class LocalSocket implements AutoCloseable {
                 : guard.access().flatMap(file -> Caller.of(file, rules -> rules.byUser(user.getName())));
         // Other users count as ordinary clients, so that they cannot keep an administrator out.
         Optional<Slot> place =
-                peer.flatMap(known -> (administrator ? places : guard.places()).tryAdmit(null, channel::close));
+                peer.flatMap(known -> (administrator ? places : guard.connections()).tryAdmit(null, channel::close));
         if (place.isEmpty()) {
             log.warn("A connection of the user {} to {} was refused", user.getName(), socket.file());
             channel.close();
@@ -123,7 +123,7 @@ public final class LocalSocket implements AutoCloseable {
         }
         channel.closeFuture().addListener(closed -> place.get().release());
         connections.add(channel);
-        Optional<PasswordCheck> password = guard.access().flatMap(file -> guard.password());
+        Optional<ClientAuthenticator> password = guard.access().flatMap(file -> guard.authenticator());
         channel.pipeline()
                 .addLast(new NativeConnection(
                         sessions, machine, password, administrator, peer, channel, place.get(), guard.backlog()));

@@ -7,9 +7,9 @@ import io.claviger.server.limits.ClientNetworkKey;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.limits.RelayedClientRegistry;
-import io.claviger.server.security.PasswordCheck;
-import io.claviger.server.security.PasswordCheck.Judgement;
-import io.claviger.server.security.TlsEvents;
+import io.claviger.server.security.ClientAuthenticator;
+import io.claviger.server.security.ClientAuthenticator.AuthResult;
+import io.claviger.server.security.TlsConnectionShutdown;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.ProtocolTexts.PasswordRefusal;
@@ -58,7 +58,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     private static final int TASK_BYTES = 100;
 
     private final MachineLoop machine;
-    private final Optional<PasswordCheck> password;
+    private final Optional<ClientAuthenticator> password;
     private final boolean sameUser;
     private final Optional<Caller> peer;
     private volatile @Nullable Caller caller;
@@ -88,7 +88,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     public NativeConnection(
             NativeSessions sessions,
             MachineLoop machine,
-            Optional<PasswordCheck> password,
+            Optional<ClientAuthenticator> password,
             boolean sameUser,
             Channel channel,
             Slot place,
@@ -100,7 +100,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     NativeConnection(
             NativeSessions sessions,
             MachineLoop machine,
-            Optional<PasswordCheck> password,
+            Optional<ClientAuthenticator> password,
             boolean sameUser,
             Optional<Caller> peer,
             Channel channel,
@@ -227,7 +227,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
         super.userEventTriggered(ctx, event);
-        if (TlsEvents.isInputEnd(event)) {
+        if (TlsConnectionShutdown.isInputEnd(event)) {
             machine.run(stream::closed);
         }
     }
@@ -245,7 +245,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        if (TlsEvents.isCausedByClient(cause)) {
+        if (TlsConnectionShutdown.isCausedByClient(cause)) {
             log.debug("Connection of {} broke: {}", channel.remoteAddress(), cause.getMessage());
         } else {
             log.error("Connection of {} failed", channel.remoteAddress(), cause);
@@ -307,7 +307,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
             accept(known.get(), accepted);
             return;
         }
-        Judgement judgement = password.get().judge(channel.remoteAddress(), attempt.getBytes(StandardCharsets.UTF_8));
+        AuthResult judgement = password.get().authenticate(channel.remoteAddress(), attempt.getBytes(StandardCharsets.UTF_8));
         Runnable verdict = () -> tell(judgement, attempt.isEmpty(), accepted);
         if (judgement.delayNanos() == 0) {
             verdict.run();
@@ -330,7 +330,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
         return Objects.requireNonNull(caller, "the client is not identified yet");
     }
 
-    private void tell(Judgement judgement, boolean missing, Runnable accepted) {
+    private void tell(AuthResult judgement, boolean missing, Runnable accepted) {
         switch (judgement.verdict()) {
             case RIGHT -> accept(judgement.caller(), accepted);
             case WRONG -> {
@@ -358,7 +358,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
             if (channel instanceof DuplexChannel duplex && !duplex.isInputShutdown()) {
                 channel.config().setAutoRead(true);
                 channel.writeAndFlush(channel.alloc().buffer(0)).addListener(written -> {
-                    TlsEvents.endOutput(channel, duplex);
+                    TlsConnectionShutdown.endOutput(channel, duplex);
                     channel.eventLoop().schedule(() -> channel.close(), LINGER_SECONDS, TimeUnit.SECONDS);
                 });
             } else {

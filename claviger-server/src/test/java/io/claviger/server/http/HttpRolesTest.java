@@ -12,7 +12,7 @@ import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.OutageSequencer;
 import io.claviger.server.sequencer.OwnerKeys;
@@ -37,7 +37,7 @@ class HttpRolesTest {
         ServerStatus status = new ServerStatus("", "", 0, List.of(), history, ClusterControl.NONE);
         HttpFront front = new HttpFront(
                 ServerConfig.builder().build(),
-                Guard.none(),
+                ConnectionSecurityGuard.none(),
                 gate,
                 loop.executor(),
                 new LdlmSessionRegistry(gate, loop, () -> 1, new OwnerKeys()::next, LdlmConfig.DEFAULT),

@@ -6,7 +6,7 @@ import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.OwnerKeys;
 import io.claviger.server.sequencer.Sequencer;
@@ -25,7 +25,7 @@ import java.util.function.Function;
 /** An HTTP front without a server around it, for tests that replace its engine or its listener. */
 final class LoneFront implements AutoCloseable {
     private final EventExecutor executor = new DefaultEventExecutor();
-    private final Guard guard = Guard.none();
+    private final ConnectionSecurityGuard guard = ConnectionSecurityGuard.none();
     private final HttpFront front;
 
     LoneFront(Function<EventExecutor, Sequencer> engine, boolean keepOnDisconnect) {

@@ -48,7 +48,7 @@ class GuardedGrpcTest {
     private static final long LIMIT_SECONDS = 20;
 
     private final Delays delays = new Delays();
-    private final List<Guard> guards = new ArrayList<>();
+    private final List<ConnectionSecurityGuard> guards = new ArrayList<>();
     private final List<Server> servers = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
 
@@ -69,9 +69,9 @@ class GuardedGrpcTest {
 
     private static final class Echo extends LDLMGrpc.LDLMImplBase {
         @Override
-        public void tryLock(TryLockRequest request, StreamObserver<LockResponse> answer) {
-            answer.onNext(LockResponse.getDefaultInstance());
-            answer.onCompleted();
+        public void tryLock(TryLockRequest request, StreamObserver<LockResponse> response) {
+            response.onNext(LockResponse.getDefaultInstance());
+            response.onCompleted();
         }
     }
 
@@ -83,11 +83,11 @@ class GuardedGrpcTest {
                 .build();
     }
 
-    private static StreamObserver<TryLockRequest> echo(StreamObserver<LockResponse> answers) {
+    private static StreamObserver<TryLockRequest> echo(StreamObserver<LockResponse> responses) {
         return new StreamObserver<>() {
             @Override
             public void onNext(TryLockRequest message) {
-                answers.onNext(LockResponse.getDefaultInstance());
+                responses.onNext(LockResponse.getDefaultInstance());
             }
 
             @Override
@@ -95,7 +95,7 @@ class GuardedGrpcTest {
 
             @Override
             public void onCompleted() {
-                answers.onCompleted();
+                responses.onCompleted();
             }
         };
     }
@@ -107,7 +107,7 @@ class GuardedGrpcTest {
     }
 
     private Server serve(Security security) throws IOException, BadSecurityFileException {
-        Guard guard = Guard.open(security, 1_000);
+        ConnectionSecurityGuard guard = ConnectionSecurityGuard.open(security, 1_000);
         guards.add(guard);
         NettyServerBuilder builder =
                 NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
@@ -123,7 +123,7 @@ class GuardedGrpcTest {
                 builder,
                 delays,
                 client -> places.computeIfAbsent(
-                        client, first -> guard.places().tryAdmit(first, () -> {}).orElseThrow()));
+                        client, first -> guard.connections().tryAdmit(first, () -> {}).orElseThrow()));
         Server server = builder.build().start();
         servers.add(server);
         return server;
@@ -140,7 +140,7 @@ class GuardedGrpcTest {
         for (Server server : servers) {
             server.awaitTermination(LIMIT_SECONDS, TimeUnit.SECONDS);
         }
-        guards.forEach(Guard::close);
+        guards.forEach(ConnectionSecurityGuard::close);
         delays.shutdownNow();
     }
 
@@ -241,12 +241,12 @@ class GuardedGrpcTest {
     /** Sends a hundred messages at once, and counts the answers. */
     private static CompletableFuture<Integer> stream(ManagedChannel channel, String password) {
         CompletableFuture<Integer> count = new CompletableFuture<>();
-        StreamObserver<LockResponse> answers = new StreamObserver<>() {
-            private int answers;
+        StreamObserver<LockResponse> responses = new StreamObserver<>() {
+            private int responses;
 
             @Override
-            public void onNext(LockResponse answer) {
-                answers++;
+            public void onNext(LockResponse response) {
+                responses++;
             }
 
             @Override
@@ -256,12 +256,12 @@ class GuardedGrpcTest {
 
             @Override
             public void onCompleted() {
-                count.complete(answers);
+                count.complete(responses);
             }
         };
         StreamObserver<TryLockRequest> requests = ClientCalls.asyncBidiStreamingCall(
                 ClientInterceptors.intercept(channel, with(password)).newCall(streaming(), io.grpc.CallOptions.DEFAULT),
-                answers);
+                responses);
         for (int i = 0; i < 100; i++) {
             requests.onNext(TryLockRequest.getDefaultInstance());
         }
@@ -271,12 +271,12 @@ class GuardedGrpcTest {
 
     @Test
     void probesAreNotAsked() throws Exception {
-        LockResponse answer = ClientCalls.blockingUnaryCall(
+        LockResponse response = ClientCalls.blockingUnaryCall(
                 connect(serveWithPassword()),
                 healthCheck(),
                 io.grpc.CallOptions.DEFAULT.withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS),
                 TryLockRequest.getDefaultInstance());
-        assertThat(answer).isEqualTo(LockResponse.getDefaultInstance());
+        assertThat(response).isEqualTo(LockResponse.getDefaultInstance());
     }
 
     @Test

@@ -65,15 +65,15 @@ class ReloadingTlsTest {
     @Test
     void changedFilesAreUsed_whenTwoLooksSawTheSame() throws Exception {
         ReloadingTls tls = open();
-        tls.look();
+        tls.reloadIfChanged();
         pki.serve(PkiOnce.SECOND);
-        tls.look();
+        tls.reloadIfChanged();
         assertThat(name(tls)).isEqualTo("CN=first");
-        tls.look();
+        tls.reloadIfChanged();
         assertThat(name(tls)).isEqualTo("CN=second");
         pki.serve(PkiOnce.FIRST);
-        tls.look();
-        tls.look();
+        tls.reloadIfChanged();
+        tls.reloadIfChanged();
         assertThat(name(tls)).isEqualTo("CN=first");
     }
 
@@ -81,11 +81,11 @@ class ReloadingTlsTest {
     void halfReplacedFilesAreNotTried() throws Exception {
         ReloadingTls tls = open();
         pki.write("server.pem", PkiOnce.SECOND.getCertificatePEM());
-        tls.look();
+        tls.reloadIfChanged();
         pki.write("server.key", PkiOnce.SECOND.getPrivateKeyPEM());
-        tls.look();
+        tls.reloadIfChanged();
         assertThat(name(tls)).isEqualTo("CN=first");
-        tls.look();
+        tls.reloadIfChanged();
         assertThat(name(tls)).isEqualTo("CN=second");
     }
 
@@ -94,16 +94,16 @@ class ReloadingTlsTest {
         ReloadingTls tls = open();
         pki.write("server.pem", "garbage");
         for (int i = 0; i < 5; i++) {
-            tls.look();
+            tls.reloadIfChanged();
         }
         Files.delete(pki.key());
         for (int i = 0; i < 5; i++) {
-            tls.look();
+            tls.reloadIfChanged();
         }
         assertThat(name(tls)).isEqualTo("CN=first");
         pki.serve(PkiOnce.SECOND);
-        tls.look();
-        tls.look();
+        tls.reloadIfChanged();
+        tls.reloadIfChanged();
         assertThat(name(tls)).isEqualTo("CN=second");
     }
 

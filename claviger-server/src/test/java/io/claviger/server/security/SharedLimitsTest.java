@@ -8,8 +8,8 @@ import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter;
-import io.claviger.server.security.PasswordCheck.Judgement;
-import io.claviger.server.security.PasswordCheck.Verdict;
+import io.claviger.server.security.ClientAuthenticator.AuthResult;
+import io.claviger.server.security.ClientAuthenticator.Verdict;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -39,26 +39,26 @@ class SharedLimitsTest {
         return Caller.of(access, rules -> rules.byName(name)).orElseThrow();
     }
 
-    private static Judgement judge(PasswordCheck check, String attempt) {
-        return check.judge(PROXY, attempt.getBytes(StandardCharsets.UTF_8));
+    private static AuthResult judge(ClientAuthenticator check, String attempt) {
+        return check.authenticate(PROXY, attempt.getBytes(StandardCharsets.UTF_8));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"chosen", "password-of-billing"})
     void A7_wrongPasswordsDelayOnlyTheSharedOne_evenIfTheFileHasItsHash(String shared) {
-        PasswordCheck check = new PasswordCheck(Password.of(shared), access, () -> 0);
+        ClientAuthenticator check = new ClientAuthenticator(Password.of(shared), access, () -> 0);
         for (int i = 0; i < 6; i++) {
             judge(check, "mistyped");
         }
-        for (int i = 0; i < 2 * Throttle.MAX_AT_ONCE; i++) {
+        for (int i = 0; i < 2 * PasswordAttemptThrottle.MAX_AT_ONCE; i++) {
             assertThat(judge(check, password("hr")))
-                    .extracting(Judgement::verdict, Judgement::delayNanos)
+                    .extracting(AuthResult::verdict, AuthResult::delayNanos)
                     .containsExactly(Verdict.RIGHT, 0L);
         }
         assertThat(judge(check, shared))
-                .extracting(Judgement::verdict, Judgement::delayNanos)
-                .containsExactly(Verdict.RIGHT, Throttle.MAX_DELAY.toNanos());
-        for (int i = 0; i < Throttle.MAX_AT_ONCE; i++) {
+                .extracting(AuthResult::verdict, AuthResult::delayNanos)
+                .containsExactly(Verdict.RIGHT, PasswordAttemptThrottle.MAX_DELAY.toNanos());
+        for (int i = 0; i < PasswordAttemptThrottle.MAX_AT_ONCE; i++) {
             judge(check, "mistyped");
         }
         assertThat(judge(check, shared).verdict()).isEqualTo(Verdict.TOO_MANY);

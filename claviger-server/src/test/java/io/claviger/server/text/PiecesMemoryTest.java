@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.SessionIds;
 import io.claviger.server.sequencer.VolatileSequencer;
@@ -28,7 +28,7 @@ class PiecesMemoryTest {
     private final VolatileSequencer sequencer = new VolatileSequencer(one.eventLoop());
     private final TextFront front = new TextFront(
             ServerConfig.builder().build(),
-            Guard.none(),
+            ConnectionSecurityGuard.none(),
             new AuthorizationGate(sequencer, new LockEventHistory()),
             new SessionIds(),
             () -> {},

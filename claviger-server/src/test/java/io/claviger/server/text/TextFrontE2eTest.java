@@ -10,7 +10,7 @@ import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.sequencer.SessionIds;
@@ -42,7 +42,7 @@ class TextFrontE2eTest {
     private final SlowSequencer sequencer = new SlowSequencer(new VolatileSequencer(loops.next()));
     private final TextFront front = new TextFront(
             ServerConfig.builder().build(),
-            Guard.none(),
+            ConnectionSecurityGuard.none(),
             new AuthorizationGate(sequencer, new LockEventHistory()),
             new SessionIds(),
             () -> {},

@@ -8,7 +8,7 @@ import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.sequencer.SessionIds;
@@ -53,7 +53,7 @@ class WaitingLinesTest {
         channel.freezeTime();
         TextFront front = new TextFront(
                 ServerConfig.builder().build(),
-                Guard.none(),
+                ConnectionSecurityGuard.none(),
                 new AuthorizationGate(slow, new LockEventHistory()),
                 new SessionIds(),
                 () -> {},

@@ -7,7 +7,7 @@ import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.log.UserFacingIOException;
 import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.NodeTls;
-import io.claviger.server.security.TlsFailures;
+import io.claviger.server.security.PeerTlsErrorFormatter;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -228,7 +228,7 @@ final class PeerChannelFactory {
     /** Returns the root cause of a failure, without the exceptions that only wrap it. */
     static String reason(Throwable failure) {
         if (failure instanceof SSLException refused) {
-            return TlsFailures.explain(refused);
+            return PeerTlsErrorFormatter.explain(refused);
         }
         Throwable cause = failure.getCause();
         if (cause != null) {

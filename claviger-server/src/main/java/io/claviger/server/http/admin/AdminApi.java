@@ -21,7 +21,7 @@ import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.http.route.HttpRefusalReason;
 import io.claviger.server.http.route.Route;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.util.ArrayList;
@@ -63,7 +63,7 @@ public final class AdminApi implements HttpApi {
     private final NodeStatusEndpoints node;
 
     /** Creates the API of a server. */
-    public AdminApi(AdminConsoleService console, Guard guard) {
+    public AdminApi(AdminConsoleService console, ConnectionSecurityGuard guard) {
         this.json = new JsonResponseWriter(guard.backlog());
         this.console = console;
         this.hasAccessFile = guard.access().isPresent();

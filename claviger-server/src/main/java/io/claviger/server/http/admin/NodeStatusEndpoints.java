@@ -6,7 +6,7 @@ import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.Route;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.util.List;
@@ -16,7 +16,7 @@ import java.util.function.Function;
  * The readiness and metrics endpoints of the node that a client has connected to. They need neither a leader nor the
  * engine.
  */
-record NodeStatusEndpoints(AdminConsoleService console, Guard guard) {
+record NodeStatusEndpoints(AdminConsoleService console, ConnectionSecurityGuard guard) {
     static final String READY = "/node/ready";
     static final String METRICS = "/node/metrics";
 

@@ -2,7 +2,7 @@ package io.claviger.server.http.node;
 
 import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.limits.RelayedClientRegistry;
-import io.claviger.server.security.NodeGuard;
+import io.claviger.server.security.NodeSecurityGuard;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -35,14 +35,14 @@ public final class ForwardedCertificateHandler extends Handler.Wrapper {
 
     private static final Logger log = LoggerFactory.getLogger(ForwardedCertificateHandler.class);
 
-    private final NodeGuard guard;
+    private final NodeSecurityGuard guard;
     private final byte[] key;
     private final LogRateLimiter refusalWarning = new LogRateLimiter();
 
     private record Chain(List<? extends Certificate> certificates) {}
 
     /** Creates the handler of the node with this key. */
-    public ForwardedCertificateHandler(NodeGuard guard, String key) {
+    public ForwardedCertificateHandler(NodeSecurityGuard guard, String key) {
         this.guard = guard;
         this.key = key.getBytes(StandardCharsets.UTF_8);
     }
@@ -74,7 +74,7 @@ public final class ForwardedCertificateHandler extends Handler.Wrapper {
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
         ConnectionMetaData connection = request.getConnectionMetaData();
-        if (guard.asksClients() && of(connection).isEmpty()) {
+        if (guard.requiresClientCertificate() && of(connection).isEmpty()) {
             try {
                 connection.setAttribute(
                         HEADER,

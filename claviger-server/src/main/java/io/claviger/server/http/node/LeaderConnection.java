@@ -5,7 +5,7 @@ import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.limits.RelayedClientRegistry;
-import io.claviger.server.security.NodeGuard;
+import io.claviger.server.security.NodeSecurityGuard;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -44,13 +44,13 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final ConnectionMetaData client;
     private final @Nullable Slot slot;
-    private final NodeGuard guard;
+    private final NodeSecurityGuard guard;
     private boolean isStarted;
     private int bytes = PLAIN_BYTES;
     private @Nullable ForwardedCall call;
 
     /** @param slot null if the client is over the limit of connections */
-    LeaderConnection(LeaderRoute.LeaderChannel leader, ConnectionMetaData client, @Nullable Slot slot, NodeGuard guard) {
+    LeaderConnection(LeaderRoute.LeaderChannel leader, ConnectionMetaData client, @Nullable Slot slot, NodeSecurityGuard guard) {
         this.leader = leader;
         this.channel = leader.channel();
         this.client = client;
@@ -91,17 +91,17 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
         // After it has refused a long body, the leader closes. Its response must still be read.
         channel.config().setAutoClose(false);
         channel.writeAndFlush(Unpooled.wrappedBuffer(
-                guard.asksClients()
+                guard.requiresClientCertificate()
                         ? RelayedClientRegistry.vouchingHeader(leader.key(), from)
                         : RelayedClientRegistry.header(leader.key(), from)));
-        guard.towardsLeader(channel, leader.key()).ifPresent(tls -> {
+        guard.tlsToLeader(channel, leader.key()).ifPresent(tls -> {
             channel.pipeline().addLast(tls);
             bytes = ENCRYPTED_BYTES;
         });
         channel.pipeline().addLast(new HttpClientCodec(), this);
         channel.config().setAutoRead(true);
         NodeJettyConnector.whenClosed(client, channel::close);
-        return guard.asksClients()
+        return guard.requiresClientCertificate()
                 ? Optional.of(ForwardedCertificateHandler.header(leader.key(), ForwardedCertificateHandler.of(client)))
                 : Optional.empty();
     }

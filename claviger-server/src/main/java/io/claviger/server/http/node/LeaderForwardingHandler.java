@@ -2,7 +2,7 @@ package io.claviger.server.http.node;
 
 import io.claviger.server.cluster.relay.LeaderRoute;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
-import io.claviger.server.security.NodeGuard;
+import io.claviger.server.security.NodeSecurityGuard;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.function.Function;
@@ -23,7 +23,7 @@ public final class LeaderForwardingHandler extends Handler.Wrapper {
     private static final String LEADER = "claviger.leader";
 
     private final LeaderRoute route;
-    private final NodeGuard guard;
+    private final NodeSecurityGuard guard;
     private final Predicate<Request> isServedLocally;
     private final Function<ConnectionMetaData, @Nullable Slot> slotOf;
 
@@ -35,7 +35,7 @@ public final class LeaderForwardingHandler extends Handler.Wrapper {
      */
     public LeaderForwardingHandler(
             LeaderRoute route,
-            NodeGuard guard,
+            NodeSecurityGuard guard,
             Predicate<Request> isServedLocally,
             Function<ConnectionMetaData, @Nullable Slot> slotOf) {
         this.route = route;

@@ -208,12 +208,12 @@ class PeerTransportTest {
         PeerTransport renewed = open("b-1", other, identity("ours"));
         assertThatThrownBy(() -> node.query(other, "card", 30))
                 .hasMessageContaining("not signed by a CA in this node's --node-ca");
-        followed.look();
-        followed.look();
+        followed.reloadIfChanged();
+        followed.reloadIfChanged();
         assertThat(node.query(other, "card", 30)).isEqualTo("answer to card");
         file("ours.ca", "half a file");
-        followed.look();
-        followed.look();
+        followed.reloadIfChanged();
+        followed.reloadIfChanged();
         assertThat(renewed.query(address, "card", 30)).isEqualTo("answer to card");
     }
 
@@ -246,8 +246,8 @@ class PeerTransportTest {
         SslContext before = tls.accept();
         file("pem", next.getCertificatePEM());
         file("key", next.getPrivateKeyPEM());
-        tls.look();
-        tls.look();
+        tls.reloadIfChanged();
+        tls.reloadIfChanged();
         return !before.equals(tls.accept());
     }
 

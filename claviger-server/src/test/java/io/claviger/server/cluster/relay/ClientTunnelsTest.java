@@ -8,7 +8,7 @@ import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.net.NettyTransport;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.NodeTls;
 import io.claviger.testkit.internal.FreePorts;
 import io.netty.channel.EventLoopGroup;
@@ -83,7 +83,7 @@ class ClientTunnelsTest {
         ofFollower.listen(question -> "", new NoCalls());
         RoutingClientPort relay = new RoutingClientPort(
                 "text",
-                Guard.none().places(),
+                ConnectionSecurityGuard.none().connections(),
                 NettyTransport.bootstrap(clientLoop),
                 new InetSocketAddress(LOOPBACK, 0),
                 new LeaderRoute(clientLoop, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT));

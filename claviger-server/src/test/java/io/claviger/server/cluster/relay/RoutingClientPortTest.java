@@ -8,7 +8,7 @@ import io.claviger.server.cluster.port.NodeAddress;
 import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.net.VirtualServerChannel;
 import io.claviger.server.net.NettyTransport;
-import io.claviger.server.security.Guard;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.testkit.internal.FreePorts;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -41,7 +41,7 @@ class RoutingClientPortTest {
     private final ServerSocket leader = new ServerSocket(0, 1, LOOPBACK);
     private final LeaderRoute route = new LeaderRoute(loops, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
     private final RoutingClientPort port = new RoutingClientPort(
-            "text", Guard.none().places(), NettyTransport.bootstrap(loops), new InetSocketAddress(LOOPBACK, 0), route);
+            "text", ConnectionSecurityGuard.none().connections(), NettyTransport.bootstrap(loops), new InetSocketAddress(LOOPBACK, 0), route);
 
     RoutingClientPortTest() throws IOException {
         port.start(front("s"));

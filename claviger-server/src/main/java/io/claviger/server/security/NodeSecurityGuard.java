@@ -18,32 +18,32 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The part of a {@link Guard} that only a node of a cluster has: TLS towards the other nodes. Thread-safe. */
-public final class NodeGuard {
-    private static final Logger log = LoggerFactory.getLogger(NodeGuard.class);
+/** The part of a {@link ConnectionSecurityGuard} that only a node of a cluster has: TLS towards the other nodes. Thread-safe. */
+public final class NodeSecurityGuard {
+    private static final Logger log = LoggerFactory.getLogger(NodeSecurityGuard.class);
 
-    private final @Nullable ReloadingTls ofClients;
-    private final @Nullable NodeTls ofNodes;
-    private final @Nullable SslContext ofOneMachine;
+    private final @Nullable ReloadingTls clientTls;
+    private final @Nullable NodeTls peerTls;
+    private final @Nullable SslContext loopbackTls;
     private final @Nullable TlsFiles files;
-    private final Handshakes handshakes;
+    private final TlsHandshakeExecutor handshakes;
     private final boolean isVerifiable;
     private final Optional<String> warning;
 
-    NodeGuard(Security security, @Nullable NodeTls ofNodes, @Nullable ReloadingTls ofClients, Handshakes handshakes)
+    NodeSecurityGuard(Security security, @Nullable NodeTls peerTls, @Nullable ReloadingTls clientTls, TlsHandshakeExecutor handshakes)
             throws BadSecurityFileException {
-        Optional<Path> authority = Optional.ofNullable(ofNodes).map(tls -> tls.names.clientCa());
-        this.warning = NodeAuthority.check(security, authority);
+        Optional<Path> authority = Optional.ofNullable(peerTls).map(tls -> tls.paths.clientCa());
+        this.warning = NodeCaValidator.check(security, authority);
         this.files = security.tls();
         this.handshakes = handshakes;
-        this.ofClients = ofClients;
-        this.ofNodes = ofNodes;
-        this.ofOneMachine = ofClients != null && ofNodes == null ? trustingThisMachine() : null;
+        this.clientTls = clientTls;
+        this.peerTls = peerTls;
+        this.loopbackTls = clientTls != null && peerTls == null ? trustingThisMachine() : null;
         this.isVerifiable =
-                files == null || ofNodes == null || files.certificate().equals(ofNodes.names.certificate());
-        if (ofClients != null && ofNodes != null) {
-            ofClients.files.require(changed -> NodeAuthority.check(security, authority));
-            ofNodes.files.require(changed -> NodeAuthority.check(security, authority));
+                files == null || peerTls == null || files.certificate().equals(peerTls.paths.certificate());
+        if (clientTls != null && peerTls != null) {
+            clientTls.files.require(changed -> NodeCaValidator.check(security, authority));
+            peerTls.files.require(changed -> NodeCaValidator.check(security, authority));
         }
         warning.ifPresent(log::warn);
     }
@@ -64,10 +64,13 @@ public final class NodeGuard {
 
     /** Returns the certificates of the port for nodes; empty if it has none. */
     public Optional<NodeTls> tls() {
-        return Optional.ofNullable(ofNodes);
+        return Optional.ofNullable(peerTls);
     }
 
-    /** Returns who could bypass the checks of clients by acting as a node, with the remedy; empty if nobody can. */
+    /**
+     * Returns a warning that names who could bypass the checks of clients by acting as a node, with the remedy; empty
+     * if nobody can.
+     */
     public Optional<String> warning() {
         return warning;
     }
@@ -78,8 +81,8 @@ public final class NodeGuard {
     }
 
     /** Returns whether clients need a certificate. */
-    public boolean asksClients() {
-        return files != null && files.asksClients();
+    public boolean requiresClientCertificate() {
+        return files != null && files.requiresClientCertificate();
     }
 
     /**
@@ -88,21 +91,21 @@ public final class NodeGuard {
      *
      * @param leader identifies the leader's process, so that its TLS sessions are resumed
      */
-    public Optional<SslHandler> towardsLeader(Channel channel, String leader) {
+    public Optional<SslHandler> tlsToLeader(Channel channel, String leader) {
         SslContext context =
-                ofClients != null && ofNodes != null ? ofNodes.files.current().forward() : ofOneMachine;
+                clientTls != null && peerTls != null ? peerTls.files.current().forward() : loopbackTls;
         // A name without a dot is not sent.
         String session = "leader" + Integer.toHexString(leader.hashCode());
         return Optional.ofNullable(context)
                 .map(tls -> tls.newHandler(channel.alloc(), session, 1, handshakes.of(channel)));
     }
 
-    /** Checks the certificates that a client has proved to a follower, as a handshake with this node would. */
+    /** Checks the certificates that a client has presented to a follower, as a handshake with this node would. */
     public void checkClient(List<? extends Certificate> chain) throws CertificateException {
-        if (ofClients == null || chain.isEmpty()) {
+        if (clientTls == null || chain.isEmpty()) {
             throw new CertificateException("there is no certificate");
         }
-        ofClients
+        clientTls
                 .files
                 .current()
                 .checkClient(chain.stream().map(X509Certificate.class::cast).toArray(X509Certificate[]::new));

@@ -8,45 +8,45 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * A value that follows changes of TLS files. Each check compares the whole content of the files, because timestamps and
- * lengths miss some changes, such as those of links. Changed files are used only if the next check finds the same
- * content. So a certificate and a key that are replaced one after the other are not read in between. If new files cannot
- * be used, this is logged once and the previous value stays. Thread-safe.
+ * Holds a value that is parsed from TLS files, and reloads it when the files change. Each check compares the whole
+ * content of the files, because timestamps and lengths miss some changes, such as those of links. Changed files are
+ * used only if the next check finds the same content. So a certificate and a key that are replaced one after the other
+ * are not read in between. If new files cannot be used, this is logged once and the previous value stays. Thread-safe.
  */
-final class FollowedFiles<T> {
+final class TlsFileReloader<T> {
     private final TlsFiles files;
     private final Parser<T> parser;
     private final Consumer<T> reloaded;
     private final Logger log;
     private volatile T current;
-    private final List<Condition> conditions = new ArrayList<>();
+    private final List<ReloadCondition> conditions = new ArrayList<>();
 
     /** The result of the last check: the content of the files, or the error message. */
-    private Object seen;
+    private Object lastRead;
 
     /** The last result that was either used or refused. */
-    private Object decided;
+    private Object lastHandled;
 
     /** Makes the value from the content of the files. */
     interface Parser<T> {
         T parse(TlsFiles files, TlsFiles.Content content) throws BadSecurityFileException;
     }
 
-    /** A rule that involves other files or the time, so that it may hold later. */
-    interface Condition {
+    /** A rule that involves other files or the time, so it may fail now and hold later. */
+    interface ReloadCondition {
         void check(TlsFiles.Content changed) throws BadSecurityFileException;
     }
 
     /** @throws BadSecurityFileException if the files cannot be used */
-    FollowedFiles(TlsFiles files, Parser<T> parser, Logger log, Consumer<T> reloaded) throws BadSecurityFileException {
+    TlsFileReloader(TlsFiles files, Parser<T> parser, Logger log, Consumer<T> reloaded) throws BadSecurityFileException {
         TlsFiles.Content content = files.read();
         this.files = files;
         this.parser = parser;
         this.log = log;
         this.reloaded = reloaded;
         this.current = parser.parse(files, content);
-        this.decided = content;
-        this.seen = content;
+        this.lastHandled = content;
+        this.lastRead = content;
     }
 
     T current() {
@@ -54,39 +54,39 @@ final class FollowedFiles<T> {
     }
 
     /** Uses changed files only while the condition holds. */
-    synchronized void require(Condition required) {
+    synchronized void require(ReloadCondition required) {
         conditions.add(required);
     }
 
     /** Checks the files for changes. Never throws, because a scheduler would then stop the calls. */
-    synchronized void look() {
+    synchronized void reloadIfChanged() {
         try {
-            lookOnce();
+            checkFiles();
         } catch (RuntimeException broken) {
             log.error("The TLS files cannot be checked for changes", broken);
         }
     }
 
-    private void lookOnce() {
+    private void checkFiles() {
         Object found = contentOrProblem();
-        boolean settled = found.equals(seen);
-        seen = found;
-        if (!settled || found.equals(decided)) {
+        boolean stable = found.equals(lastRead);
+        lastRead = found;
+        if (!stable || found.equals(lastHandled)) {
             return;
         }
-        decided = found;
+        lastHandled = found;
         if (found instanceof TlsFiles.Content content) {
-            use(content);
+            apply(content);
         } else {
-            refuse(found);
+            warnAndKeepPrevious(found);
         }
     }
 
     private Object contentOrProblem() {
         try {
             TlsFiles.Content content = files.read();
-            if (!content.equals(decided)) {
-                for (Condition condition : conditions) {
+            if (!content.equals(lastHandled)) {
+                for (ReloadCondition condition : conditions) {
                     condition.check(content);
                 }
             }
@@ -96,16 +96,16 @@ final class FollowedFiles<T> {
         }
     }
 
-    private void use(TlsFiles.Content content) {
+    private void apply(TlsFiles.Content content) {
         try {
             current = parser.parse(files, content);
             reloaded.accept(current);
         } catch (BadSecurityFileException bad) {
-            refuse(bad.getMessage());
+            warnAndKeepPrevious(bad.getMessage());
         }
     }
 
-    private void refuse(@Nullable Object problem) {
+    private void warnAndKeepPrevious(@Nullable Object problem) {
         log.warn("{}. Keeping the previous certificate", problem);
     }
 }

@@ -10,10 +10,10 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Translates a failed handshake with another node into its cause and remedy. */
-public final class TlsFailures {
-    private TlsFailures() {}
+public final class PeerTlsErrorFormatter {
+    private PeerTlsErrorFormatter() {}
 
-    /** Returns words that follow the name of the other node. */
+    /** Returns the part of a message that follows the name of the other node. */
     public static String explain(SSLException failure) {
         String message = String.valueOf(failure.getMessage());
         if (has(failure, CertificateExpiredException.class)) {

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Keeps clients away from the port for nodes, on which no password and no roles apply (S14). */
-public final class NodeAuthority {
-    private NodeAuthority() {}
+/** Checks that clients cannot use the port for nodes, on which no password and no roles apply (S14). */
+public final class NodeCaValidator {
+    private NodeCaValidator() {}
 
     /**
      * Checks that no certificate of a client is valid for a node.
      *
      * @param nodeCa the authority of the nodes' certificates; empty if they have none
      * @return a warning, if the checks of clients can be bypassed by acting as a node
-     * @throws BadSecurityFileException if that authority also stands behind the clients of an access file,
+     * @throws BadSecurityFileException if that authority also vouches for the clients of an access file,
      *     or a file cannot be read
      */
     public static Optional<String> check(Security security, Optional<Path> nodeCa) throws BadSecurityFileException {
@@ -50,13 +50,13 @@ public final class NodeAuthority {
     }
 
     private static boolean overlap(Path nodeCa, Path clientCa) throws BadSecurityFileException {
-        List<X509Certificate> ofNodes =
+        List<X509Certificate> nodeCas =
                 List.of(Pem.read(TlsFiles.NODE_CA, nodeCa).certificates());
         return Stream.of(Pem.read(TlsFiles.CLIENT_CA, clientCa).certificates())
-                .anyMatch(ofClients -> ofNodes.stream().anyMatch(authority -> standsBehind(authority, ofClients)));
+                .anyMatch(clientCaCertificate -> nodeCas.stream().anyMatch(authority -> signsOrMatches(authority, clientCaCertificate)));
     }
 
-    private static boolean standsBehind(X509Certificate authority, X509Certificate certificate) {
+    private static boolean signsOrMatches(X509Certificate authority, X509Certificate certificate) {
         try {
             certificate.verify(authority.getPublicKey());
             return true;

@@ -11,26 +11,26 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the events of a gRPC call that waits for its password check. Passes them to the real listener, in their order,
- * when the call starts. There are few such events, because the server requests no messages before the start.
+ * Buffers the events of a gRPC call that waits for its password check. Passes them to the real listener, in their
+ * order, when the call starts. There are few such events, because the server requests no messages before the start.
  */
-final class DelayedListener<Q> extends ServerCall.Listener<Q> {
-    private List<Consumer<ServerCall.Listener<Q>>> kept = new ArrayList<>();
+final class BufferingCallListener<Q> extends ServerCall.Listener<Q> {
+    private List<Consumer<ServerCall.Listener<Q>>> buffered = new ArrayList<>();
     private ServerCall.@Nullable Listener<Q> target;
 
-    /** Passes the kept events to the listener, and from then on all further events. Must be called only once. */
-    void become(ServerCall.Listener<Q> listener) {
+    /** Passes the buffered events to the listener, and from then on all further events. Must be called only once. */
+    void attach(ServerCall.Listener<Q> listener) {
         while (true) {
             List<Consumer<ServerCall.Listener<Q>>> events;
             synchronized (this) {
-                if (kept.isEmpty()) {
+                if (buffered.isEmpty()) {
                     target = listener;
                     return;
                 }
-                events = kept;
-                kept = new ArrayList<>();
+                events = buffered;
+                buffered = new ArrayList<>();
             }
-            // Run without the lock, since the listener may take long. Events that arrive meanwhile are kept for the
+            // Run without the lock, since the listener may take long. Events that arrive meanwhile are buffered for the
             // next round.
             events.forEach(event -> event.accept(listener));
         }
@@ -39,8 +39,8 @@ final class DelayedListener<Q> extends ServerCall.Listener<Q> {
     @Override
     public void onMessage(Q message) {
         // The stream of a message can be read only within this call, so a message that must wait is read now.
-        Q kept = message instanceof InputStream bytes && !hasTarget() ? read(bytes) : message;
-        tell(listener -> listener.onMessage(kept));
+        Q buffered = message instanceof InputStream bytes && !hasTarget() ? read(bytes) : message;
+        dispatch(listener -> listener.onMessage(buffered));
     }
 
     @SuppressWarnings("unchecked") // Q is InputStream here, or a supertype
@@ -58,30 +58,30 @@ final class DelayedListener<Q> extends ServerCall.Listener<Q> {
 
     @Override
     public void onHalfClose() {
-        tell(ServerCall.Listener::onHalfClose);
+        dispatch(ServerCall.Listener::onHalfClose);
     }
 
     @Override
     public void onCancel() {
-        tell(ServerCall.Listener::onCancel);
+        dispatch(ServerCall.Listener::onCancel);
     }
 
     @Override
     public void onComplete() {
-        tell(ServerCall.Listener::onComplete);
+        dispatch(ServerCall.Listener::onComplete);
     }
 
     @Override
     public void onReady() {
-        tell(ServerCall.Listener::onReady);
+        dispatch(ServerCall.Listener::onReady);
     }
 
-    private void tell(Consumer<ServerCall.Listener<Q>> event) {
+    private void dispatch(Consumer<ServerCall.Listener<Q>> event) {
         ServerCall.Listener<Q> listener;
         synchronized (this) {
             listener = target;
             if (listener == null) {
-                kept.add(event);
+                buffered.add(event);
                 return;
             }
         }

@@ -15,8 +15,8 @@ import javax.net.ssl.SSLException;
  * closed.
  */
 @SuppressWarnings("FutureReturnValueIgnored")
-public final class TlsEvents {
-    private TlsEvents() {}
+public final class TlsConnectionShutdown {
+    private TlsConnectionShutdown() {}
 
     /** Returns whether the event means that the client will send nothing more, over plain TCP or over TLS. */
     public static boolean isInputEnd(Object event) {
@@ -31,7 +31,7 @@ public final class TlsEvents {
         if (tls == null) {
             duplex.shutdownOutput();
         } else {
-            tls.closeOutbound().addListener(said -> duplex.shutdownOutput());
+            tls.closeOutbound().addListener(sent -> duplex.shutdownOutput());
         }
     }
 

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Tests the order of TLS handshakes. */
-class HandshakesTest {
+class TlsHandshakeExecutorTest {
     private static EmbeddedChannel connection(String digits) {
         return new EmbeddedChannel() {
             @Override
@@ -25,7 +25,7 @@ class HandshakesTest {
 
     @Test
     void addressesTakeTurns_andClosedConnectionsHaveNone() throws InterruptedException {
-        try (Handshakes handshakes = new Handshakes()) {
+        try (TlsHandshakeExecutor handshakes = new TlsHandshakeExecutor()) {
             BlockingQueue<String> done = new LinkedBlockingQueue<>();
             CountDownLatch allThere = new CountDownLatch(1);
             EmbeddedChannel crowd = connection("192.0.2.1");

@@ -15,19 +15,19 @@ import java.util.concurrent.Executors;
 
 /**
  * Runs the expensive steps of TLS handshakes on a thread of its own. A signature takes about a millisecond, in which
- * the event loop can serve other clients. Client addresses take turns, so many handshakes from one address do not delay
- * those from others. Thread-safe.
+ * the event loop can serve other clients. Client addresses are served round-robin, so many handshakes from one address
+ * do not delay those from others. Thread-safe.
  */
-final class Handshakes implements AutoCloseable {
+final class TlsHandshakeExecutor implements AutoCloseable {
     private final ExecutorService thread =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("claviger-handshakes", true));
 
-    /** The waiting steps by address. The first address has the next turn. */
+    /** The waiting steps by address. The first address is served next. */
     private final Map<Object, Deque<Runnable>> waiting = new LinkedHashMap<>();
 
     /**
-     * Returns the executor for the handshake steps of a connection. If the client has disconnected before the turn of a
-     * step, the step is skipped and the connection closed.
+     * Returns the executor for the handshake steps of a connection. If the client has disconnected before a step runs,
+     * the step is skipped and the connection closed.
      */
     Executor of(Channel channel) {
         return step -> add(ClientNetworkKey.of(channel.remoteAddress()), () -> {
@@ -50,11 +50,11 @@ final class Handshakes implements AutoCloseable {
         synchronized (waiting) {
             Iterator<Map.Entry<Object, Deque<Runnable>>> first =
                     waiting.entrySet().iterator();
-            Map.Entry<Object, Deque<Runnable>> turn = first.next();
+            Map.Entry<Object, Deque<Runnable>> entry = first.next();
             first.remove();
-            Runnable step = turn.getValue().remove();
-            if (!turn.getValue().isEmpty()) {
-                waiting.put(turn.getKey(), turn.getValue());
+            Runnable step = entry.getValue().remove();
+            if (!entry.getValue().isEmpty()) {
+                waiting.put(entry.getKey(), entry.getValue());
             }
             return step;
         }

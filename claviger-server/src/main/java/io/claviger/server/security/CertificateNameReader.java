@@ -11,13 +11,13 @@ import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 
 /** Reads the names of a client from its verified certificate. */
-final class CertificateNames {
+final class CertificateNameReader {
     /** The types of alternative names (RFC 5280, 4.2.1.6). */
     private static final Integer DNS = 2;
 
     private static final Integer URI = 6;
 
-    private CertificateNames() {}
+    private CertificateNameReader() {}
 
     /** Returns the URIs and DNS names in their order, or the common names if there are none; empty without a certificate. */
     static List<String> of(List<? extends Certificate> chain) {

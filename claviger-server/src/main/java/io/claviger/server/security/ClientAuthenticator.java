@@ -18,14 +18,15 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the caller for a password or a certificate. Delays the results for addresses that have sent wrong passwords, except
- * for the passwords of the access file, which are too random to guess (A7). Thread-safe; never blocks.
+ * Authenticates a client by a password or a certificate. Delays the results for addresses that have sent wrong
+ * passwords, except for the passwords of the access file, which are too random to guess (A7). Thread-safe; never
+ * blocks.
  */
-public final class PasswordCheck {
+public final class ClientAuthenticator {
     private final @Nullable Password password;
     private final @Nullable ReloadingAccessFile access;
-    private final Throttle throttle;
-    private volatile Consumer<@Nullable SocketAddress> refused = address -> {};
+    private final PasswordAttemptThrottle throttle;
+    private volatile Consumer<@Nullable SocketAddress> wrongPasswordListener = address -> {};
 
     /** The result of a check. */
     public enum Verdict {
@@ -38,13 +39,13 @@ public final class PasswordCheck {
     }
 
     /**
-     * A result that must not be revealed before the delay has passed, neither by an answer nor by a change of
+     * A result that must not be revealed before the delay has passed, neither by a response nor by a change of
      * behaviour. The shared password from an address with recent failures waits as long as a wrong one.
      *
      * @param delayNanos how long to wait; 0 or more
      * @param found the caller with the password; null unless the password is right
      */
-    public record Judgement(
+    public record AuthResult(
             Verdict verdict, long delayNanos, @Nullable Caller found) {
         /** Returns the caller. The password must be right. */
         public Caller caller() {
@@ -52,15 +53,15 @@ public final class PasswordCheck {
         }
     }
 
-    PasswordCheck(@Nullable Password password, @Nullable ReloadingAccessFile access, LongSupplier nanoClock) {
+    ClientAuthenticator(@Nullable Password password, @Nullable ReloadingAccessFile access, LongSupplier nanoClock) {
         this.access = access;
         this.password = password;
-        this.throttle = new Throttle(nanoClock);
+        this.throttle = new PasswordAttemptThrottle(nanoClock);
     }
 
     /** Sets a listener that gets the address of each client with a wrong password. */
-    public void onWrong(Consumer<@Nullable SocketAddress> listener) {
-        refused = listener;
+    public void onWrongPassword(Consumer<@Nullable SocketAddress> listener) {
+        wrongPasswordListener = listener;
     }
 
     /**
@@ -68,23 +69,23 @@ public final class PasswordCheck {
      *
      * @param from the address of the client; null = unknown
      */
-    public Judgement judge(@Nullable SocketAddress from, byte[] attempt) {
-        return judge(from, List.of(attempt));
+    public AuthResult authenticate(@Nullable SocketAddress from, byte[] attempt) {
+        return authenticate(from, List.of(attempt));
     }
 
     /**
      * Recognizes a password on a connection that has sent a right one before, without a delay. So an attacker on the same
-     * machine cannot slow down connected clients. If the result is empty, the front must {@link #judge} the attempt.
+     * machine cannot slow down connected clients. If the result is empty, the front must {@link #authenticate} the attempt.
      */
-    public Optional<Caller> recognize(ConnectionLimiter.Slot place, byte[] attempt) {
-        return recognize(place, List.of(attempt));
+    public Optional<Caller> recognize(ConnectionLimiter.Slot slot, byte[] attempt) {
+        return recognize(slot, List.of(attempt));
     }
 
-    Optional<Caller> recognize(ConnectionLimiter.Slot place, List<byte[]> readings) {
-        Caller caller = place.isPasswordAccepted() ? find(readings) : null;
+    Optional<Caller> recognize(ConnectionLimiter.Slot slot, List<byte[]> candidates) {
+        Caller caller = slot.isPasswordAccepted() ? find(candidates) : null;
         // People choose the shared password, so another identity must not be able to guess it quickly.
         return Optional.ofNullable(caller)
-                .filter(found -> !found.isNamed() || !isShared(readings) || place.belongsTo(found));
+                .filter(found -> !found.isNamed() || !isShared(candidates) || slot.belongsTo(found));
     }
 
     /**
@@ -107,7 +108,7 @@ public final class PasswordCheck {
         if (access == null || chain.isEmpty() || !access.rules().hasCertificates()) {
             return Optional.empty();
         }
-        List<String> names = CertificateNames.of(chain);
+        List<String> names = CertificateNameReader.of(chain);
         return Caller.of(
                 access,
                 rules -> names.stream()
@@ -123,52 +124,57 @@ public final class PasswordCheck {
                 : byCertificate(tls.engine().getSession());
     }
 
-    /** Checks an attempt with several readings, such as a header with or without a scheme. One of them must match. */
-    Judgement judge(@Nullable SocketAddress from, List<byte[]> readings) {
-        Caller caller = find(readings);
+    /**
+     * Checks an attempt with several candidate passwords, such as a header with or without a scheme. One of them must
+     * match.
+     */
+    AuthResult authenticate(@Nullable SocketAddress from, List<byte[]> candidates) {
+        Caller caller = find(candidates);
         // The access file may also have the hash of the shared password.
-        if (!isShared(readings) && caller != null) {
-            return new Judgement(Verdict.RIGHT, 0, caller);
+        if (!isShared(candidates) && caller != null) {
+            return new AuthResult(Verdict.RIGHT, 0, caller);
         }
         long delayNanos = throttle.attempt(from);
-        if (delayNanos == Throttle.TOO_MANY) {
-            return new Judgement(Verdict.TOO_MANY, 0, null);
+        if (delayNanos == PasswordAttemptThrottle.TOO_MANY) {
+            return new AuthResult(Verdict.TOO_MANY, 0, null);
         }
         if (caller != null) {
-            return new Judgement(Verdict.RIGHT, delayNanos, caller);
+            return new AuthResult(Verdict.RIGHT, delayNanos, caller);
         }
-        if (!isRemoved(readings)) {
+        if (!isRemoved(candidates)) {
             throttle.failed(from);
         }
-        refused.accept(from);
-        return new Judgement(Verdict.WRONG, delayNanos, null);
+        wrongPasswordListener.accept(from);
+        return new AuthResult(Verdict.WRONG, delayNanos, null);
     }
 
     /**
      * Returns whether an attempt is a removed password. Its clients retry until their sessions end, which must not delay the
-     * shared password at their address. Among several readings, another one could be a guess.
+     * shared password at their address. Among several candidates, another one could be a guess.
      */
-    private boolean isRemoved(List<byte[]> readings) {
-        return access != null && readings.size() == 1 && access.hasRemoved(readings.get(0));
+    private boolean isRemoved(List<byte[]> candidates) {
+        return access != null && candidates.size() == 1 && access.hasRemoved(candidates.get(0));
     }
 
-    private boolean isShared(List<byte[]> readings) {
+    private boolean isShared(List<byte[]> candidates) {
         boolean shared = false;
-        for (byte[] reading : readings) {
+        for (byte[] candidate : candidates) {
             // Compare all of them, so that the time does not reveal which one matched.
-            shared |= password != null && password.matches(reading);
+            shared |= password != null && password.matches(candidate);
         }
         return shared;
     }
 
-    /** Returns the caller with one of the readings as its password; null if there is none. Does not count the attempt. */
-    private @Nullable Caller find(List<byte[]> readings) {
-        boolean shared = isShared(readings);
+    /**
+     * Returns the caller with one of the candidates as its password; null if there is none. Does not count the attempt.
+     */
+    private @Nullable Caller find(List<byte[]> candidates) {
+        boolean shared = isShared(candidates);
         Caller found = null;
-        for (byte[] reading : readings) {
+        for (byte[] candidate : candidates) {
 
-            if (access != null && reading.length > 0) {
-                String hash = AccessRules.hash(reading);
+            if (access != null && candidate.length > 0) {
+                String hash = AccessRules.hash(candidate);
                 found = Caller.of(access, rules -> rules.byPasswordHash(hash)).orElse(found);
             }
         }

@@ -34,34 +34,34 @@ import org.jspecify.annotations.Nullable;
  * checks, and existing connections continue. If the new files cannot be used, the guard logs that once and keeps the
  * previous certificates.
  */
-public final class Guard implements AutoCloseable {
+public final class ConnectionSecurityGuard implements AutoCloseable {
     /**
      * The time between two checks of the TLS files. A change takes effect when two checks in a row find the same
      * content.
      */
-    public static final Duration LOOK_EVERY = Duration.ofSeconds(2);
+    public static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);
 
     /** The time between two checks of the access file. Two checks and the parsing fit into the 5 s of rule A3. */
-    private static final Duration ACCESS_LOOK_EVERY = Duration.ofSeconds(1);
+    private static final Duration ACCESS_RELOAD_INTERVAL = Duration.ofSeconds(1);
 
     /** How long a TLS handshake may take. */
-    public static final Duration HANDSHAKE_LIMIT = Duration.ofSeconds(10);
+    public static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
     /** The approximate memory that TLS adds to a connection. */
     private static final int TLS_BYTES = 16 * 1024;
 
     private final @Nullable ReloadingTls tls;
-    private final @Nullable PasswordCheck password;
+    private final @Nullable ClientAuthenticator authenticator;
     private final @Nullable ReloadingAccessFile access;
-    private final ConnectionLimiter places;
+    private final ConnectionLimiter connections;
     private final Backlog backlog;
     private final MemoryPlan memory;
-    private final Handshakes handshakes = new Handshakes();
-    private final ScheduledExecutorService looking;
-    private volatile @Nullable NodeGuard node;
+    private final TlsHandshakeExecutor handshakes = new TlsHandshakeExecutor();
+    private final ScheduledExecutorService reloader;
+    private volatile @Nullable NodeSecurityGuard node;
     private volatile @Nullable RelayedClientRegistry relayed;
 
-    private Guard(
+    private ConnectionSecurityGuard(
             @Nullable ReloadingTls tls,
             @Nullable Password password,
             @Nullable ReloadingAccessFile access,
@@ -70,17 +70,17 @@ public final class Guard implements AutoCloseable {
         this.memory = memory;
         this.tls = tls;
         this.access = access;
-        this.password =
-                password == null && access == null ? null : new PasswordCheck(password, access, System::nanoTime);
-        this.places = new ConnectionLimiter(
+        this.authenticator =
+                password == null && access == null ? null : new ClientAuthenticator(password, access, System::nanoTime);
+        this.connections = new ConnectionLimiter(
                 ConnectionLimiter.capToOpenFileLimit(maxConnections),
-                this.password != null,
+                this.authenticator != null,
                 memory.connections(),
                 tls == null ? 0 : TLS_BYTES);
-        this.backlog = new Backlog(memory.backlog(), access == null ? client -> "" : places::identityAt);
-        this.looking = startLooking(tls, access);
+        this.backlog = new Backlog(memory.backlog(), access == null ? client -> "" : connections::identityAt);
+        this.reloader = startReloader(tls, access);
         if (access != null) {
-            access.addListener(rules -> places.closeRemovedCallers());
+            access.addListener(rules -> connections.closeRemovedCallers());
         }
     }
 
@@ -92,15 +92,15 @@ public final class Guard implements AutoCloseable {
      * @param maxConnections the limit of connections of all fronts together
      * @throws BadSecurityFileException if one of the files cannot be used; then nothing keeps running
      */
-    public static Guard open(Security security, int maxConnections) throws BadSecurityFileException {
+    public static ConnectionSecurityGuard open(Security security, int maxConnections) throws BadSecurityFileException {
         return open(security, maxConnections, MemoryPlan.OF_PROCESS);
     }
 
     /** Does the same as the other method, within a plan. */
-    public static Guard open(Security security, int maxConnections, MemoryPlan memory) throws BadSecurityFileException {
+    public static ConnectionSecurityGuard open(Security security, int maxConnections, MemoryPlan memory) throws BadSecurityFileException {
         TlsFiles files = security.tls();
         Password password = security.loadPassword();
-        return new Guard(
+        return new ConnectionSecurityGuard(
                 files == null ? null : new ReloadingTls(files),
                 password,
                 security.loadAccess(),
@@ -109,13 +109,13 @@ public final class Guard implements AutoCloseable {
     }
 
     /** Returns a guard without TLS and password, for {@link Security#none()}. */
-    public static Guard none() {
-        return new Guard(null, null, null, ConnectionLimiter.DEFAULT_LIMIT, MemoryPlan.OF_PROCESS);
+    public static ConnectionSecurityGuard none() {
+        return new ConnectionSecurityGuard(null, null, null, ConnectionLimiter.DEFAULT_LIMIT, MemoryPlan.OF_PROCESS);
     }
 
-    /** Returns the password check; empty if clients need no password. */
-    public Optional<PasswordCheck> password() {
-        return Optional.ofNullable(password);
+    /** Returns the authenticator; empty if clients need no password. */
+    public Optional<ClientAuthenticator> authenticator() {
+        return Optional.ofNullable(authenticator);
     }
 
     /** Returns the identities; empty if the server has no access file. */
@@ -129,11 +129,11 @@ public final class Guard implements AutoCloseable {
     }
 
     /** Returns the limit of connections. */
-    public ConnectionLimiter places() {
-        return places;
+    public ConnectionLimiter connections() {
+        return connections;
     }
 
-    /** Returns the limit of memory for unfinished requests and unread answers. */
+    /** Returns the limit of memory for unfinished requests and unread responses. */
     public Backlog backlog() {
         return backlog;
     }
@@ -165,20 +165,22 @@ public final class Guard implements AutoCloseable {
     }
 
     /**
-     * Makes this the guard of a node, which also follows the nodes' certificates, and accepts relayed clients. Called once.
+     * Makes this the guard of a node, which also reloads the nodes' certificates, and accepts relayed clients. Called
+     * once.
      *
-     * @throws BadSecurityFileException if the files cannot be used, or let the clients of an access file act as nodes
+     * @throws BadSecurityFileException if the files cannot be used, or would let the clients of an access file act as
+     *     nodes
      */
-    public NodeGuard joinCluster(Security security, @Nullable NodeTls nodeTls) throws BadSecurityFileException {
-        NodeGuard joined = new NodeGuard(security, nodeTls, tls, handshakes);
-        joined.tls().ifPresent(ofNodes -> repeat(looking, ofNodes::look, LOOK_EVERY));
+    public NodeSecurityGuard joinCluster(Security security, @Nullable NodeTls nodeTls) throws BadSecurityFileException {
+        NodeSecurityGuard joined = new NodeSecurityGuard(security, nodeTls, tls, handshakes);
+        joined.tls().ifPresent(peerTls -> schedule(reloader, peerTls::reloadIfChanged, RELOAD_INTERVAL));
         node = joined;
-        relayed = new RelayedClientRegistry(places);
+        relayed = new RelayedClientRegistry(connections);
         return joined;
     }
 
     /** Returns the protection among nodes; empty without a cluster. */
-    public Optional<NodeGuard> node() {
+    public Optional<NodeSecurityGuard> node() {
         return Optional.ofNullable(node);
     }
 
@@ -189,7 +191,7 @@ public final class Guard implements AutoCloseable {
             expiry.put("server", tls.files.current().validUntil());
             tls.files.current().clientCaValidUntil().ifPresent(end -> expiry.put("client_ca", end));
         }
-        node().flatMap(NodeGuard::tls).map(ofNodes -> ofNodes.files.current()).ifPresent(used -> {
+        node().flatMap(NodeSecurityGuard::tls).map(peerTls -> peerTls.files.current()).ifPresent(used -> {
             expiry.merge("server", used.validUntil(), (one, other) -> one.isBefore(other) ? one : other);
             expiry.put("node_ca", used.authorityValidUntil());
         });
@@ -203,7 +205,7 @@ public final class Guard implements AutoCloseable {
 
     private void encrypt(Channel channel, SslContext context) {
         SslHandler handler = context.newHandler(channel.alloc(), handshakes.of(channel));
-        handler.setHandshakeTimeoutMillis(HANDSHAKE_LIMIT.toMillis());
+        handler.setHandshakeTimeoutMillis(HANDSHAKE_TIMEOUT.toMillis());
         channel.pipeline().addFirst(handler);
     }
 
@@ -212,42 +214,42 @@ public final class Guard implements AutoCloseable {
      *
      * @param scheduler starts the calls whose password check is delayed; later events of such a call use the call's own
      *     executor
-     * @param placeOf returns the place of a connection by the client's address; null if the connection has ended
+     * @param slotOf returns the slot of a connection by the client's address; null if the connection has ended
      */
     public void protect(
             NettyServerBuilder builder,
             ScheduledExecutorService scheduler,
-            Function<SocketAddress, ConnectionLimiter.@Nullable Slot> placeOf) {
-        if (password != null) {
-            builder.intercept(new PasswordInterceptor(password, scheduler, placeOf));
+            Function<SocketAddress, ConnectionLimiter.@Nullable Slot> slotOf) {
+        if (authenticator != null) {
+            builder.intercept(new GrpcAuthInterceptor(authenticator, scheduler, slotOf));
         }
     }
 
     /** Returns a supplier of TLS engines for a front that does not use Netty; empty if TLS is disabled. */
     public Optional<Supplier<SSLEngine>> jdkEngines() {
-        return Optional.ofNullable(tls).map(following -> () -> following.text().newEngine(ByteBufAllocator.DEFAULT));
+        return Optional.ofNullable(tls).map(reloading -> () -> reloading.text().newEngine(ByteBufAllocator.DEFAULT));
     }
 
     /** Stops the checks of the files. Closing twice is harmless. */
     @Override
     public void close() {
-        looking.shutdown();
+        reloader.shutdown();
         handshakes.close();
     }
 
-    private static ScheduledExecutorService startLooking(@Nullable ReloadingTls tls, @Nullable ReloadingAccessFile access) {
-        ScheduledExecutorService looking =
+    private static ScheduledExecutorService startReloader(@Nullable ReloadingTls tls, @Nullable ReloadingAccessFile access) {
+        ScheduledExecutorService reloader =
                 Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-files", true));
         if (tls != null) {
-            repeat(looking, tls::look, LOOK_EVERY);
+            schedule(reloader, tls::reloadIfChanged, RELOAD_INTERVAL);
         }
         if (access != null) {
-            repeat(looking, access::reloadIfChanged, ACCESS_LOOK_EVERY);
+            schedule(reloader, access::reloadIfChanged, ACCESS_RELOAD_INTERVAL);
         }
-        return looking;
+        return reloader;
     }
 
-    private static void repeat(ScheduledExecutorService looking, Runnable look, Duration pause) {
-        var unused = looking.scheduleWithFixedDelay(look, pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
+    private static void schedule(ScheduledExecutorService reloader, Runnable task, Duration interval) {
+        var unused = reloader.scheduleWithFixedDelay(task, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 }

@@ -8,10 +8,10 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSessionContext;
 
 /** A server context that uses the current certificates for each new connection. */
-final class FollowingSslContext extends SslContext {
+final class ReloadingSslContext extends SslContext {
     private final Supplier<SslContext> current;
 
-    FollowingSslContext(Supplier<SslContext> current) {
+    ReloadingSslContext(Supplier<SslContext> current) {
         this.current = current;
     }
 

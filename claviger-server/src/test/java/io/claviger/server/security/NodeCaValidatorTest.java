@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("full")
-class NodeAuthorityTest {
+class NodeCaValidatorTest {
     @TempDir
     Path folder;
 
@@ -72,33 +72,33 @@ class NodeAuthorityTest {
                 Security.builder().password("secret"),
                 Security.builder().accessFile(accessFile()),
                 trusting(clients.authority()))) {
-            assertThat(NodeAuthority.check(checked.build(), Optional.empty()).orElseThrow())
+            assertThat(NodeCaValidator.check(checked.build(), Optional.empty()).orElseThrow())
                     .contains("act as a node", "--node-ca");
-            assertThat(NodeAuthority.check(checked.build(), nodeCa)).isEmpty();
+            assertThat(NodeCaValidator.check(checked.build(), nodeCa)).isEmpty();
         }
-        assertThat(NodeAuthority.check(
+        assertThat(NodeCaValidator.check(
                         trusting(nodes.authority()).password("secret").build(), nodeCa))
                 .isPresent();
-        assertThat(NodeAuthority.check(Security.none(), Optional.empty())).isEmpty();
+        assertThat(NodeCaValidator.check(Security.none(), Optional.empty())).isEmpty();
     }
 
     @Test
     void S14_aRunningNodeTakesNoCaThatLetsItsClientsActAsNodes() throws Exception {
         Security security =
                 trusting(clients.authority()).accessFile(accessFile()).build();
-        try (Guard guard = Guard.open(security, 10)) {
+        try (ConnectionSecurityGuard guard = ConnectionSecurityGuard.open(security, 10)) {
             NodeTls tls = NodeTls.of(nodes.certificate(), nodes.key(), nodes.authority());
             guard.joinCluster(security, tls);
             SslContext first = tls.accept();
             Files.writeString(
                     nodes.authority(), Files.readString(nodes.authority()) + Files.readString(clients.authority()));
-            tls.look();
-            tls.look();
+            tls.reloadIfChanged();
+            tls.reloadIfChanged();
             assertThat(tls.accept()).isSameAs(first);
             TestPki third = new TestPki(Files.createDirectory(folder.resolve("third")));
             Files.writeString(clients.authority(), Files.readString(third.authority()));
-            tls.look();
-            tls.look();
+            tls.reloadIfChanged();
+            tls.reloadIfChanged();
             assertThat(tls.accept()).isNotSameAs(first);
         }
     }
@@ -107,8 +107,8 @@ class NodeAuthorityTest {
     void anotherAuthorityIsAccepted_andWithoutAnAccessFileAnyIs() {
         Optional<Path> nodeCa = Optional.of(nodes.authority());
         Security apart = trusting(clients.authority()).accessFile(accessFile()).build();
-        assertThatCode(() -> NodeAuthority.check(apart, nodeCa)).doesNotThrowAnyException();
-        assertThatCode(() -> NodeAuthority.check(trusting(nodes.authority()).build(), nodeCa))
+        assertThatCode(() -> NodeCaValidator.check(apart, nodeCa)).doesNotThrowAnyException();
+        assertThatCode(() -> NodeCaValidator.check(trusting(nodes.authority()).build(), nodeCa))
                 .doesNotThrowAnyException();
     }
 }

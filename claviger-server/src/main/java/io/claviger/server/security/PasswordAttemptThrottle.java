@@ -9,9 +9,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Slows down attempts to guess a password. After a wrong password, the answers to all further attempts from that
+ * Slows down attempts to guess a password. After a wrong password, the responses to all further attempts from that
  * address are delayed, whether the password is right or wrong. The delay is {@link #FIRST_DELAY} after one failure. It
- * doubles with each failure up to {@link #MAX_DELAY}, and ends after {@link #QUIET} without a failure. A right password
+ * doubles with each failure up to {@link #MAX_DELAY}, and ends after {@link #RESET_AFTER} without a failure. A right password
  * does not end the delay. Otherwise a regular client would remove it for an attacker on the same machine.
  *
  * <p>Attempts at the same time all wait for the same delay and not one after the other. So many wrong attempts do not
@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link ClientNetworkKey} defines what counts as one address. Above {@link #MAX_ADDRESSES}, the address with the oldest
  * failure is forgotten. Thread-safe. Never blocks for longer than a lookup in a map.
  */
-final class Throttle {
+final class PasswordAttemptThrottle {
     static final Duration FIRST_DELAY = Duration.ofMillis(100);
     static final Duration MAX_DELAY = Duration.ofSeconds(2);
-    static final Duration QUIET = Duration.ofMinutes(1);
+    static final Duration RESET_AFTER = Duration.ofMinutes(1);
     static final int MAX_ADDRESSES = 10_000;
     static final int MAX_AT_ONCE = 100;
 
@@ -43,7 +43,7 @@ final class Throttle {
         private int inWindow;
     }
 
-    Throttle(LongSupplier nanoClock) {
+    PasswordAttemptThrottle(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
     }
 
@@ -51,7 +51,7 @@ final class Throttle {
      * Counts an attempt.
      *
      * @param from the address of the client; null = unknown. All unknown addresses count as one
-     * @return how many nanoseconds the answer must wait, or {@link #TOO_MANY}
+     * @return how many nanoseconds the response must wait, or {@link #TOO_MANY}
      */
     synchronized long attempt(@Nullable SocketAddress from) {
         String key = ClientNetworkKey.of(from);
@@ -60,7 +60,7 @@ final class Throttle {
             return 0;
         }
         long now = nanoClock.getAsLong();
-        if (now - offender.failedNanos >= QUIET.toNanos()) {
+        if (now - offender.failedNanos >= RESET_AFTER.toNanos()) {
             offenders.remove(key);
             return 0;
         }
@@ -72,7 +72,7 @@ final class Throttle {
         return ++offender.inWindow > MAX_AT_ONCE ? TOO_MANY : delay;
     }
 
-    /** Counts a failure. Must be called at the time of the attempt and not of its delayed answer. */
+    /** Counts a failure. Must be called at the time of the attempt and not of its delayed response. */
     synchronized void failed(@Nullable SocketAddress from) {
         String key = ClientNetworkKey.of(from);
         Offender offender = offenders.remove(key);

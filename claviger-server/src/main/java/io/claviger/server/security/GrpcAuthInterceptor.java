@@ -3,7 +3,7 @@ package io.claviger.server.security;
 import io.claviger.server.access.Caller;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.RefusedConnectionLimiter;
-import io.claviger.server.security.PasswordCheck.Judgement;
+import io.claviger.server.security.ClientAuthenticator.AuthResult;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The health service needs no password: health checks cannot send metadata, and they learn only whether the server
  * accepts requests.
  */
-public final class PasswordInterceptor implements ServerInterceptor {
+public final class GrpcAuthInterceptor implements ServerInterceptor {
     private static final Context.Key<Caller> CALLER = Context.keyWithDefault("caller", Caller.UNRESTRICTED);
 
     static final String MISSING = "missing credentials";
@@ -46,17 +46,17 @@ public final class PasswordInterceptor implements ServerInterceptor {
     private static final String BEARER = "bearer ";
     private static final String BASIC = "basic ";
 
-    private final PasswordCheck password;
+    private final ClientAuthenticator authenticator;
     private final ScheduledExecutorService scheduler;
-    private final Function<SocketAddress, ConnectionLimiter.@Nullable Slot> placeOf;
+    private final Function<SocketAddress, ConnectionLimiter.@Nullable Slot> slotOf;
 
-    PasswordInterceptor(
-            PasswordCheck password,
+    GrpcAuthInterceptor(
+            ClientAuthenticator authenticator,
             ScheduledExecutorService scheduler,
-            Function<SocketAddress, ConnectionLimiter.@Nullable Slot> placeOf) {
-        this.password = password;
+            Function<SocketAddress, ConnectionLimiter.@Nullable Slot> slotOf) {
+        this.authenticator = authenticator;
         this.scheduler = scheduler;
-        this.placeOf = placeOf;
+        this.slotOf = slotOf;
     }
 
     /** Returns the caller of the call that the current thread has begun to handle. */
@@ -72,43 +72,43 @@ public final class PasswordInterceptor implements ServerInterceptor {
         }
         Iterable<String> values = headers.getAll(AUTHORIZATION);
         SocketAddress client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        ConnectionLimiter.Slot place = client == null ? null : placeOf.apply(client);
+        ConnectionLimiter.Slot slot = client == null ? null : slotOf.apply(client);
         if (values == null) {
-            return password.byCertificate(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
-                    .map(caller -> start(caller, place, call, headers, next))
+            return authenticator.byCertificate(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
+                    .map(caller -> start(caller, slot, call, headers, next))
                     .orElseGet(() -> refuse(call, MISSING));
         }
         // As in LDLM, only the first value counts.
-        List<byte[]> readings = readings(values.iterator().next());
-        Optional<Caller> known = place == null ? Optional.empty() : password.recognize(place, readings);
+        List<byte[]> candidates = candidates(values.iterator().next());
+        Optional<Caller> known = slot == null ? Optional.empty() : authenticator.recognize(slot, candidates);
         if (known.isPresent()) {
-            return start(known.get(), place, call, headers, next);
+            return start(known.get(), slot, call, headers, next);
         }
-        Judgement judgement = password.judge(client, readings);
-        if (judgement.delayNanos() == 0) {
-            return proceed(judgement, place, call, headers, next);
+        AuthResult result = authenticator.authenticate(client, candidates);
+        if (result.delayNanos() == 0) {
+            return proceed(result, slot, call, headers, next);
         }
-        DelayedListener<Q> listener = new DelayedListener<>();
+        BufferingCallListener<Q> listener = new BufferingCallListener<>();
         Context context = Context.current();
         scheduler.schedule(
                 context.wrap(() -> {
                     if (!call.isCancelled()) {
-                        listener.become(proceed(judgement, place, call, headers, next));
+                        listener.attach(proceed(result, slot, call, headers, next));
                     }
                 }),
-                judgement.delayNanos(),
+                result.delayNanos(),
                 TimeUnit.NANOSECONDS);
         return listener;
     }
 
     private static <Q, A> ServerCall.Listener<Q> proceed(
-            Judgement judgement,
-            ConnectionLimiter.@Nullable Slot place,
+            AuthResult result,
+            ConnectionLimiter.@Nullable Slot slot,
             ServerCall<Q, A> call,
             Metadata headers,
             ServerCallHandler<Q, A> next) {
-        return switch (judgement.verdict()) {
-            case RIGHT -> start(judgement.caller(), place, call, headers, next);
+        return switch (result.verdict()) {
+            case RIGHT -> start(result.caller(), slot, call, headers, next);
             case WRONG -> refuse(call, INVALID);
             case TOO_MANY -> refuse(call, TOO_MANY);
         };
@@ -116,13 +116,13 @@ public final class PasswordInterceptor implements ServerInterceptor {
 
     private static <Q, A> ServerCall.Listener<Q> start(
             Caller caller,
-            ConnectionLimiter.@Nullable Slot place,
+            ConnectionLimiter.@Nullable Slot slot,
             ServerCall<Q, A> call,
             Metadata headers,
             ServerCallHandler<Q, A> next) {
-        if (place != null && !place.authenticateAs(caller)) {
+        if (slot != null && !slot.authenticateAs(caller)) {
             call.close(Status.UNAVAILABLE.withDescription(RefusedConnectionLimiter.IDENTITY_MESSAGE), new Metadata());
-            place.close();
+            slot.close();
             return new ServerCall.Listener<>() {};
         }
         return caller.isNamed()
@@ -130,31 +130,31 @@ public final class PasswordInterceptor implements ServerInterceptor {
                 : next.startCall(call, headers);
     }
 
-    private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, String why) {
-        call.close(Status.UNAUTHENTICATED.withDescription(why), new Metadata());
+    private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, String reason) {
+        call.close(Status.UNAUTHENTICATED.withDescription(reason), new Metadata());
         return new ServerCall.Listener<>() {};
     }
 
     /** Returns all passwords that the value can mean. A bare password may begin with the name of a scheme. */
-    private static List<byte[]> readings(String value) {
-        List<byte[]> readings = new ArrayList<>();
-        readings.add(value.getBytes(StandardCharsets.UTF_8));
+    private static List<byte[]> candidates(String value) {
+        List<byte[]> candidates = new ArrayList<>();
+        candidates.add(value.getBytes(StandardCharsets.UTF_8));
         String lower = value.toLowerCase(Locale.ROOT);
         if (lower.startsWith(BEARER)) {
-            readings.add(value.substring(BEARER.length()).strip().getBytes(StandardCharsets.UTF_8));
+            candidates.add(value.substring(BEARER.length()).strip().getBytes(StandardCharsets.UTF_8));
         } else if (lower.startsWith(BASIC)) {
-            addBasic(value.substring(BASIC.length()).strip(), readings);
+            addBasic(value.substring(BASIC.length()).strip(), candidates);
         }
-        return readings;
+        return candidates;
     }
 
     /** Adds the password of the Basic scheme, which is the text after the first colon (RFC 7617). */
-    private static void addBasic(String encoded, List<byte[]> readings) {
+    private static void addBasic(String encoded, List<byte[]> candidates) {
         try {
             byte[] pair = Base64.getDecoder().decode(encoded);
             for (int i = 0; i < pair.length; i++) {
                 if (pair[i] == ':') {
-                    readings.add(java.util.Arrays.copyOfRange(pair, i + 1, pair.length));
+                    candidates.add(java.util.Arrays.copyOfRange(pair, i + 1, pair.length));
                     return;
                 }
             }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
-import io.claviger.server.security.PasswordCheck.Judgement;
-import io.claviger.server.security.PasswordCheck.Verdict;
+import io.claviger.server.security.ClientAuthenticator.AuthResult;
+import io.claviger.server.security.ClientAuthenticator.Verdict;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the delays after wrong passwords, in virtual time. */
-class ThrottleTest {
+class PasswordAttemptThrottleTest {
     private static final byte[] RIGHT = "right".getBytes(StandardCharsets.UTF_8);
     private static final byte[] WRONG = "wrong".getBytes(StandardCharsets.UTF_8);
 
     private long nowNanos = Long.MAX_VALUE - 5;
-    private final Throttle throttle = new Throttle(() -> nowNanos);
-    private final PasswordCheck check = new PasswordCheck(Password.of("right"), null, () -> nowNanos);
+    private final PasswordAttemptThrottle throttle = new PasswordAttemptThrottle(() -> nowNanos);
+    private final ClientAuthenticator check = new ClientAuthenticator(Password.of("right"), null, () -> nowNanos);
 
     private static SocketAddress address(String digits) {
         return new InetSocketAddress(digits, 1);
@@ -47,15 +47,15 @@ class ThrottleTest {
         Path file =
                 Files.writeString(folder.resolve("access.yaml"), "a: {passwords: [" + AccessRules.hash(WRONG) + "]}");
         ReloadingAccessFile access = ReloadingAccessFile.open(file, false);
-        PasswordCheck teams = new PasswordCheck(Password.of("right"), access, () -> nowNanos);
+        ClientAuthenticator teams = new ClientAuthenticator(Password.of("right"), access, () -> nowNanos);
         Files.writeString(file, "{}");
         access.reloadIfChanged();
         access.reloadIfChanged();
-        assertThat(teams.judge(GUESSER, WRONG).verdict()).isEqualTo(PasswordCheck.Verdict.WRONG);
-        assertThat(teams.judge(GUESSER, RIGHT).delayNanos()).isZero();
+        assertThat(teams.authenticate(GUESSER, WRONG).verdict()).isEqualTo(ClientAuthenticator.Verdict.WRONG);
+        assertThat(teams.authenticate(GUESSER, RIGHT).delayNanos()).isZero();
 
-        teams.judge(GUESSER, List.of(WRONG, "guess".getBytes(StandardCharsets.UTF_8)));
-        assertThat(teams.judge(GUESSER, RIGHT).delayNanos()).isPositive();
+        teams.authenticate(GUESSER, List.of(WRONG, "guess".getBytes(StandardCharsets.UTF_8)));
+        assertThat(teams.authenticate(GUESSER, RIGHT).delayNanos()).isPositive();
     }
 
     @Test
@@ -82,7 +82,7 @@ class ThrottleTest {
     @Test
     void aQuietTimeIsForgiven() {
         failMillis();
-        pass(Throttle.QUIET.minusNanos(1));
+        pass(PasswordAttemptThrottle.RESET_AFTER.minusNanos(1));
         assertThat(throttle.attempt(GUESSER)).isPositive();
         pass(Duration.ofNanos(1));
         assertThat(throttle.attempt(GUESSER)).isZero();
@@ -102,10 +102,10 @@ class ThrottleTest {
         throttle.failed(GUESSER);
         throttle.failed(address("192.0.2.2"));
         throttle.failed(GUESSER);
-        for (int i = 0; i < Throttle.MAX_ADDRESSES - 1; i++) {
+        for (int i = 0; i < PasswordAttemptThrottle.MAX_ADDRESSES - 1; i++) {
             throttle.failed(address("10." + (i >> 16) + "." + (i >> 8 & 255) + "." + (i & 255)));
         }
-        assertThat(throttle.addresses()).isEqualTo(Throttle.MAX_ADDRESSES);
+        assertThat(throttle.addresses()).isEqualTo(PasswordAttemptThrottle.MAX_ADDRESSES);
         assertThat(throttle.attempt(address("192.0.2.2"))).isZero();
         assertThat(throttle.attempt(GUESSER)).isPositive();
     }
@@ -113,28 +113,28 @@ class ThrottleTest {
     @Test
     void aCrowdInOneDelayIsNotJudged() {
         failMillis();
-        for (int i = 0; i < Throttle.MAX_AT_ONCE; i++) {
-            assertThat(check.judge(GUESSER, RIGHT).verdict()).isEqualTo(Verdict.RIGHT);
+        for (int i = 0; i < PasswordAttemptThrottle.MAX_AT_ONCE; i++) {
+            assertThat(check.authenticate(GUESSER, RIGHT).verdict()).isEqualTo(Verdict.RIGHT);
             assertThat(throttle.attempt(GUESSER)).isPositive();
         }
-        assertThat(throttle.attempt(GUESSER)).isEqualTo(Throttle.TOO_MANY);
-        pass(Throttle.FIRST_DELAY);
+        assertThat(throttle.attempt(GUESSER)).isEqualTo(PasswordAttemptThrottle.TOO_MANY);
+        pass(PasswordAttemptThrottle.FIRST_DELAY);
         assertThat(throttle.attempt(GUESSER)).isPositive();
     }
 
     @Test
     void rightAndWrongWaitAlike_soTheDelayTellsNothing() {
-        assertThat(check.judge(GUESSER, RIGHT)).isEqualTo(new Judgement(Verdict.RIGHT, 0, Caller.UNRESTRICTED));
-        assertThat(check.judge(GUESSER, WRONG)).isEqualTo(new Judgement(Verdict.WRONG, 0, null));
-        assertThat(check.judge(GUESSER, RIGHT))
-                .isEqualTo(new Judgement(Verdict.RIGHT, 100_000_000, Caller.UNRESTRICTED));
-        assertThat(check.judge(GUESSER, WRONG)).isEqualTo(new Judgement(Verdict.WRONG, 100_000_000, null));
+        assertThat(check.authenticate(GUESSER, RIGHT)).isEqualTo(new AuthResult(Verdict.RIGHT, 0, Caller.UNRESTRICTED));
+        assertThat(check.authenticate(GUESSER, WRONG)).isEqualTo(new AuthResult(Verdict.WRONG, 0, null));
+        assertThat(check.authenticate(GUESSER, RIGHT))
+                .isEqualTo(new AuthResult(Verdict.RIGHT, 100_000_000, Caller.UNRESTRICTED));
+        assertThat(check.authenticate(GUESSER, WRONG)).isEqualTo(new AuthResult(Verdict.WRONG, 100_000_000, null));
         // A right password does not reset the delay.
-        assertThat(check.judge(GUESSER, RIGHT))
-                .isEqualTo(new Judgement(Verdict.RIGHT, 200_000_000, Caller.UNRESTRICTED));
-        for (int i = 0; i < Throttle.MAX_AT_ONCE; i++) {
-            check.judge(GUESSER, WRONG);
+        assertThat(check.authenticate(GUESSER, RIGHT))
+                .isEqualTo(new AuthResult(Verdict.RIGHT, 200_000_000, Caller.UNRESTRICTED));
+        for (int i = 0; i < PasswordAttemptThrottle.MAX_AT_ONCE; i++) {
+            check.authenticate(GUESSER, WRONG);
         }
-        assertThat(check.judge(GUESSER, RIGHT)).isEqualTo(new Judgement(Verdict.TOO_MANY, 0, null));
+        assertThat(check.authenticate(GUESSER, RIGHT)).isEqualTo(new AuthResult(Verdict.TOO_MANY, 0, null));
     }
 }
