@@ -15,7 +15,7 @@ import io.claviger.engine.SessionKind;
 import io.claviger.kv.Value;
 import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.io.File;
 import java.nio.file.Files;
@@ -188,7 +188,7 @@ class LargeStateE2eTest {
     /** Writes the directory of a single server. It has records up to their limit, and locks up to that of the state. */
     private void fill(Path directory) throws Exception {
         DefaultEventExecutor loop = new DefaultEventExecutor();
-        try (Sequencer server = LogRecovery.start(
+        try (CommandSequencer server = LogRecovery.start(
                 loop, directory, Duration.ofMinutes(10), Throwable::printStackTrace, EngineObserver.NONE, PLAN)) {
             accepted(server, 1, Command.Tick::new);
             accepted(server, 1, () -> new Command.LimitMemory(PLAN.records() * 95 / 100, PLAN.state() * 95 / 100));
@@ -217,14 +217,14 @@ class LargeStateE2eTest {
         }
     }
 
-    private Optional<Origin> open(Sequencer server) {
+    private Optional<Origin> open(CommandSequencer server) {
         long id = ++keys;
         Command open = new Command.OpenSession(
                 id, SessionKind.TIMED, TimeUnit.MINUTES.toNanos(10), new OwnerKey(2, id), "", "host-" + id);
         return Optional.of(Origin.unnumbered(id)).filter(origin -> accepted(server, 1, () -> open) == 1);
     }
 
-    private static int accepted(Sequencer server, int count, Supplier<Command> commands) {
+    private static int accepted(CommandSequencer server, int count, Supplier<Command> commands) {
         List<CompletionStage<Event.Reply>> replies =
                 Stream.generate(commands).limit(count).map(server::submit).toList();
         return (int) replies.stream()

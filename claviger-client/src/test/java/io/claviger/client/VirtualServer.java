@@ -1,10 +1,10 @@
 package io.claviger.client;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 
 /** The state of a server in virtual time, on the loop of a test. */
-interface VirtualServer extends Sequencer {
+interface VirtualServer extends CommandSequencer {
     LockMachine machine();
 
     /** Kills the process and starts it again. */

@@ -11,8 +11,8 @@ import io.claviger.server.limits.ClientNetworkKey;
 import io.claviger.server.log.UserFacingIOException;
 import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.ConnectionSecurityGuard;
-import io.claviger.server.sequencer.Sequencer;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.InMemorySequencer;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.wire.Version;
 import io.netty.channel.EventLoopGroup;
@@ -60,7 +60,7 @@ public final class ClavigerServer implements AutoCloseable {
     /** Creates the sequencer for the engine's thread. */
     @FunctionalInterface
     interface SequencerFactory {
-        Sequencer create(EventExecutor machineLoop) throws IOException;
+        CommandSequencer create(EventExecutor machineLoop) throws IOException;
     }
 
     private ClavigerServer(ConnectionSecurityGuard guard, EventLoopGroup loops, ServiceFactory serviceFactory) throws IOException {
@@ -120,7 +120,7 @@ public final class ClavigerServer implements AutoCloseable {
             throws ServerStartException {
         return open(config, memory, history, (guard, loops, shutdown) -> {
             EventExecutor machineLoop = loops.next();
-            Sequencer sequencer = sequencerFactory.create(machineLoop);
+            CommandSequencer sequencer = sequencerFactory.create(machineLoop);
             return new ProtocolListeners(config, guard, loops, machineLoop, sequencer, shutdown, history, ClusterControl.NONE);
         });
     }
@@ -156,12 +156,12 @@ public final class ClavigerServer implements AutoCloseable {
         guard.close();
     }
 
-    private static Sequencer openState(
+    private static CommandSequencer openState(
             ServerConfig config, MemoryPlan memory, EventExecutor machineLoop, LockEventHistory history) throws IOException {
         EngineObserver observer = config.console() ? history : EngineObserver.NONE;
         Optional<Path> directory = config.dataDirectory();
         return directory.isEmpty()
-                ? new VolatileSequencer(machineLoop, observer, memory)
+                ? new InMemorySequencer(machineLoop, observer, memory)
                 : LogRecovery.start(
                         machineLoop,
                         directory.get(),

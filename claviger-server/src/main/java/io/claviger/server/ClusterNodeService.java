@@ -19,8 +19,8 @@ import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.NodeSecurityGuard;
 import io.claviger.server.security.NodeTls;
-import io.claviger.server.sequencer.OutageSequencer;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.LeaderlessSequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.tls.BadSecurityFileException;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.EventLoopGroup;
@@ -112,7 +112,7 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
         ClusterNode member = join(nodeGuard, httpTlsMode);
         node = member;
         // This also loads gRPC and Jetty, so that a new leader starts quickly.
-        standbyFronts = newFronts(new OutageSequencer(member::outage), member.control());
+        standbyFronts = newFronts(new LeaderlessSequencer(member::outage), member.control());
         standbyFronts.openBehind(ports, RoutingClientPort::start);
     }
 
@@ -161,14 +161,14 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
         }
     }
 
-    private ProtocolListeners newFronts(Sequencer sequencer, ClusterControl control) {
+    private ProtocolListeners newFronts(CommandSequencer sequencer, ClusterControl control) {
         return new ProtocolListeners(config, guard, loops, machineLoop, sequencer, shutdown, history, control);
     }
 
     // ------------------------------------------------------------------------------------------ roles
 
     @Override
-    public synchronized void lead(Sequencer sequencer, ClusterControl control) throws IOException {
+    public synchronized void lead(CommandSequencer sequencer, ClusterControl control) throws IOException {
         if (closed) {
             return;
         }

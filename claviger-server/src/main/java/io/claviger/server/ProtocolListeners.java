@@ -21,10 +21,10 @@ import io.claviger.server.net.ListenerProtocol;
 import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.NodeSecurityGuard;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.OwnerKeys;
-import io.claviger.server.sequencer.Sequencer;
-import io.claviger.server.sequencer.SessionIds;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
+import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.SessionIdGenerator;
 import io.claviger.server.text.TextFront;
 import io.claviger.server.wire.LocalSocket;
 import io.claviger.server.wire.NativeSessions;
@@ -61,13 +61,13 @@ final class ProtocolListeners implements ClientFacingService {
     private final ConnectionSecurityGuard guard;
     private final EventLoopGroup loops;
     private final EventExecutor machineLoop;
-    private final Sequencer sequencer;
+    private final CommandSequencer sequencer;
     private final AuthorizationGate gate;
     private final Consumer<AccessRules> rulesChanged;
     private final Runnable shutdown;
     private final ServerStatus status;
-    private final SessionIds sessions = new SessionIds();
-    private final MachineLoop machine;
+    private final SessionIdGenerator sessions = new SessionIdGenerator();
+    private final StateMachineLoop machine;
     private final NativeSessions nativeSessions;
     private final LdlmSessionRegistry ldlm;
     private final List<Front> open = new CopyOnWriteArrayList<>();
@@ -85,7 +85,7 @@ final class ProtocolListeners implements ClientFacingService {
             ConnectionSecurityGuard guard,
             EventLoopGroup loops,
             EventExecutor machineLoop,
-            Sequencer sequencer,
+            CommandSequencer sequencer,
             Runnable shutdown,
             LockEventHistory history,
             ClusterControl cluster) {
@@ -100,7 +100,7 @@ final class ProtocolListeners implements ClientFacingService {
         this.gate = new AuthorizationGate(this.sequencer, history, guard.memory());
         this.rulesChanged = rules -> machineLoop.execute(gate::rulesChanged);
         this.shutdown = shutdown;
-        this.machine = new MachineLoop(machineLoop);
+        this.machine = new StateMachineLoop(machineLoop);
         this.status = new ServerStatus(
                 Version.number(),
                 durability(config),
@@ -113,8 +113,8 @@ final class ProtocolListeners implements ClientFacingService {
                 guard.memory(),
                 guard.node().flatMap(NodeSecurityGuard::warning).stream().toList());
         this.nativeSessions = new NativeSessions(
-                gate, sessions::next, new OwnerKeys()::next, machineLoop, machine::afterOthers, status);
-        this.ldlm = new LdlmSessionRegistry(gate, machine, sessions::next, new OwnerKeys()::next, config.ldlm());
+                gate, sessions::next, new BulkOwnerKeyGenerator()::next, machineLoop, machine::runAfterIo, status);
+        this.ldlm = new LdlmSessionRegistry(gate, machine, sessions::next, new BulkOwnerKeyGenerator()::next, config.ldlm());
     }
 
     @Override

@@ -3,8 +3,8 @@ package io.claviger.server;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.sequencer.Sequencer;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.InMemorySequencer;
 import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +17,7 @@ public final class ClockedServer implements AutoCloseable {
     private static final long STEP_NANOS = 1_000_000_000L;
 
     private final AtomicLong nanos = new AtomicLong();
-    private final CompletableFuture<Sequencer> sequencer = new CompletableFuture<>();
+    private final CompletableFuture<CommandSequencer> sequencer = new CompletableFuture<>();
     private final ClavigerServer server;
 
     /** Starts a server with the HTTP API. */
@@ -32,7 +32,7 @@ public final class ClockedServer implements AutoCloseable {
 
     public ClockedServer(ServerConfig config) throws ServerStartException {
         server = ClavigerServer.start(config, executor -> {
-            sequencer.complete(new VolatileSequencer(executor, nanos::get));
+            sequencer.complete(new InMemorySequencer(executor, nanos::get));
             return sequencer.join();
         });
     }

@@ -3,7 +3,7 @@ package io.claviger.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.server.sequencer.OutageSequencer;
+import io.claviger.server.sequencer.LeaderlessSequencer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -28,7 +28,7 @@ class DeposedLeaderTest {
                 .grpcPort(ServerConfig.OFF)
                 .httpPort(0)
                 .build();
-        try (ClavigerServer server = ClavigerServer.start(config, loop -> new OutageSequencer(() -> "deposed"))) {
+        try (ClavigerServer server = ClavigerServer.start(config, loop -> new LeaderlessSequencer(() -> "deposed"))) {
             HttpClient client = HttpClient.newHttpClient();
             for (String path : List.of("/metrics", "/health/ready", "/api/v1/locks", "/api/v1/record?key=k")) {
                 URI uri = URI.create("http://" + server.fronts().get(0).text() + path);
@@ -51,7 +51,7 @@ class DeposedLeaderTest {
         Map<String, CompletableFuture<HttpResponse<String>>> calls = new TreeMap<>();
         HttpClient client = HttpClient.newHttpClient();
         try (ClavigerServer server =
-                ClavigerServer.start(config, loop -> new ForwardingSequencer(new OutageSequencer(() -> "deposed")) {
+                ClavigerServer.start(config, loop -> new ForwardingSequencer(new LeaderlessSequencer(() -> "deposed")) {
                     @Override
                     public <T> CompletionStage<T> query(Function<LockMachine, T> question) {
                         queries.release();

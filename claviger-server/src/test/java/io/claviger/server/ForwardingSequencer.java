@@ -3,16 +3,16 @@ package io.claviger.server;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Passes all calls on to another sequencer. Tests override what they disturb. */
-public class ForwardingSequencer implements Sequencer {
-    private final Sequencer inner;
+public class ForwardingSequencer implements CommandSequencer {
+    private final CommandSequencer inner;
 
-    public ForwardingSequencer(Sequencer inner) {
+    public ForwardingSequencer(CommandSequencer inner) {
         this.inner = inner;
     }
 

@@ -6,7 +6,7 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.server.durable.DiskFaults;
 import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.wire.Shortage;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** A durable server with all listeners, whose resources a test can fill and free. */
 public final class FullServer implements AutoCloseable {
-    private final CompletableFuture<Sequencer> sequencer = new CompletableFuture<>();
+    private final CompletableFuture<CommandSequencer> sequencer = new CompletableFuture<>();
     private final ClavigerServer server;
 
     public FullServer(Path data, LdlmConfig ldlm) throws ServerStartException {

@@ -3,8 +3,8 @@ package io.claviger.server;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.sequencer.Sequencer;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.InMemorySequencer;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
@@ -17,9 +17,9 @@ import java.util.function.Function;
 
 /**
  * Runs the engine on the test's thread, in virtual time. Replies come at once, and notices before the next command or
- * in a later turn, as with {@link VolatileSequencer}. Replies can be delayed as well.
+ * in a later turn, as with {@link InMemorySequencer}. Replies can be delayed as well.
  */
-public final class InlineSequencer implements Sequencer {
+public final class InlineSequencer implements CommandSequencer {
     public final LockMachine machine = new LockMachine(1_000, 42);
 
     /** The number of questions that were asked. */

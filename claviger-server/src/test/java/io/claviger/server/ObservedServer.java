@@ -4,8 +4,8 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Command.Urgency;
 import io.claviger.engine.LockView;
 import io.claviger.server.security.Security;
-import io.claviger.server.sequencer.Sequencer;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.InMemorySequencer;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +19,7 @@ public final class ObservedServer implements AutoCloseable {
     private static final int MAX_LOCKS = 1_000;
     private static final long PATIENCE_SECONDS = 20;
 
-    private final CompletableFuture<Sequencer> sequencer = new CompletableFuture<>();
+    private final CompletableFuture<CommandSequencer> sequencer = new CompletableFuture<>();
     private final ClavigerServer server;
 
     public ObservedServer(Security security) {
@@ -35,7 +35,7 @@ public final class ObservedServer implements AutoCloseable {
                 .build();
         try {
             server = ClavigerServer.start(config, executor -> {
-                Sequencer made = new VolatileSequencer(executor, monotonic);
+                CommandSequencer made = new InMemorySequencer(executor, monotonic);
                 sequencer.complete(made);
                 return made;
             });

@@ -17,7 +17,7 @@ import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.ConnectionLimiter;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -114,7 +114,7 @@ class ServerArchitectureTest {
                 .accessTargetWhere(DescribedPredicate.describe(
                         "Sequencer.submit",
                         access -> access.getName().equals("submit")
-                                && access.getTargetOwner().isAssignableTo(Sequencer.class)))
+                                && access.getTargetOwner().isAssignableTo(CommandSequencer.class)))
                 .check(SERVER);
     }
 

@@ -14,8 +14,8 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.admin.PrometheusExporter.EngineCounts;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Response;
 import io.claviger.wire.Shortage;
@@ -77,9 +77,9 @@ public final class AdminConsoleService {
     private static final int MAX_STARTS = 20;
 
     private final AuthorizationGate gate;
-    private final Sequencer sequencer;
+    private final CommandSequencer sequencer;
     private final SessionLabelFormat labelFormat;
-    private final MachineLoop loop;
+    private final StateMachineLoop loop;
     private final ServerStatus server;
     private final SharedStateCopy<DescribedContention> contention;
     private final SharedStateCopy<IncrementalLockCopy> allLocks;
@@ -89,7 +89,7 @@ public final class AdminConsoleService {
     private volatile @Nullable PrometheusExporter metrics;
 
     /** Creates the console of a server. */
-    public AdminConsoleService(AuthorizationGate gate, MachineLoop loop, ServerStatus server, SessionLabelFormat labelFormat) {
+    public AdminConsoleService(AuthorizationGate gate, StateMachineLoop loop, ServerStatus server, SessionLabelFormat labelFormat) {
         this.gate = gate;
         this.sequencer = gate.sequencer();
         this.labelFormat = labelFormat;

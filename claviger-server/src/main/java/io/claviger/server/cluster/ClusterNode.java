@@ -18,7 +18,7 @@ import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.history.HistoryReplicator;
 import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.NodeDataDirectory;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.Closeable;
@@ -75,7 +75,7 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
     private volatile boolean closed;
 
     /** Null unless this node leads, and is ready for clients. */
-    private volatile @Nullable Sequencer sequencer;
+    private volatile @Nullable CommandSequencer sequencer;
 
     /** The leader to which this node relays its clients; null if there is none. */
     private volatile RaftLog.@Nullable LeaderTerm followed;
@@ -83,7 +83,7 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
     /** Is notified when this server becomes the leader or a follower. One thread calls the methods. */
     public interface RoleListener {
         /** This server leads. The sequencer serves its clients until {@link #follow}. */
-        void lead(Sequencer sequencer, ClusterControl control) throws IOException;
+        void lead(CommandSequencer sequencer, ClusterControl control) throws IOException;
 
         /**
          * This server does not lead.
@@ -244,7 +244,7 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
             }
             raftLog.settle();
             log.info("This node leads the cluster");
-            Sequencer leading = LogRecovery.lead(machineLoop, raftLog, state, keptLease, history);
+            CommandSequencer leading = LogRecovery.lead(machineLoop, raftLog, state, keptLease, history);
             sequencer = leading;
             roleListener.lead(leading, control);
         } catch (IOException | RuntimeException failed) {
@@ -302,7 +302,7 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
 
     /** Appends a no-op entry. */
     private CompletionStage<?> appendNoOp() {
-        Sequencer leading = sequencer;
+        CommandSequencer leading = sequencer;
         return leading == null
                 ? CompletableFuture.failedFuture(new RejectedExecutionException("this node does not lead"))
                 : leading.confirmChange();

@@ -8,7 +8,7 @@ import io.claviger.engine.SessionClaim;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.BoundSessionTimeouts;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -29,14 +29,14 @@ final class OrphanedSessionReaper {
     /** How often sessions without grants are ended: each second. */
     private static final long SWEEP_INTERVAL_NANOS = 1_000_000_000L;
 
-    private final Sequencer sequencer;
+    private final CommandSequencer sequencer;
     private final LockMachine machine;
     private final TimeSource time;
     private final BooleanSupplier isClosed;
     private final Set<Long> sessions = new LinkedHashSet<>();
 
     /** @param isClosed returns whether the sequencer has stopped. Then another thread may use the engine */
-    OrphanedSessionReaper(Sequencer sequencer, LockMachine machine, TimeSource time, BooleanSupplier isClosed) {
+    OrphanedSessionReaper(CommandSequencer sequencer, LockMachine machine, TimeSource time, BooleanSupplier isClosed) {
         this.sequencer = sequencer;
         this.machine = machine;
         this.time = time;

@@ -2,7 +2,7 @@ package io.claviger.server.durable;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.sequencer.CommandBytes;
+import io.claviger.server.sequencer.CommandMemoryEstimator;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -39,7 +39,7 @@ final class PendingCommandLimiter {
     }
 
     long allowanceBytes() {
-        return Math.min(CommandBytes.MAX_PER_CONNECTION, Math.max(0, limit - bytes) / ALLOWANCE_DIVISOR);
+        return Math.min(CommandMemoryEstimator.MAX_PER_CONNECTION, Math.max(0, limit - bytes) / ALLOWANCE_DIVISOR);
     }
 
     boolean hasRoomFor(int commandBytes) {

@@ -7,12 +7,12 @@ import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Rejection;
 import io.claviger.server.log.ReplicatedLog;
-import io.claviger.server.sequencer.Admission;
-import io.claviger.server.sequencer.CommandBytes;
-import io.claviger.server.sequencer.MachineClock;
-import io.claviger.server.sequencer.MemoryReport;
-import io.claviger.server.sequencer.Observers;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandAdmissionCheck;
+import io.claviger.server.sequencer.CommandMemoryEstimator;
+import io.claviger.server.sequencer.StateMachineClock;
+import io.claviger.server.sequencer.MemoryLimitGuard;
+import io.claviger.server.sequencer.SessionObserverRegistry;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -44,14 +44,14 @@ import org.slf4j.LoggerFactory;
  * the order of the log.
  *
  * <p><b>Time.</b> After a restart, machine time continues from the last entry of the log. While an entry is being
- * written, the clock is not read, so a disk that stalls does not end a lease (see {@link MachineClock}).
+ * written, the clock is not read, so a disk that stalls does not end a lease (see {@link StateMachineClock}).
  *
  * <p><b>Rejections.</b> If the disk is full, or too many commands wait for it, commands that store something new are
  * rejected with {@link Rejection#NO_STORAGE}. Renewals, releases, deletions and ends of sessions are always accepted.
  * A retry of a command that has taken effect gets its reply from the state instead (S8, K4).
  * {@link PendingCommandLimiter} limits the memory of the waiting commands.
  */
-public final class ReplicatedSequencer implements Sequencer {
+public final class ReplicatedSequencer implements CommandSequencer {
 
     /**
      * How long the renewal of a session waits for other commands to share an entry, so that many idle clients cause few
@@ -78,11 +78,11 @@ public final class ReplicatedSequencer implements Sequencer {
     private final ReplicatedLog replicatedLog;
     private final Consumer<Throwable> halt;
     private final LockMachine machine;
-    private final MachineClock clock;
+    private final StateMachineClock clock;
 
     // The fields below are confined to the event loop.
-    private final Observers observers = new Observers();
-    private final MemoryReport memoryGuard = new MemoryReport();
+    private final SessionObserverRegistry observers = new SessionObserverRegistry();
+    private final MemoryLimitGuard memoryGuard = new MemoryLimitGuard();
     private final PendingCommandLimiter limiter;
     private final ArrayDeque<CommandBatch> inFlight = new ArrayDeque<>();
     /** The queries that wait for the log to confirm that this server still leads. */
@@ -119,7 +119,7 @@ public final class ReplicatedSequencer implements Sequencer {
         this.replicatedLog = replicatedLog;
         this.halt = halt;
         this.machine = machine;
-        this.clock = new MachineClock(time::nanoTime, machine.nowNanos());
+        this.clock = new StateMachineClock(time::nanoTime, machine.nowNanos());
     }
 
     /**
@@ -175,11 +175,11 @@ public final class ReplicatedSequencer implements Sequencer {
 
     @Override
     public CompletionStage<Event.Reply> submit(Command command) {
-        return submit(command, Admission.ALL);
+        return submit(command, CommandAdmissionCheck.ALL);
     }
 
     @Override
-    public CompletionStage<Event.Reply> submit(Command command, Admission admission) {
+    public CompletionStage<Event.Reply> submit(Command command, CommandAdmissionCheck admission) {
         CompletableFuture<Event.Reply> reply = new CompletableFuture<>();
         run(() -> add(command, admission, reply), reply);
         return reply;
@@ -201,7 +201,7 @@ public final class ReplicatedSequencer implements Sequencer {
         return closed || machine.hasRoomForReply(command);
     }
 
-    private void add(Command command, Admission admission, CompletableFuture<Event.Reply> reply) {
+    private void add(Command command, CommandAdmissionCheck admission, CompletableFuture<Event.Reply> reply) {
         if (closed) {
             reply.completeExceptionally(new RejectedExecutionException("the server is closing"));
             return;
@@ -217,12 +217,12 @@ public final class ReplicatedSequencer implements Sequencer {
             reject(command, Rejection.NO_STORAGE, reply);
             return;
         }
-        Event.Rejected notAdmitted = admission.refusal(command, machine);
+        Event.Rejected notAdmitted = admission.rejection(command, machine);
         if (notAdmitted != null) {
             reject(command, notAdmitted, reply);
             return;
         }
-        int bytes = CommandBytes.of(command);
+        int bytes = CommandMemoryEstimator.of(command);
         boolean stores = storesSomethingNew(command);
         // A full disk still takes sessions, because a deletion needs one.
         boolean isLowPriority = stores || command instanceof Command.OpenSession || bytes > PendingCommandLimiter.LONG_BYTES;
@@ -230,7 +230,7 @@ public final class ReplicatedSequencer implements Sequencer {
             reject(command, Rejection.NO_STORAGE, reply);
             return;
         }
-        if (memoryGuard.refusal(command, machine) != null) {
+        if (memoryGuard.rejection(command, machine) != null) {
             reject(command, Rejection.NO_MEMORY, reply);
             return;
         }
@@ -277,7 +277,7 @@ public final class ReplicatedSequencer implements Sequencer {
                 null,
                 pendingRejection,
                 reply,
-                CommandBytes.BASE + Character.BYTES * rejection.denial().length());
+                CommandMemoryEstimator.BASE + Character.BYTES * rejection.denial().length());
         limiter.add(item);
         next.addRejected(item);
         scheduleFlush();
@@ -367,10 +367,10 @@ public final class ReplicatedSequencer implements Sequencer {
                 continue;
             }
             List<Event> events = apply(nowNanos, command);
-            memoryGuard.look(events.get(0), machine);
+            memoryGuard.warnIfOutOfMemory(events.get(0), machine);
             item.reply().complete((Event.Reply) events.get(0));
             for (int i = 1; i < events.size(); i++) {
-                observers.tell((Event.Notice) events.get(i));
+                observers.notifyObserver((Event.Notice) events.get(i));
             }
         }
 

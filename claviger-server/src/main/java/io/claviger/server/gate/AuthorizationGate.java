@@ -12,8 +12,8 @@ import io.claviger.server.access.Identity;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.sequencer.Admission;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandAdmissionCheck;
+import io.claviger.server.sequencer.CommandSequencer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,7 +33,7 @@ public final class AuthorizationGate {
     /** How long a shortage is reported after an identity has exceeded its share. */
     private static final long SHORTAGE_NANOS = 60_000_000_000L;
 
-    private final Sequencer sequencer;
+    private final CommandSequencer sequencer;
     private final DenialAuditLog audit;
     private final WatchRegistry watches;
     private final Map<String, IdentityQuota> quotas = new ConcurrentHashMap<>();
@@ -50,12 +50,12 @@ public final class AuthorizationGate {
      *
      * @param history records denials
      */
-    public AuthorizationGate(Sequencer sequencer, LockEventHistory history) {
+    public AuthorizationGate(CommandSequencer sequencer, LockEventHistory history) {
         this(sequencer, history, MemoryPlan.OF_PROCESS);
     }
 
     /** Creates a gate whose watches have their part of a memory plan. */
-    public AuthorizationGate(Sequencer sequencer, LockEventHistory history, MemoryPlan memory) {
+    public AuthorizationGate(CommandSequencer sequencer, LockEventHistory history, MemoryPlan memory) {
         this.sequencer = sequencer;
         this.audit = new DenialAuditLog(history, System::nanoTime);
         this.watches = new WatchRegistry(sequencer, audit, memory);
@@ -67,7 +67,7 @@ public final class AuthorizationGate {
     }
 
     /** Returns the sequencer, for queries and for its limits. A front must not submit commands to it. */
-    public Sequencer sequencer() {
+    public CommandSequencer sequencer() {
         return sequencer;
     }
 
@@ -170,7 +170,7 @@ public final class AuthorizationGate {
     /** Submits the commands of one caller. Thread-safe. */
     public final class CommandSubmitter implements Function<Command, CompletionStage<Event.Reply>> {
         private final Caller caller;
-        private final Admission roleCheck = this::checkRoles;
+        private final CommandAdmissionCheck roleCheck = this::checkRoles;
 
         private CommandSubmitter(Caller caller) {
             this.caller = caller;
@@ -182,7 +182,7 @@ public final class AuthorizationGate {
         }
 
         /**
-         * Applies a command as {@link Sequencer#submit} does. A denial is an {@link Event.Rejected} with a
+         * Applies a command as {@link CommandSequencer#submit} does. A denial is an {@link Event.Rejected} with a
          * {@code denial}. A new session gets the caller's identity, and a deadlock names only what the caller may see.
          */
         public CompletionStage<Event.Reply> submit(Command command) {
@@ -215,7 +215,7 @@ public final class AuthorizationGate {
             return submit(command);
         }
 
-        /** Adds a session of the caller, as {@link Sequencer#subscribe} does. It also gets {@link Event.Dismissed}. */
+        /** Adds a session of the caller, as {@link CommandSequencer#subscribe} does. It also gets {@link Event.Dismissed}. */
         public void subscribe(long session, Consumer<Event.Notice> observer) {
             sequencer.subscribe(session, observer);
             if (caller.isNamed()) {

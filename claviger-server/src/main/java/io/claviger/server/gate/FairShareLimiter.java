@@ -8,7 +8,7 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.FairShareReserve;
-import io.claviger.server.sequencer.CommandBytes;
+import io.claviger.server.sequencer.CommandMemoryEstimator;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +49,7 @@ final class FairShareLimiter {
             long before = holdings.recordBytes(put.key());
             return new RecordUsage(before == 0 ? 1 : 0, Math.max(0, ClientHoldingsView.recordBytes(put) - before));
         }
-        return appliesTo(command) ? new RecordUsage(0, CommandBytes.of(command)) : RecordUsage.NONE;
+        return appliesTo(command) ? new RecordUsage(0, CommandMemoryEstimator.of(command)) : RecordUsage.NONE;
     }
 
     void begin(RecordUsage growth) {

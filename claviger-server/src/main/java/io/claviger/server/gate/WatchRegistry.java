@@ -10,7 +10,7 @@ import io.claviger.engine.WatchSnapshot;
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.WatchSnapshotCache.SnapshotKey;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.Response.WatchRefused.Reason;
@@ -40,7 +40,7 @@ public final class WatchRegistry {
      */
     private static final long PROGRESS_SECONDS = 10;
 
-    private final Sequencer sequencer;
+    private final CommandSequencer sequencer;
     private final DenialAuditLog audit;
     private final MemoryPlan memory;
     private final WatchLimiter limits;
@@ -82,7 +82,7 @@ public final class WatchRegistry {
         default void overdue() {}
     }
 
-    WatchRegistry(Sequencer sequencer, DenialAuditLog audit, MemoryPlan memory) {
+    WatchRegistry(CommandSequencer sequencer, DenialAuditLog audit, MemoryPlan memory) {
         this.sequencer = sequencer;
         this.audit = audit;
         this.memory = memory;

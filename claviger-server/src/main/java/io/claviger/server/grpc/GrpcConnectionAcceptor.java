@@ -5,7 +5,7 @@ import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.ConnectionSecurityGuard;
-import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.wire.NativeConnection;
 import io.claviger.server.wire.NativeSessions;
 import io.netty.channel.Channel;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
     private final ConnectionSecurityGuard guard;
     private final OverLimitConnectionHandler refused;
-    private final MachineLoop machine;
+    private final StateMachineLoop machine;
     private final @Nullable NativeSessions nativeSessions;
     private final Map<SocketAddress, AcceptedConnection> open = new ConcurrentHashMap<>();
 
@@ -40,7 +40,7 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
 
     private record AcceptedConnection(Channel channel, Slot slot, Optional<ProtocolDetector> detector) {}
 
-    GrpcConnectionAcceptor(ConnectionSecurityGuard guard, OverLimitConnectionHandler refused, MachineLoop machine, @Nullable NativeSessions nativeSessions) {
+    GrpcConnectionAcceptor(ConnectionSecurityGuard guard, OverLimitConnectionHandler refused, StateMachineLoop machine, @Nullable NativeSessions nativeSessions) {
         this.guard = guard;
         this.refused = refused;
         this.machine = machine;

@@ -6,7 +6,7 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.net.Front;
 import io.claviger.server.security.ConnectionSecurityGuard;
-import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.wire.NativeSessions;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
@@ -46,7 +46,7 @@ public final class GrpcFront implements Front {
     private static final long SHUTDOWN_GRACE_MILLIS = 500;
 
     private final ConnectionSecurityGuard guard;
-    private final MachineLoop loop;
+    private final StateMachineLoop loop;
     private final OverLimitConnectionHandler refused;
     private final GrpcConnectionAcceptor acceptor;
     private final LdlmSessionInterceptor sessionInterceptor;
@@ -65,7 +65,7 @@ public final class GrpcFront implements Front {
      * @param nativeSessions the sessions of the native protocol; null = the native protocol is disabled
      */
     public GrpcFront(
-            ServerConfig config, ConnectionSecurityGuard guard, MachineLoop loop, LdlmSessionRegistry ldlm, @Nullable NativeSessions nativeSessions) {
+            ServerConfig config, ConnectionSecurityGuard guard, StateMachineLoop loop, LdlmSessionRegistry ldlm, @Nullable NativeSessions nativeSessions) {
         this.guard = guard;
         this.loop = loop;
         this.refused = new OverLimitConnectionHandler(guard.connections().refusedConnections());

@@ -11,8 +11,8 @@ import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
 import io.claviger.server.ldlm.LdlmResponder;
 import io.claviger.server.ldlm.LdlmSession;
-import io.claviger.server.sequencer.Acquisition;
-import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.LockAcquisition;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Supplier;
@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements the gRPC service of LDLM. Forwards each call to the session of its connection, on the engine's thread. */
 final class LdlmGrpcEndpoint extends LDLMGrpc.LDLMImplBase {
-    private final MachineLoop loop;
+    private final StateMachineLoop loop;
 
-    LdlmGrpcEndpoint(MachineLoop loop) {
+    LdlmGrpcEndpoint(StateMachineLoop loop) {
         this.loop = loop;
     }
 
@@ -63,7 +63,7 @@ final class LdlmGrpcEndpoint extends LDLMGrpc.LDLMImplBase {
 
     /** Requests a lock from a session. */
     private interface LockRequester {
-        Acquisition request(LdlmSession session, LdlmResponder<LockResponse> responder);
+        LockAcquisition request(LdlmSession session, LdlmResponder<LockResponse> responder);
     }
 
     private void acquire(StreamObserver<LockResponse> observer, LdlmSession session, LockRequester requester) {
@@ -76,10 +76,10 @@ final class LdlmGrpcEndpoint extends LDLMGrpc.LDLMImplBase {
 
     /** A call that requests a lock. The client may cancel it before or after the session gets the request. */
     private static final class CancellableLockCall {
-        private @Nullable Acquisition acquisition;
+        private @Nullable LockAcquisition acquisition;
         private boolean cancelled;
 
-        void start(Supplier<Acquisition> requester) {
+        void start(Supplier<LockAcquisition> requester) {
             if (!cancelled) {
                 acquisition = requester.get();
             }

@@ -6,7 +6,7 @@ import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.limits.ClientNetworkKey;
 import io.claviger.server.security.GrpcAuthInterceptor;
-import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.wire.ProtocolTexts;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -29,11 +29,11 @@ final class LdlmSessionInterceptor extends ServerTransportFilter implements Serv
     private static final Attributes.Key<ConnectionSession> CONNECTION_KEY = Attributes.Key.create("ldlm-session");
     private static final Context.Key<LdlmSession> SESSION_KEY = Context.key("ldlm-session");
 
-    private final MachineLoop loop;
+    private final StateMachineLoop loop;
     private final LdlmSessionRegistry sessions;
     private final GrpcConnectionAcceptor acceptor;
 
-    LdlmSessionInterceptor(MachineLoop loop, LdlmSessionRegistry sessions, GrpcConnectionAcceptor acceptor) {
+    LdlmSessionInterceptor(StateMachineLoop loop, LdlmSessionRegistry sessions, GrpcConnectionAcceptor acceptor) {
         this.loop = loop;
         this.sessions = sessions;
         this.acceptor = acceptor;

@@ -26,7 +26,7 @@ import io.claviger.server.requests.LockRequestService;
 import io.claviger.server.requests.RecordRequestService;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.NodeSecurityGuard;
-import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
@@ -68,7 +68,7 @@ public final class HttpFront implements Front {
     private final Optional<AdminConsoleService> console;
     private final LdlmSessionRegistry ldlm;
     private final LdlmRestSessionRegistry sessions;
-    private final MachineLoop loop;
+    private final StateMachineLoop loop;
     private final LockRequestService requests;
     private final CompletableFuture<WebApp> web = new CompletableFuture<>();
     private volatile @Nullable InetSocketAddress address;
@@ -99,7 +99,7 @@ public final class HttpFront implements Front {
         this.gate = gate;
         this.console = console;
         this.ldlm = ldlm;
-        this.loop = new MachineLoop(machineLoop);
+        this.loop = new StateMachineLoop(machineLoop);
         this.requests = new LockRequestService(gate, loop, guard.memory());
         this.sessions = new LdlmRestSessionRegistry(loop, ldlm, config.ldlm().restSessionIdle());
     }

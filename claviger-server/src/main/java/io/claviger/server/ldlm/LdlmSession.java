@@ -17,9 +17,9 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
-import io.claviger.server.sequencer.Acquisition;
-import io.claviger.server.sequencer.CommandBytes;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.LockAcquisition;
+import io.claviger.server.sequencer.CommandMemoryEstimator;
+import io.claviger.server.sequencer.CommandSequencer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +48,7 @@ public final class LdlmSession {
     private final String address;
     private final Runnable disconnect;
     private final LdlmSessionLogger log;
-    private final Map<OwnerKey, Acquisition> waiting = new HashMap<>();
+    private final Map<OwnerKey, LockAcquisition> waiting = new HashMap<>();
     private State state = State.NEW;
     private Origin origin = Origin.unnumbered(0);
     private long newestToken;
@@ -113,9 +113,9 @@ public final class LdlmSession {
     /**
      * Locks, and waits until the lock is granted. A wait timeout of 0 or none means no limit.
      *
-     * @return the request, whose {@link Acquisition#cancelled} must be called if the client cancels the call
+     * @return the request, whose {@link LockAcquisition#cancelled} must be called if the client cancels the call
      */
-    public Acquisition lock(LockRequest request, LdlmResponder<LockResponse> responder) {
+    public LockAcquisition lock(LockRequest request, LdlmResponder<LockResponse> responder) {
         long wait = request.getWaitTimeoutSeconds();
         AcquireRequest requested = new AcquireRequest(
                 request.getName(),
@@ -128,7 +128,7 @@ public final class LdlmSession {
     }
 
     /** Locks if the lock is free. Otherwise the response has {@code locked} = false and no error. */
-    public Acquisition tryLock(TryLockRequest request, LdlmResponder<LockResponse> responder) {
+    public LockAcquisition tryLock(TryLockRequest request, LdlmResponder<LockResponse> responder) {
         AcquireRequest requested = new AcquireRequest(
                 request.getName(),
                 request.hasSize() ? request.getSize() : 1,
@@ -224,14 +224,14 @@ public final class LdlmSession {
         }
         registry.closed(this);
         logEnd();
-        List.copyOf(waiting.values()).forEach(Acquisition::cancelled);
+        List.copyOf(waiting.values()).forEach(LockAcquisition::cancelled);
         waiting.clear();
         if (registry.isStopping()) {
             then.run();
             return;
         }
         Command end = registry.locksOutliveSessions() ? new Command.DetachSession(id(), 0) : new Command.EndSession(origin);
-        Sequencer.pass(pass.submit(end), ended -> then.run(), closing -> then.run());
+        CommandSequencer.deliver(pass.submit(end), ended -> then.run(), closing -> then.run());
         registry.gate().unsubscribe(id());
     }
 
@@ -240,10 +240,10 @@ public final class LdlmSession {
     }
 
     void serverCloses() {
-        List.copyOf(waiting.values()).forEach(request -> request.end(Acquisition.Ending.SERVER_CLOSES));
+        List.copyOf(waiting.values()).forEach(request -> request.end(LockAcquisition.WaitEndReason.SERVER_CLOSES));
     }
 
-    private Acquisition acquire(AcquireRequest requested, LdlmResponder<LockResponse> responder) {
+    private LockAcquisition acquire(AcquireRequest requested, LdlmResponder<LockResponse> responder) {
         boolean open = admit(responder);
         if (open && openRejection != null && state == State.NEW) {
             if (!isDenied(openRejection, responder)) {
@@ -251,7 +251,7 @@ public final class LdlmSession {
             }
             open = false;
         }
-        Acquisition acquisition = new Acquisition(pass, registry.loop(), waiting, id(), new AcquireCallback(requested, responder));
+        LockAcquisition acquisition = new LockAcquisition(pass, registry.loop(), waiting, id(), new AcquireCallback(requested, responder));
         if (!open) {
             return acquisition;
         }
@@ -382,7 +382,7 @@ public final class LdlmSession {
 
     private void onNotice(Event.Notice notice) {
         if (notice instanceof Event.Granted granted) {
-            Acquisition request = waiting.get(granted.key());
+            LockAcquisition request = waiting.get(granted.key());
             if (request != null) {
                 request.granted(granted);
             }
@@ -416,7 +416,7 @@ public final class LdlmSession {
         log.ended(id());
         if (!registry.locksOutliveSessions()) {
             long ended = id();
-            Sequencer.pass(
+            CommandSequencer.deliver(
                     registry.sequencer().query(machine -> machine.claimCount(ended)),
                     locks -> {
                         if (locks > 0) {
@@ -472,7 +472,7 @@ public final class LdlmSession {
     /** Counts the memory of a command until its reply, even if the client cancels its call before. */
     private void trackMemory(Command command, CompletionStage<?> reply) {
         if (!reply.toCompletableFuture().isDone()) {
-            int bytes = CommandBytes.of(command);
+            int bytes = CommandMemoryEstimator.of(command);
             pendingBytes += bytes;
             reply.whenComplete((responder, failure) -> registry.loop().run(() -> pendingBytes -= bytes));
         }
@@ -489,13 +489,13 @@ public final class LdlmSession {
      */
     private void endUnknown() {
         if (state == State.OPEN && !registry.locksOutliveSessions()) {
-            List.copyOf(waiting.values()).forEach(request -> request.end(Acquisition.Ending.SESSION_ENDED));
+            List.copyOf(waiting.values()).forEach(request -> request.end(LockAcquisition.WaitEndReason.SESSION_ENDED));
             end(() -> {});
             disconnect.run();
         }
     }
 
-    private final class AcquireCallback implements Acquisition.Outcome {
+    private final class AcquireCallback implements LockAcquisition.OutcomeListener {
         private final AcquireRequest requested;
         private final LdlmResponder<LockResponse> responder;
         private final long newestTokenBefore = newestToken;
@@ -540,9 +540,9 @@ public final class LdlmSession {
         }
 
         @Override
-        public void ended(Acquisition.Ending ending) {
+        public void ended(LockAcquisition.WaitEndReason ending) {
             responder.unavailable(
-                    ending == Acquisition.Ending.SERVER_CLOSES ? "the server is closing" : "the session has ended");
+                    ending == LockAcquisition.WaitEndReason.SERVER_CLOSES ? "the server is closing" : "the session has ended");
         }
 
         @Override

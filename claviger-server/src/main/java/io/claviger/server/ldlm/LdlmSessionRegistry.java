@@ -7,9 +7,9 @@ import io.claviger.server.LdlmConfig;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.sequencer.Acquisition;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.LockAcquisition;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.CommandSequencer;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,8 +34,8 @@ public final class LdlmSessionRegistry {
     private static final long VARIANT = 0x8000_0000_0000_0000L;
 
     private final AuthorizationGate gate;
-    private final Sequencer sequencer;
-    private final MachineLoop loop;
+    private final CommandSequencer sequencer;
+    private final StateMachineLoop loop;
     private final LongSupplier ids;
     private final Supplier<OwnerKey> secrets;
     private final LdlmConfig config;
@@ -46,7 +46,7 @@ public final class LdlmSessionRegistry {
 
     private boolean closing;
 
-    private record PendingRequest(String name, Acquisition request) {}
+    private record PendingRequest(String name, LockAcquisition request) {}
 
     /**
      * Creates the sessions of a server.
@@ -54,7 +54,7 @@ public final class LdlmSessionRegistry {
      * @param ids generates session ids; each id is used once
      * @param secrets generates random keys; called on the engine's thread only
      */
-    public LdlmSessionRegistry(AuthorizationGate gate, MachineLoop loop, LongSupplier ids, Supplier<OwnerKey> secrets, LdlmConfig config) {
+    public LdlmSessionRegistry(AuthorizationGate gate, StateMachineLoop loop, LongSupplier ids, Supplier<OwnerKey> secrets, LdlmConfig config) {
         this.gate = gate;
         this.sequencer = gate.sequencer();
         this.loop = loop;
@@ -94,7 +94,7 @@ public final class LdlmSessionRegistry {
                 .findFirst());
     }
 
-    /** Returns {@link Sequencer#outage}. Thread-safe. */
+    /** Returns {@link CommandSequencer#outage}. Thread-safe. */
     public Optional<String> outage() {
         return sequencer.outage();
     }
@@ -106,11 +106,11 @@ public final class LdlmSessionRegistry {
     }
 
     /** Returns the sequencer of the server. Thread-safe. */
-    public Sequencer sequencer() {
+    public CommandSequencer sequencer() {
         return sequencer;
     }
 
-    MachineLoop loop() {
+    StateMachineLoop loop() {
         return loop;
     }
 
@@ -146,7 +146,7 @@ public final class LdlmSessionRegistry {
     }
 
     /** Reserves a key for a request until it is settled. Returns false if another request has reserved the key. */
-    boolean reserve(OwnerKey key, String name, Acquisition request) {
+    boolean reserve(OwnerKey key, String name, LockAcquisition request) {
         PendingRequest reserved = new PendingRequest(name, request);
         request.whenSettled(() -> pending.remove(key, reserved));
         return pending.putIfAbsent(key, reserved) == null;

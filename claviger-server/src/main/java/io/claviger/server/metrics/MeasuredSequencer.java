@@ -3,8 +3,8 @@ package io.claviger.server.metrics;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.sequencer.Admission;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandAdmissionCheck;
+import io.claviger.server.sequencer.CommandSequencer;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -14,24 +14,24 @@ import java.util.function.Function;
  * Measures how long a sequencer takes to confirm a change: with a data directory, this is mostly the time of the disk.
  * It measures one command at a time, so that a busy server does not pay for it.
  */
-public final class MeasuredSequencer implements Sequencer {
-    private final Sequencer sequencer;
+public final class MeasuredSequencer implements CommandSequencer {
+    private final CommandSequencer sequencer;
     private final TimeHistogram times;
     private final AtomicBoolean measuring = new AtomicBoolean();
 
     /** Creates a sequencer that delegates everything to another one. */
-    public MeasuredSequencer(Sequencer sequencer, LockMetrics metrics) {
+    public MeasuredSequencer(CommandSequencer sequencer, LockMetrics metrics) {
         this.sequencer = sequencer;
         this.times = metrics.confirmations;
     }
 
     @Override
     public CompletionStage<Event.Reply> submit(Command command) {
-        return submit(command, Admission.ALL);
+        return submit(command, CommandAdmissionCheck.ALL);
     }
 
     @Override
-    public CompletionStage<Event.Reply> submit(Command command, Admission admission) {
+    public CompletionStage<Event.Reply> submit(Command command, CommandAdmissionCheck admission) {
         // The sequencer delays renewals on purpose.
         if (command instanceof Command.RenewSession || measuring.get() || !measuring.compareAndSet(false, true)) {
             return forward(command, admission);
@@ -47,8 +47,8 @@ public final class MeasuredSequencer implements Sequencer {
         return reply;
     }
 
-    private CompletionStage<Event.Reply> forward(Command command, Admission admission) {
-        return admission == Admission.ALL ? sequencer.submit(command) : sequencer.submit(command, admission);
+    private CompletionStage<Event.Reply> forward(Command command, CommandAdmissionCheck admission) {
+        return admission == CommandAdmissionCheck.ALL ? sequencer.submit(command) : sequencer.submit(command, admission);
     }
 
     @Override

@@ -6,8 +6,8 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.requests.ApiCallOutcome.Status;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.CommandSequencer;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class LockRequestService {
     private static final CompletionStage<ApiCallOutcome> TIMED_OUT = CompletableFuture.completedStage(Status.TIMED_OUT);
 
     private final AuthorizationGate gate;
-    private final MachineLoop loop;
+    private final StateMachineLoop loop;
     private final AdaptiveTimeout timeout = new AdaptiveTimeout(System::nanoTime);
 
     // The fields below are confined to the engine's thread.
@@ -45,7 +45,7 @@ public final class LockRequestService {
     private boolean closed;
 
     /** Creates the service of a server. */
-    public LockRequestService(AuthorizationGate gate, MachineLoop loop, MemoryPlan memory) {
+    public LockRequestService(AuthorizationGate gate, StateMachineLoop loop, MemoryPlan memory) {
         this.deleted = new DeletedRequestCache(System::nanoTime, memory.endedRequests());
         this.gate = gate;
         this.loop = loop;
@@ -171,7 +171,7 @@ public final class LockRequestService {
             CompletionStage<ApiCallOutcome> step = CompletableFuture.completedStage(
                             new LockRequestTranslator(call.engine(), keys, deleted, watch))
                     .thenCompose(call.step());
-            Sequencer.pass(step, outcome -> finish(call, outcome), failure -> finish(call, EngineClient.outcomeOfFailure(failure)));
+            CommandSequencer.deliver(step, outcome -> finish(call, outcome), failure -> finish(call, EngineClient.outcomeOfFailure(failure)));
         }
 
         private @Nullable PendingCall nextPending() {

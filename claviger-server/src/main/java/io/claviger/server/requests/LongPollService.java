@@ -3,7 +3,7 @@ package io.claviger.server.requests;
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.WatchRegistry;
-import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.wire.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -18,11 +18,11 @@ public final class LongPollService {
     private static final long MAX_QUEUED_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final AuthorizationGate gate;
-    private final MachineLoop loop;
+    private final StateMachineLoop loop;
     private final AdaptiveTimeout timeout = new AdaptiveTimeout(System::nanoTime);
 
     /** Creates the service of a server. */
-    public LongPollService(AuthorizationGate gate, MachineLoop loop) {
+    public LongPollService(AuthorizationGate gate, StateMachineLoop loop) {
         this.gate = gate;
         this.loop = loop;
     }

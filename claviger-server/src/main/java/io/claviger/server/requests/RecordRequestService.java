@@ -10,9 +10,9 @@ import io.claviger.engine.SessionKind;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
 import io.claviger.server.requests.ApiCallOutcome.Status;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.OwnerKeys;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
+import io.claviger.server.sequencer.CommandSequencer;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -24,14 +24,14 @@ import java.util.function.Supplier;
 public final class RecordRequestService {
 
     private final AuthorizationGate gate;
-    private final MachineLoop loop;
+    private final StateMachineLoop loop;
     private final AdaptiveTimeout timeout = new AdaptiveTimeout(System::nanoTime);
 
     /** Confined to the engine's thread. */
-    private final OwnerKeys secrets = new OwnerKeys();
+    private final BulkOwnerKeyGenerator secrets = new BulkOwnerKeyGenerator();
 
     /** Creates the service of a server. */
-    public RecordRequestService(AuthorizationGate gate, MachineLoop loop) {
+    public RecordRequestService(AuthorizationGate gate, StateMachineLoop loop) {
         this.gate = gate;
         this.loop = loop;
     }
@@ -124,7 +124,7 @@ public final class RecordRequestService {
 
     private CompletableFuture<ApiCallOutcome> call(Requester from, Function<EngineClient, CompletionStage<ApiCallOutcome>> work) {
         CompletableFuture<ApiCallOutcome> result = new CompletableFuture<>();
-        loop.run(() -> Sequencer.pass(
+        loop.run(() -> CommandSequencer.deliver(
                 CompletableFuture.completedStage(new EngineClient(gate, from, loop)).thenCompose(work),
                 result::complete,
                 failure -> result.complete(EngineClient.outcomeOfFailure(failure))));

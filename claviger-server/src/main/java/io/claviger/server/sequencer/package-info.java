@@ -1,6 +1,6 @@
 /**
  * Puts the commands of all listeners into one order, and applies them to the engine. Start with
- * {@link io.claviger.server.sequencer.Sequencer}.
+ * {@link io.claviger.server.sequencer.CommandSequencer}.
  *
  * <p>Internal; may change in any release.
  */

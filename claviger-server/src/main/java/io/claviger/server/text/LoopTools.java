@@ -1,10 +1,10 @@
 package io.claviger.server.text;
 
-import io.claviger.server.sequencer.OwnerKeys;
+import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
 
 /** Reusable objects that the connections of one event loop share. Only one connection uses them at a time. */
-record LoopTools(Request request, LineWriter writer, OwnerKeys keys) {
+record LoopTools(Request request, LineWriter writer, BulkOwnerKeyGenerator keys) {
     LoopTools() {
-        this(new Request(), new LineWriter(), new OwnerKeys());
+        this(new Request(), new LineWriter(), new BulkOwnerKeyGenerator());
     }
 }

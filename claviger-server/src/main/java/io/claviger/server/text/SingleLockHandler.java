@@ -7,7 +7,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.gate.Operation;
 import io.claviger.server.net.LogSanitizer;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.text.Request.Form;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -281,7 +281,7 @@ final class SingleLockHandler implements LineHandler {
         }
         // A query writes nothing, but a former leader cannot answer it (S18).
         OwnerKey held = key;
-        Sequencer.pass(
+        CommandSequencer.deliver(
                 connection
                         .front()
                         .sequencer()

@@ -10,9 +10,9 @@ import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.net.Front;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.ClientAuthenticator;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.Sequencer;
-import io.claviger.server.sequencer.SessionIds;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.SessionIdGenerator;
 import io.claviger.server.wire.NativeConnection;
 import io.claviger.server.wire.NativeSessions;
 import io.claviger.wire.Protocol;
@@ -46,13 +46,13 @@ public final class TextFront implements Front {
     private final ServerConfig config;
     private final ConnectionSecurityGuard guard;
     private final AuthorizationGate gate;
-    private final Sequencer sequencer;
+    private final CommandSequencer sequencer;
     private final Runnable shutdown;
     private final @Nullable NativeSessions natives;
-    private final MachineLoop machine;
+    private final StateMachineLoop machine;
     private final TextStats stats = new TextStats();
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-    private final SessionIds sessions;
+    private final SessionIdGenerator sessions;
     private final FastThreadLocal<LoopTools> tools = new FastThreadLocal<>() {
         @Override
         protected LoopTools initialValue() {
@@ -71,10 +71,10 @@ public final class TextFront implements Front {
             ServerConfig config,
             ConnectionSecurityGuard guard,
             AuthorizationGate gate,
-            SessionIds sessions,
+            SessionIdGenerator sessions,
             Runnable shutdown,
             @Nullable NativeSessions natives,
-            MachineLoop machine) {
+            StateMachineLoop machine) {
         this.config = config;
         this.guard = guard;
         this.gate = gate;
@@ -152,7 +152,7 @@ public final class TextFront implements Front {
         return gate;
     }
 
-    Sequencer sequencer() {
+    CommandSequencer sequencer() {
         return sequencer;
     }
 

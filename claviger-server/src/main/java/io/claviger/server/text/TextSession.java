@@ -8,8 +8,8 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.limits.ClientNetworkKey;
-import io.claviger.server.sequencer.CommandBytes;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandMemoryEstimator;
+import io.claviger.server.sequencer.CommandSequencer;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TextSession {
     private final TextConnection connection;
-    private final Sequencer sequencer;
+    private final CommandSequencer sequencer;
     private final AuthorizationGate.CommandSubmitter pass;
     private final Origin origin;
 
@@ -123,7 +123,7 @@ final class TextSession {
         if (unanswered() == 0) {
             answer.run();
         } else {
-            int bytes = CommandBytes.BASE + idBytes;
+            int bytes = CommandMemoryEstimator.BASE + idBytes;
             pendingBytes += bytes;
             deferred.add(new Deferred(submitted, bytes, answer));
         }
@@ -152,7 +152,7 @@ final class TextSession {
             progressNanos = System.nanoTime();
         }
         submitted++;
-        int bytes = CommandBytes.of(command);
+        int bytes = CommandMemoryEstimator.of(command);
         pendingBytes += bytes;
         if (!watched) {
             watch(TextLimits.ANSWER_MILLIS);

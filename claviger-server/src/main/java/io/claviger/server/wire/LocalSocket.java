@@ -7,7 +7,7 @@ import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.ClientAuthenticator;
-import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -68,7 +68,7 @@ public final class LocalSocket implements AutoCloseable {
      * @param file the path of the socket; its folder must exist
      * @throws SocketFileException if the socket cannot be created; then nothing has changed
      */
-    public static LocalSocket open(Path file, NativeSessions sessions, MachineLoop machine, ConnectionSecurityGuard guard)
+    public static LocalSocket open(Path file, NativeSessions sessions, StateMachineLoop machine, ConnectionSecurityGuard guard)
             throws SocketFileException {
         SocketFile made = SocketFile.create(file);
         try {
@@ -86,7 +86,7 @@ public final class LocalSocket implements AutoCloseable {
         return socket.file();
     }
 
-    private void serve(NativeSessions sessions, MachineLoop machine) {
+    private void serve(NativeSessions sessions, StateMachineLoop machine) {
         new ServerBootstrap()
                 .group(loop)
                 .channelFactory(() -> new NioServerDomainSocketChannel(socket.channel()))
@@ -105,7 +105,7 @@ public final class LocalSocket implements AutoCloseable {
         log.atInfo().addKeyValue("socket", socket.file()).log("IPC server started");
     }
 
-    private void accept(Channel channel, NativeSessions sessions, MachineLoop machine) {
+    private void accept(Channel channel, NativeSessions sessions, StateMachineLoop machine) {
         UserPrincipal user = channel.config()
                 .getOption(NioChannelOption.of(ExtendedSocketOptions.SO_PEERCRED))
                 .user();

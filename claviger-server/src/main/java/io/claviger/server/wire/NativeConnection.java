@@ -10,7 +10,7 @@ import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.security.ClientAuthenticator;
 import io.claviger.server.security.ClientAuthenticator.AuthResult;
 import io.claviger.server.security.TlsConnectionShutdown;
-import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.ProtocolTexts.PasswordRefusal;
 import io.netty.buffer.ByteBuf;
@@ -57,7 +57,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     /** The approximate memory of the task that passes a frame to the engine's thread. */
     private static final int TASK_BYTES = 100;
 
-    private final MachineLoop machine;
+    private final StateMachineLoop machine;
     private final Optional<ClientAuthenticator> password;
     private final boolean sameUser;
     private final Optional<Caller> peer;
@@ -87,7 +87,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
      */
     public NativeConnection(
             NativeSessions sessions,
-            MachineLoop machine,
+            StateMachineLoop machine,
             Optional<ClientAuthenticator> password,
             boolean sameUser,
             Channel channel,
@@ -99,7 +99,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     /** @param peer who the client is if it sends no password, by the user of a Unix socket */
     NativeConnection(
             NativeSessions sessions,
-            MachineLoop machine,
+            StateMachineLoop machine,
             Optional<ClientAuthenticator> password,
             boolean sameUser,
             Optional<Caller> peer,
@@ -180,7 +180,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
             spoken = true;
             cancelLimit();
         }
-        if (machine.isHere()) {
+        if (machine.inEventLoop()) {
             stream.frame(new ByteReader(frame.nioBuffer()));
             return;
         }

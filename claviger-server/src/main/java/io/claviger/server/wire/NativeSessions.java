@@ -3,7 +3,7 @@ package io.claviger.server.wire;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.netty.util.collection.LongObjectHashMap;
@@ -68,7 +68,7 @@ public final class NativeSessions {
         return gate;
     }
 
-    Sequencer sequencer() {
+    CommandSequencer sequencer() {
         return gate.sequencer();
     }
 

@@ -8,9 +8,9 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.sequencer.CommandBytes;
-import io.claviger.server.sequencer.OwnerKeys;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandMemoryEstimator;
+import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
@@ -266,8 +266,8 @@ public final class NativeStream {
         SessionKind kind = connectionBound ? SessionKind.CONNECTION : SessionKind.TIMED;
         sessions.attach(session, client().pass(), this);
         Command command = new Command.OpenSession(
-                session, kind, open.ttlNanos(), OwnerKeys.hash(secret), open.label(), out.address());
-        Sequencer.pass(
+                session, kind, open.ttlNanos(), BulkOwnerKeyGenerator.hash(secret), open.label(), out.address());
+        CommandSequencer.deliver(
                 client().submit(command),
                 reply -> {
                     if (reply instanceof Event.Rejected rejected) {
@@ -285,8 +285,8 @@ public final class NativeStream {
     }
 
     private void attach(Request.Attach attach, long frame) {
-        Command command = new Command.AttachSession(session, OwnerKeys.hash(attach.secret()), attachment);
-        Sequencer.pass(
+        Command command = new Command.AttachSession(session, BulkOwnerKeyGenerator.hash(attach.secret()), attachment);
+        CommandSequencer.deliver(
                 client().submit(command),
                 reply -> {
                     if (reply instanceof Event.Rejected rejected) {
@@ -343,7 +343,7 @@ public final class NativeStream {
             }
             Request request = frame.requests().get(next);
             if (request instanceof Apply apply) {
-                int bytes = CommandBytes.of(apply.command());
+                int bytes = CommandMemoryEstimator.of(apply.command());
                 if (mustWait(apply.command(), bytes)) {
                     break;
                 }
@@ -400,7 +400,7 @@ public final class NativeStream {
             return;
         }
         unansweredBytes += bytes;
-        Sequencer.pass(
+        CommandSequencer.deliver(
                 stage,
                 reply -> {
                     answered++;
@@ -438,7 +438,7 @@ public final class NativeStream {
 
     private void ask(Request question) {
         asking = true;
-        Sequencer.pass(
+        CommandSequencer.deliver(
                 client().ask(question, session),
                 answer -> {
                     asking = false;

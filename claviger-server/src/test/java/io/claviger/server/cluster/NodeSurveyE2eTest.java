@@ -9,7 +9,7 @@ import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.log.FaultyDisk;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.testkit.internal.FreePorts;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -80,7 +80,7 @@ class NodeSurveyE2eTest {
         }
 
         @Override
-        public void lead(Sequencer sequencer, ClusterControl unused) {}
+        public void lead(CommandSequencer sequencer, ClusterControl unused) {}
 
         @Override
         public void follow(String leader) {

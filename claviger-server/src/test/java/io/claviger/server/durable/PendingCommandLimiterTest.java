@@ -11,7 +11,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.sequencer.CommandBytes;
+import io.claviger.server.sequencer.CommandMemoryEstimator;
 import io.claviger.test.VirtualTime;
 import java.lang.ref.WeakReference;
 import java.util.ArrayDeque;
@@ -102,7 +102,7 @@ class PendingCommandLimiterTest {
     @Test
     void whenTheMemoryIsOverrun_onlyLiveSessionsAddCommands() {
         CompletableFuture<Event.Reply> opening = submit(open(2));
-        for (long bytes = 0; bytes < HEAP / 12; bytes += CommandBytes.BASE) {
+        for (long bytes = 0; bytes < HEAP / 12; bytes += CommandMemoryEstimator.BASE) {
             sequencer.submit(release());
         }
         assertThat(sequencer.allowanceBytes()).isZero();

@@ -2,7 +2,7 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.InMemorySequencer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -27,7 +27,7 @@ class HttpListenerTest {
     void aFailureToAccept_isNotMetAgainAtOnce_andTheClientIsServedAfterwards() throws Exception {
         FullListener listener = new FullListener();
         listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 10);
-        try (LoneFront front = new LoneFront(VolatileSequencer::new, false).open(listener);
+        try (LoneFront front = new LoneFront(InMemorySequencer::new, false).open(listener);
                 Socket client = new Socket()) {
             client.connect(front.address());
             client.getOutputStream().write("GET / no\r\n\r\n".getBytes(StandardCharsets.US_ASCII));

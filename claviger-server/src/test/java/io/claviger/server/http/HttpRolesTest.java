@@ -13,9 +13,9 @@ import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.security.ConnectionSecurityGuard;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.OutageSequencer;
-import io.claviger.server.sequencer.OwnerKeys;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.LeaderlessSequencer;
+import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -32,15 +32,15 @@ class HttpRolesTest {
     @Test
     void S14_eachRouteHasARow() {
         LockEventHistory history = new LockEventHistory();
-        AuthorizationGate gate = new AuthorizationGate(new OutageSequencer(() -> "unused"), history);
-        MachineLoop loop = new MachineLoop(ImmediateEventExecutor.INSTANCE);
+        AuthorizationGate gate = new AuthorizationGate(new LeaderlessSequencer(() -> "unused"), history);
+        StateMachineLoop loop = new StateMachineLoop(ImmediateEventExecutor.INSTANCE);
         ServerStatus status = new ServerStatus("", "", 0, List.of(), history, ClusterControl.NONE);
         HttpFront front = new HttpFront(
                 ServerConfig.builder().build(),
                 ConnectionSecurityGuard.none(),
                 gate,
                 loop.executor(),
-                new LdlmSessionRegistry(gate, loop, () -> 1, new OwnerKeys()::next, LdlmConfig.DEFAULT),
+                new LdlmSessionRegistry(gate, loop, () -> 1, new BulkOwnerKeyGenerator()::next, LdlmConfig.DEFAULT),
                 Optional.of(new AdminConsoleService(gate, loop, status, SessionLabelFormat.PLAIN)));
         assertThat(RouteRow.all().stream().map(RouteRow::route).distinct())
                 .containsExactlyInAnyOrderElementsOf(front.routes());

@@ -7,9 +7,9 @@ import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.security.ConnectionSecurityGuard;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.OwnerKeys;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
@@ -28,16 +28,16 @@ final class LoneFront implements AutoCloseable {
     private final ConnectionSecurityGuard guard = ConnectionSecurityGuard.none();
     private final HttpFront front;
 
-    LoneFront(Function<EventExecutor, Sequencer> engine, boolean keepOnDisconnect) {
+    LoneFront(Function<EventExecutor, CommandSequencer> engine, boolean keepOnDisconnect) {
         ServerConfig config = ServerConfig.builder()
                 .ldlm(LdlmConfig.DEFAULT.withKeepOnDisconnect(keepOnDisconnect))
                 .console(false)
                 .build();
         LdlmSessionRegistry ldlm = new LdlmSessionRegistry(
                 new AuthorizationGate(engine.apply(executor), new LockEventHistory()),
-                new MachineLoop(executor),
+                new StateMachineLoop(executor),
                 new AtomicLong()::incrementAndGet,
-                new OwnerKeys()::next,
+                new BulkOwnerKeyGenerator()::next,
                 LdlmConfig.DEFAULT.withKeepOnDisconnect(keepOnDisconnect));
         front = new HttpFront(config, guard, ldlm.gate(), executor, ldlm, Optional.empty());
         front.prepare();

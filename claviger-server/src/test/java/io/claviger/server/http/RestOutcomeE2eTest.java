@@ -7,7 +7,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.InMemorySequencer;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.http.HttpResponse;
@@ -28,7 +28,7 @@ class RestOutcomeE2eTest {
         private final CompletableFuture<?> allowed;
 
         MuteEngine(EventExecutor executor, CompletableFuture<?> allowed) {
-            super(new VolatileSequencer(executor));
+            super(new InMemorySequencer(executor));
             this.executor = executor;
             this.allowed = allowed;
         }

@@ -3,7 +3,7 @@ package io.claviger.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.InMemorySequencer;
 import java.net.Socket;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class UnreadResponseTrackerTest {
     @Test
     void aLongAnswerCounts_andAShortOneDoesNot() throws Exception {
-        try (LoneFront front = new LoneFront(VolatileSequencer::new, false).open();
+        try (LoneFront front = new LoneFront(InMemorySequencer::new, false).open();
                 RawHttp client = new RawHttp(
                         new Socket(front.address().getAddress(), front.address().getPort()))) {
             Backlog backlog = front.backlog();

@@ -13,8 +13,8 @@ import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,14 +31,14 @@ class LdlmSessionTest {
     private final AtomicLong ids = new AtomicLong();
     private final LdlmSessionRegistry sessions = new LdlmSessionRegistry(
             new AuthorizationGate(machine, new LockEventHistory()),
-            new MachineLoop(ImmediateEventExecutor.INSTANCE),
+            new StateMachineLoop(ImmediateEventExecutor.INSTANCE),
             ids::incrementAndGet,
             () -> new OwnerKey(7, ids.incrementAndGet()),
             LdlmConfig.DEFAULT);
     private final List<String> told = new ArrayList<>();
 
     /** An engine that rejects new sessions while it is full. */
-    private static final class FullMachine implements Sequencer {
+    private static final class FullMachine implements CommandSequencer {
         private final LockMachine machine = new LockMachine(1_000, 42);
         private boolean full = true;
 
@@ -108,7 +108,7 @@ class LdlmSessionTest {
     void commandsOfCancelledCallsCount_untilTheDiskHasTakenThem() {
         machine.full = false;
         CompletableFuture<Void> disk = new CompletableFuture<>();
-        Sequencer slow = new ForwardingSequencer(machine) {
+        CommandSequencer slow = new ForwardingSequencer(machine) {
             @Override
             public CompletionStage<Event.Reply> submit(Command command) {
                 CompletionStage<Event.Reply> reply = super.submit(command);
@@ -119,7 +119,7 @@ class LdlmSessionTest {
         LdlmConfig keeping = LdlmConfig.DEFAULT.withKeepOnDisconnect(true);
         LdlmSession session = new LdlmSessionRegistry(
                         new AuthorizationGate(slow, new LockEventHistory()),
-                        new MachineLoop(ImmediateEventExecutor.INSTANCE),
+                        new StateMachineLoop(ImmediateEventExecutor.INSTANCE),
                         ids::incrementAndGet,
                         () -> new OwnerKey(7, ids.incrementAndGet()),
                         keeping)

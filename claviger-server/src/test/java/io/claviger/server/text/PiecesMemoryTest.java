@@ -6,9 +6,9 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.security.ConnectionSecurityGuard;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.SessionIds;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.SessionIdGenerator;
+import io.claviger.server.sequencer.InMemorySequencer;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -25,15 +25,15 @@ import org.junit.jupiter.api.Test;
 class PiecesMemoryTest {
     private final Scarce memory = new Scarce();
     private final Peer one = new Peer();
-    private final VolatileSequencer sequencer = new VolatileSequencer(one.eventLoop());
+    private final InMemorySequencer sequencer = new InMemorySequencer(one.eventLoop());
     private final TextFront front = new TextFront(
             ServerConfig.builder().build(),
             ConnectionSecurityGuard.none(),
             new AuthorizationGate(sequencer, new LockEventHistory()),
-            new SessionIds(),
+            new SessionIdGenerator(),
             () -> {},
             null,
-            new MachineLoop(ImmediateEventExecutor.INSTANCE));
+            new StateMachineLoop(ImmediateEventExecutor.INSTANCE));
     private final LoopTools tools = new LoopTools();
 
     @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.net.LogSanitizer;
-import io.claviger.server.sequencer.OwnerKeys;
+import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +38,7 @@ class PiecesTest {
 
     @Test
     void ownerKeysDoNotRepeat() {
-        OwnerKeys keys = new OwnerKeys();
+        BulkOwnerKeyGenerator keys = new BulkOwnerKeyGenerator();
         Set<OwnerKey> seen = new HashSet<>();
         int bits = 0;
         for (int i = 0; i < 20_000; i++) {
@@ -47,7 +47,7 @@ class PiecesTest {
             bits += Long.bitCount(key.high()) + Long.bitCount(key.low());
         }
         assertThat(bits / 20_000.0).isBetween(63.5, 64.5);
-        assertThat(new OwnerKeys().next()).isNotIn(seen);
+        assertThat(new BulkOwnerKeyGenerator().next()).isNotIn(seen);
     }
 
     @Test

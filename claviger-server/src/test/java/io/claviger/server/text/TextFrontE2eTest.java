@@ -11,10 +11,10 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.security.ConnectionSecurityGuard;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.Sequencer;
-import io.claviger.server.sequencer.SessionIds;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.SessionIdGenerator;
+import io.claviger.server.sequencer.InMemorySequencer;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -39,15 +39,15 @@ import org.junit.jupiter.api.Test;
  */
 class TextFrontE2eTest {
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
-    private final SlowSequencer sequencer = new SlowSequencer(new VolatileSequencer(loops.next()));
+    private final SlowSequencer sequencer = new SlowSequencer(new InMemorySequencer(loops.next()));
     private final TextFront front = new TextFront(
             ServerConfig.builder().build(),
             ConnectionSecurityGuard.none(),
             new AuthorizationGate(sequencer, new LockEventHistory()),
-            new SessionIds(),
+            new SessionIdGenerator(),
             () -> {},
             null,
-            new MachineLoop(ImmediateEventExecutor.INSTANCE));
+            new StateMachineLoop(ImmediateEventExecutor.INSTANCE));
 
     @BeforeEach
     void open() throws IOException {
@@ -138,7 +138,7 @@ class TextFrontE2eTest {
     private static final class SlowSequencer extends ForwardingSequencer {
         private volatile boolean holdWithdrawals;
 
-        SlowSequencer(Sequencer inner) {
+        SlowSequencer(CommandSequencer inner) {
             super(inner);
         }
 

@@ -9,10 +9,10 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.security.ConnectionSecurityGuard;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.Sequencer;
-import io.claviger.server.sequencer.SessionIds;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.SessionIdGenerator;
+import io.claviger.server.sequencer.InMemorySequencer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -39,9 +39,9 @@ class WaitingLinesTest {
             return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
         }
     };
-    private final VolatileSequencer sequencer = new VolatileSequencer(channel.eventLoop(), () -> 0);
+    private final InMemorySequencer sequencer = new InMemorySequencer(channel.eventLoop(), () -> 0);
     private final ArrayDeque<Runnable> disk = new ArrayDeque<>();
-    private final Sequencer slow = new ForwardingSequencer(sequencer) {
+    private final CommandSequencer slow = new ForwardingSequencer(sequencer) {
         @Override
         public CompletionStage<Event.Reply> submit(Command command) {
             return CompletableFuture.completedFuture(command).thenComposeAsync(sequencer::submit, disk::add);
@@ -55,10 +55,10 @@ class WaitingLinesTest {
                 ServerConfig.builder().build(),
                 ConnectionSecurityGuard.none(),
                 new AuthorizationGate(slow, new LockEventHistory()),
-                new SessionIds(),
+                new SessionIdGenerator(),
                 () -> {},
                 null,
-                new MachineLoop(channel.eventLoop()));
+                new StateMachineLoop(channel.eventLoop()));
         channel.pipeline().addLast(new TextConnection(front, new LoopTools(), channel));
         channel.pipeline().fireChannelActive();
         send(".session\n");

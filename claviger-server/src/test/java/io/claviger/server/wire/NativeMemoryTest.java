@@ -16,9 +16,9 @@ import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.Sequencer;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.InMemorySequencer;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
@@ -46,12 +46,12 @@ class NativeMemoryTest {
     private static final long TTL = 600_000_000_000L;
 
     private final EmbeddedChannel channel = new EmbeddedChannel();
-    private final VolatileSequencer sequencer = new VolatileSequencer(channel.eventLoop(), () -> 0);
+    private final InMemorySequencer sequencer = new InMemorySequencer(channel.eventLoop(), () -> 0);
     private final AtomicLong counter = new AtomicLong();
     private final ArrayDeque<Runnable> disk = new ArrayDeque<>();
 
     /** Answers writes only when the test runs the tasks of the disk. */
-    private final Sequencer slow = new ForwardingSequencer(sequencer) {
+    private final CommandSequencer slow = new ForwardingSequencer(sequencer) {
         @Override
         public CompletionStage<Event.Reply> submit(Command command) {
             return command instanceof Command.PutRecord
@@ -66,7 +66,7 @@ class NativeMemoryTest {
         channel.finishAndReleaseAll();
     }
 
-    private NativeSessions sessions(Sequencer through) {
+    private NativeSessions sessions(CommandSequencer through) {
         return new NativeSessions(
                 new AuthorizationGate(through, new LockEventHistory()),
                 counter::incrementAndGet,
@@ -89,11 +89,11 @@ class NativeMemoryTest {
     }
 
     /** Opens a session on the channel. */
-    private void connect(Sequencer through) {
+    private void connect(CommandSequencer through) {
         channel.pipeline()
                 .addLast(new NativeConnection(
                         sessions(through),
-                        new MachineLoop(channel.eventLoop()),
+                        new StateMachineLoop(channel.eventLoop()),
                         Optional.empty(),
                         false,
                         channel,

@@ -10,7 +10,7 @@ import io.claviger.server.ldlm.LdlmResponder;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.limits.ClientNetworkKey;
-import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.wire.ProtocolTexts;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -42,7 +42,7 @@ public final class LdlmRestSessionRegistry {
      */
     private static final int MAX_SEARCHED = 100;
 
-    private final MachineLoop loop;
+    private final StateMachineLoop loop;
     private final LdlmSessionRegistry ldlm;
     private final long idleNanos;
 
@@ -56,7 +56,7 @@ public final class LdlmRestSessionRegistry {
     private volatile @Nullable Future<?> checks;
 
     /** @param idle how long a session lasts without a request */
-    public LdlmRestSessionRegistry(MachineLoop loop, LdlmSessionRegistry ldlm, Duration idle) {
+    public LdlmRestSessionRegistry(StateMachineLoop loop, LdlmSessionRegistry ldlm, Duration idle) {
         this.loop = loop;
         this.ldlm = ldlm;
         this.idleNanos = idle.toNanos();

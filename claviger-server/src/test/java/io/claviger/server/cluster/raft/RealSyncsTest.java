@@ -12,7 +12,7 @@ import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.NodeDataDirectory;
 import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.log.RealSyncs;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ class RealSyncsTest {
         try (WriteAheadLog log = WriteAheadLog.open(data)) {
             ReplicatedEngineState state = new ReplicatedEngineState(failure -> {});
             log.start(state);
-            Sequencer sequencer = LogRecovery.lead(loop, log, state, Duration.ofSeconds(5), EngineObserver.NONE);
+            CommandSequencer sequencer = LogRecovery.lead(loop, log, state, Duration.ofSeconds(5), EngineObserver.NONE);
             for (int i = 0; i < COMMANDS; i++) {
                 sequencer.submit(new Command.Tick()).toCompletableFuture().join();
             }

@@ -10,7 +10,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.TestWait;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,7 +65,7 @@ class ReplacedLeaderTest {
         long began = System.nanoTime();
         confirm(all, Event.RecordPut.class, ReplacedLeaderTest::put);
         formerGrant = confirm(all, Event.Granted.class, session -> acquire(session, "lock-" + session));
-        Sequencer former = lead(a, others);
+        CommandSequencer former = lead(a, others);
         CompletableFuture<Void> network = a.pauseNetwork();
         try {
             newestVersion = confirm(others, Event.RecordPut.class, ReplacedLeaderTest::put)
@@ -105,8 +105,8 @@ class ReplacedLeaderTest {
         }
     }
 
-    private static Sequencer lead(TestNode node, List<TestNode> others) {
-        AtomicReference<Sequencer> leading = new AtomicReference<>();
+    private static CommandSequencer lead(TestNode node, List<TestNode> others) {
+        AtomicReference<CommandSequencer> leading = new AtomicReference<>();
         TestWait.until(
                 () -> {
                     others.forEach(other -> other.log().transferLeadership());

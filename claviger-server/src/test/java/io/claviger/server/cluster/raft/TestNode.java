@@ -10,7 +10,7 @@ import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.log.FaultyDisk;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.testkit.internal.FreePorts;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.io.ByteArrayOutputStream;
@@ -45,7 +45,7 @@ final class TestNode implements RaftLog.ElectionListener {
     private final ExecutorService turns = Executors.newSingleThreadExecutor();
     private volatile ReplicatedEngineState state = new ReplicatedEngineState(failures::add);
     private volatile @Nullable RaftLog log;
-    private volatile @Nullable Sequencer sequencer;
+    private volatile @Nullable CommandSequencer sequencer;
 
     TestNode(Path folder, String name) throws IOException {
         member = new Member(name + "-1", new ServerAddress("127.0.0.1", FreePorts.next()));
@@ -99,7 +99,7 @@ final class TestNode implements RaftLog.ElectionListener {
 
     /** Returns null unless this node has begun to lead. */
     @Nullable
-    Sequencer sequencer() {
+    CommandSequencer sequencer() {
         return sequencer;
     }
 
@@ -119,7 +119,7 @@ final class TestNode implements RaftLog.ElectionListener {
 
     /** Returns whether this node leads, and confirms a command and a read. */
     boolean serves() {
-        Sequencer current = sequencer;
+        CommandSequencer current = sequencer;
         return current != null
                 && current.submit(new Command.Tick())
                         .thenCompose(reply -> current.query(machine -> true))
@@ -131,7 +131,7 @@ final class TestNode implements RaftLog.ElectionListener {
 
     /** Returns whether this node leads, and accepts a command within a second. */
     boolean confirms(Command command) {
-        Sequencer current = sequencer;
+        CommandSequencer current = sequencer;
         return current != null
                 && current.submit(command)
                         .thenApply(reply -> !(reply instanceof Event.Rejected))

@@ -14,11 +14,11 @@ import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
-import io.claviger.server.sequencer.MachineLoop;
-import io.claviger.server.sequencer.OwnerKeys;
-import io.claviger.server.sequencer.Sequencer;
-import io.claviger.server.sequencer.SessionIds;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
+import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
+import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.SessionIdGenerator;
+import io.claviger.server.sequencer.InMemorySequencer;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -38,7 +38,7 @@ class LdlmRestSessionTest {
     private static final long IDLE = 100;
 
     private final DefaultEventExecutor executor = new DefaultEventExecutor();
-    private final MachineLoop loop = new MachineLoop(executor);
+    private final StateMachineLoop loop = new StateMachineLoop(executor);
 
     /** The engine learns of a session with its first request. These tests send none. */
     private final LdlmSessionRegistry ldlm = new LdlmSessionRegistry(
@@ -52,9 +52,9 @@ class LdlmRestSessionTest {
         executor.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(5_000);
     }
 
-    private static Sequencer unused() {
-        return (Sequencer) Proxy.newProxyInstance(
-                Sequencer.class.getClassLoader(), new Class<?>[] {Sequencer.class}, (proxy, method, arguments) -> {
+    private static CommandSequencer unused() {
+        return (CommandSequencer) Proxy.newProxyInstance(
+                CommandSequencer.class.getClassLoader(), new Class<?>[] {CommandSequencer.class}, (proxy, method, arguments) -> {
                     throw new AssertionError("not to be asked: " + method);
                 });
     }
@@ -89,7 +89,7 @@ class LdlmRestSessionTest {
 
     @Test
     void ifThereAreTooManyANewSessionReplacesTheOneWithoutLocksThatWasUnusedLongest() {
-        Sequencer sequencer = new VolatileSequencer(executor);
+        CommandSequencer sequencer = new InMemorySequencer(executor);
         AtomicLong ids = new AtomicLong();
         LdlmSessionRegistry working = new LdlmSessionRegistry(
                 new AuthorizationGate(sequencer, new LockEventHistory()),
@@ -118,14 +118,14 @@ class LdlmRestSessionTest {
                 Files.writeString(
                         folder.resolve("access.yaml"), AccessServer.identity("billing") + AccessServer.identity("hr")),
                 false);
-        try (Sequencer sequencer = new VolatileSequencer(executor)) {
+        try (CommandSequencer sequencer = new InMemorySequencer(executor)) {
             LdlmRestSessionRegistry sessions = new LdlmRestSessionRegistry(
                     loop,
                     new LdlmSessionRegistry(
                             new AuthorizationGate(sequencer, new LockEventHistory()),
                             loop,
-                            new SessionIds()::next,
-                            new OwnerKeys()::next,
+                            new SessionIdGenerator()::next,
+                            new BulkOwnerKeyGenerator()::next,
                             LdlmConfig.DEFAULT),
                     Duration.ofMinutes(10));
             Function<String, LdlmRestSession> create = name -> sessions.create(

@@ -8,8 +8,8 @@ import java.util.function.LongSupplier;
  *
  * <p>Thread-safe.
  */
-public final class MachineClock {
-    /** The most time that one reading can add: 1 s. */
+public final class StateMachineClock {
+    /** The maximum time that one reading can add: 1 s. */
     static final long MAX_STEP_NANOS = 1_000_000_000L;
 
     private final LongSupplier monotonic;
@@ -22,7 +22,7 @@ public final class MachineClock {
      * @param monotonic the monotonic time in nanoseconds
      * @param startNanos the engine's time at this moment
      */
-    public MachineClock(LongSupplier monotonic, long startNanos) {
+    public StateMachineClock(LongSupplier monotonic, long startNanos) {
         this.monotonic = monotonic;
         this.readNanos = monotonic.getAsLong();
         this.nowNanos = startNanos;

@@ -11,11 +11,11 @@ import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Generates unpredictable owner keys and session secrets in bulk. The source is a stream of AES-256 in counter mode.
- * The first 32 bytes of each block become the next AES key and are never given out. So earlier keys cannot be computed
+ * The first 32 bytes of each block become the next AES key and are never returned. So earlier keys cannot be computed
  * from the current content of the memory (Bernstein, "Fast-key-erasure random-number generators", 2017). Not
  * thread-safe: each event loop has its own.
  */
-public final class OwnerKeys {
+public final class BulkOwnerKeyGenerator {
     private static final int SEED_BYTES = 32;
     private static final int BLOCK_BYTES = 16 * 512;
     private static final IvParameterSpec ZERO = new IvParameterSpec(new byte[16]);
@@ -26,7 +26,7 @@ public final class OwnerKeys {
     private final Cipher cipher;
 
     /** Creates a generator with its own random seed. */
-    public OwnerKeys() {
+    public BulkOwnerKeyGenerator() {
         try {
             cipher = Cipher.getInstance("AES/CTR/NoPadding");
         } catch (GeneralSecurityException missing) {
@@ -45,7 +45,7 @@ public final class OwnerKeys {
         }
         long high = keys.getLong();
         long low = keys.getLong();
-        // Erase the key that is given out.
+        // Erase the key that is returned.
         keys.putLong(keys.position() - 16, 0).putLong(keys.position() - 8, 0);
         return new OwnerKey(high, low);
     }

@@ -21,15 +21,15 @@ import org.junit.jupiter.api.Test;
  * Tests waiting requests with an engine that answers late. Session 1 holds the lock with key 1, and session 2 requests
  * it with key 2.
  */
-class AcquisitionTest {
+class LockAcquisitionTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final InlineSequencer sequencer = new InlineSequencer();
     private final EmbeddedChannel time = new EmbeddedChannel();
     private final List<String> told = new ArrayList<>();
-    private final Map<OwnerKey, Acquisition> waiting = new HashMap<>();
-    private final Acquisition request =
-            new Acquisition(sequencer::submit, new MachineLoop(time.eventLoop()), waiting, 2, new Outcome());
+    private final Map<OwnerKey, LockAcquisition> waiting = new HashMap<>();
+    private final LockAcquisition request =
+            new LockAcquisition(sequencer::submit, new StateMachineLoop(time.eventLoop()), waiting, 2, new Outcome());
 
     @BeforeEach
     void lockIsHeld() {
@@ -40,7 +40,7 @@ class AcquisitionTest {
         }
         sequencer.submit(acquire(1));
         sequencer.subscribe(2, notice -> {
-            Acquisition waiter = notice instanceof Event.Granted granted ? waiting.get(granted.key()) : null;
+            LockAcquisition waiter = notice instanceof Event.Granted granted ? waiting.get(granted.key()) : null;
             if (waiter != null) {
                 waiter.granted((Event.Granted) notice);
             }
@@ -101,7 +101,7 @@ class AcquisitionTest {
         return new Command.Release(Origin.unnumbered(session), new OwnerKey(0, session));
     }
 
-    private final class Outcome implements Acquisition.Outcome {
+    private final class Outcome implements LockAcquisition.OutcomeListener {
         @Override
         public void granted(Event.Granted granted) {
             told.add("granted");
@@ -113,12 +113,12 @@ class AcquisitionTest {
         }
 
         @Override
-        public void refused(Event.Reply answer) {
+        public void refused(Event.Reply response) {
             told.add("refused");
         }
 
         @Override
-        public void ended(Acquisition.Ending ending) {
+        public void ended(LockAcquisition.WaitEndReason ending) {
             told.add("ended");
         }
 

@@ -7,14 +7,17 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The observers of the sessions of a sequencer. Confined to the sequencer's thread. */
-public final class Observers {
-    private static final Logger log = LoggerFactory.getLogger(Observers.class);
+/**
+ * Keeps the observer of each session of a sequencer, and delivers the session's notices to it. Confined to the
+ * sequencer's thread.
+ */
+public final class SessionObserverRegistry {
+    private static final Logger log = LoggerFactory.getLogger(SessionObserverRegistry.class);
 
     private final LongObjectMap<Consumer<Event.Notice>> bySession = new LongObjectHashMap<>();
 
-    /** Creates an empty set. */
-    public Observers() {}
+    /** Creates an empty registry. */
+    public SessionObserverRegistry() {}
 
     /** Adds the observer of a session. Replaces an earlier one. */
     public void add(long session, Consumer<Event.Notice> observer) {
@@ -27,7 +30,7 @@ public final class Observers {
     }
 
     /** Passes a notice to the observer of its session, if there is one. */
-    public void tell(Event.Notice notice) {
+    public void notifyObserver(Event.Notice notice) {
         Consumer<Event.Notice> observer = bySession.get(notice.session());
         if (observer != null) {
             try {

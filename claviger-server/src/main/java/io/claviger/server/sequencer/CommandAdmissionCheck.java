@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides whether a command may enter the log. It runs on the engine's thread, and must not change the engine. */
 @FunctionalInterface
-public interface Admission {
+public interface CommandAdmissionCheck {
     /** Accepts every command. */
-    Admission ALL = (command, machine) -> null;
+    CommandAdmissionCheck ALL = (command, machine) -> null;
 
     /**
      * Returns the rejection of a command; null if it is accepted.
      *
      * @param machine the state, without the commands that still wait for the disk
      */
-    Event.@Nullable Rejected refusal(Command command, LockMachine machine);
+    Event.@Nullable Rejected rejection(Command command, LockMachine machine);
 }

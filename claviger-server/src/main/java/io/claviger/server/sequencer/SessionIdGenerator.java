@@ -4,7 +4,7 @@ import java.security.SecureRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Generates the ids of sessions. All fronts of a server share one generator, so no id is used twice. Thread-safe. */
-public final class SessionIds {
+public final class SessionIdGenerator {
     private final AtomicLong counter = new AtomicLong(new SecureRandom().nextLong());
 
     /**

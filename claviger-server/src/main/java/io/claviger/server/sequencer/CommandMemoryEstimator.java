@@ -9,17 +9,17 @@ import java.util.Optional;
  * Estimates the memory of a command between its front and its reply: the objects, and the copy in the log entry. The
  * estimate also covers what the command adds to the engine, so commands under way overrun its limit by no more than this.
  */
-public final class CommandBytes {
+public final class CommandMemoryEstimator {
     /** The memory of a command without texts, with the future and the callback of its reply. */
     public static final int BASE = 300;
 
-    /** How much memory the unanswered commands of one connection may take: 2 MiB. */
+    /** How much memory the pending commands of one connection may take: 2 MiB. */
     public static final long MAX_PER_CONNECTION = 2L << 20;
 
     private static final int PER_CHARACTER = 4;
     private static final int ACTOR = 400;
 
-    private CommandBytes() {}
+    private CommandMemoryEstimator() {}
 
     /** Returns the memory of a command. */
     public static int of(Command command) {
@@ -45,7 +45,7 @@ public final class CommandBytes {
         return actor.isEmpty() ? 0 : ACTOR + text(actor);
     }
 
-    /** Returns the most memory of the label, which a grant with a minimum time keeps. */
+    /** Returns the maximum memory of the label, which a grant with a minimum time keeps. */
     private static int label() {
         return 2 * EngineLimits.MAX_LABEL_LENGTH;
     }

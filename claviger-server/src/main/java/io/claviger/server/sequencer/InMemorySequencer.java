@@ -30,73 +30,73 @@ import org.slf4j.LoggerFactory;
  * Notices are sent by a task of their own, or just before the next command is applied, whichever comes first. So the
  * caller sees its reply before the notices, and one task sends the notices of many commands.
  */
-public final class VolatileSequencer implements Sequencer {
-    /** How often the clock is read at least, so that an idle engine's time goes on too: 250 ms. */
-    static final long BEAT_NANOS = 250_000_000L;
+public final class InMemorySequencer implements CommandSequencer {
+    /** The maximum interval between two readings of the clock, so that an idle engine's time advances too: 250 ms. */
+    static final long CLOCK_READ_INTERVAL_NANOS = 250_000_000L;
 
     /**
      * How far tokens and indices, which count in microseconds, may run ahead of the wall clock before a warning: 60 s.
      */
     static final long MAX_AHEAD_MICROS = 60_000_000L;
 
-    private static final Logger log = LoggerFactory.getLogger(VolatileSequencer.class);
+    private static final Logger log = LoggerFactory.getLogger(InMemorySequencer.class);
     private static final Command.Tick TICK = new Command.Tick();
 
     private final EventExecutor executor;
     private final LongSupplier monotonic;
-    private final MachineClock clock;
+    private final StateMachineClock clock;
     private final LockMachine machine;
-    private final Observers observers = new Observers();
-    private final MemoryReport memory = new MemoryReport();
-    private final ArrayDeque<Event.Notice> untold = new ArrayDeque<>();
+    private final SessionObserverRegistry observers = new SessionObserverRegistry();
+    private final MemoryLimitGuard memoryGuard = new MemoryLimitGuard();
+    private final ArrayDeque<Event.Notice> pendingNotices = new ArrayDeque<>();
     private final ArrayDeque<Runnable> queued = new ArrayDeque<>();
-    private final Future<?> beat;
+    private final Future<?> clockTimer;
     private boolean busy;
-    private boolean settleScheduled;
+    private boolean drainScheduled;
     private long timerNanos = Long.MAX_VALUE;
     private @Nullable Future<?> timer;
     private boolean ahead;
     private volatile boolean closed;
 
     /** Creates an empty engine that runs on the given thread. The caller closes the executor. */
-    public VolatileSequencer(EventExecutor executor) {
+    public InMemorySequencer(EventExecutor executor) {
         this(executor, System::nanoTime);
     }
 
     /** Creates an empty engine whose grants an observer sees. */
-    public VolatileSequencer(EventExecutor executor, EngineObserver observer, MemoryPlan plan) {
+    public InMemorySequencer(EventExecutor executor, EngineObserver observer, MemoryPlan plan) {
         this(executor, System::nanoTime, plan);
         machine.observe(observer);
     }
 
     /** Creates an empty engine that reads a monotonic clock of the caller, in nanoseconds. */
-    public VolatileSequencer(EventExecutor executor, LongSupplier monotonic) {
+    public InMemorySequencer(EventExecutor executor, LongSupplier monotonic) {
         this(executor, monotonic, MemoryPlan.OF_PROCESS);
     }
 
-    private VolatileSequencer(EventExecutor executor, LongSupplier monotonic, MemoryPlan plan) {
+    private InMemorySequencer(EventExecutor executor, LongSupplier monotonic, MemoryPlan plan) {
         this.executor = executor;
         this.monotonic = monotonic;
-        this.clock = new MachineClock(monotonic, 0);
+        this.clock = new StateMachineClock(monotonic, 0);
         this.machine = new LockMachine(wallClockMicros(), new SecureRandom().nextLong(), plan.records(), plan.state());
-        this.beat = executor.scheduleAtFixedRate(this::beat, BEAT_NANOS, BEAT_NANOS, TimeUnit.NANOSECONDS);
+        this.clockTimer = executor.scheduleAtFixedRate(this::readClock, CLOCK_READ_INTERVAL_NANOS, CLOCK_READ_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
     }
 
     @Override
     public CompletionStage<Event.Reply> submit(Command command) {
-        return submit(command, Admission.ALL);
+        return submit(command, CommandAdmissionCheck.ALL);
     }
 
     @Override
-    public CompletionStage<Event.Reply> submit(Command command, Admission admission) {
+    public CompletionStage<Event.Reply> submit(Command command, CommandAdmissionCheck admission) {
         if (closed) {
             return CompletableFuture.failedFuture(new RejectedExecutionException("the sequencer is closed"));
         }
         if (executor.inEventLoop() && !busy) {
-            settle();
+            drain();
             return CompletableFuture.completedFuture(apply(command, admission));
         }
-        return later(() -> apply(command, admission));
+        return enqueue(() -> apply(command, admission));
     }
 
     @Override
@@ -105,10 +105,10 @@ public final class VolatileSequencer implements Sequencer {
     }
 
     @Override
-    public <T> CompletionStage<T> query(Function<LockMachine, T> question) {
-        return later(() -> {
-            apply(TICK, Admission.ALL);
-            return question.apply(machine);
+    public <T> CompletionStage<T> query(Function<LockMachine, T> query) {
+        return enqueue(() -> {
+            apply(TICK, CommandAdmissionCheck.ALL);
+            return query.apply(machine);
         });
     }
 
@@ -125,20 +125,20 @@ public final class VolatileSequencer implements Sequencer {
     @Override
     public void close() {
         closed = true;
-        beat.cancel(false);
+        clockTimer.cancel(false);
     }
 
     /** A task whose result completes a stage. */
-    private interface Work<T> {
+    private interface ResultTask<T> {
         T run();
     }
 
-    private <T> CompletionStage<T> later(Work<T> work) {
+    private <T> CompletionStage<T> enqueue(ResultTask<T> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
         try {
             onThread(() -> {
-                queued.add(() -> run(work, result));
-                settle();
+                queued.add(() -> run(task, result));
+                drain();
             });
         } catch (RejectedExecutionException stopped) {
             result.completeExceptionally(stopped);
@@ -146,14 +146,14 @@ public final class VolatileSequencer implements Sequencer {
         return result;
     }
 
-    private <T> void run(Work<T> work, CompletableFuture<T> result) {
+    private <T> void run(ResultTask<T> task, CompletableFuture<T> result) {
         if (closed) {
             result.completeExceptionally(new RejectedExecutionException("the sequencer is closed"));
             return;
         }
         T value;
         try {
-            value = work.run();
+            value = task.run();
         } catch (RuntimeException | Error broken) {
             log.error("A command failed", broken);
             result.completeExceptionally(broken);
@@ -174,16 +174,16 @@ public final class VolatileSequencer implements Sequencer {
      * Sends all pending notices and runs all queued tasks, until none is left. These may queue more tasks, which run
      * after them and not within them.
      */
-    private void settle() {
-        if (busy || (untold.isEmpty() && queued.isEmpty())) {
+    private void drain() {
+        if (busy || (pendingNotices.isEmpty() && queued.isEmpty())) {
             return;
         }
         busy = true;
         try {
             while (true) {
-                Event.Notice notice = untold.poll();
+                Event.Notice notice = pendingNotices.poll();
                 if (notice != null) {
-                    observers.tell(notice);
+                    observers.notifyObserver(notice);
                     continue;
                 }
                 Runnable next = queued.poll();
@@ -194,20 +194,20 @@ public final class VolatileSequencer implements Sequencer {
             }
         } finally {
             busy = false;
-            if (!untold.isEmpty() || !queued.isEmpty()) {
-                scheduleSettle();
+            if (!pendingNotices.isEmpty() || !queued.isEmpty()) {
+                scheduleDrain();
             }
         }
     }
 
-    private Event.Reply apply(Command command, Admission admission) {
-        Event.Reply denial = admission.refusal(command, machine);
-        if (denial != null) {
-            return machine.replyTo(machine.asRetry(command)).orElse(denial);
+    private Event.Reply apply(Command command, CommandAdmissionCheck admission) {
+        Event.Reply notAdmitted = admission.rejection(command, machine);
+        if (notAdmitted != null) {
+            return machine.replyTo(machine.asRetry(command)).orElse(notAdmitted);
         }
-        Event.Reply refusal = memory.refusal(command, machine);
-        if (refusal != null) {
-            return refusal;
+        Event.Reply noMemory = memoryGuard.rejection(command, machine);
+        if (noMemory != null) {
+            return noMemory;
         }
         long now = clock.nowNanos();
         Event.Reply reply = step(now, command);
@@ -218,21 +218,21 @@ public final class VolatileSequencer implements Sequencer {
     private Event.Reply step(long now, Command command) {
         List<Event> events = machine.apply(machine.lastIndex() + 1, now, command);
         for (int i = 1; i < events.size(); i++) {
-            untold.add((Event.Notice) events.get(i));
+            pendingNotices.add((Event.Notice) events.get(i));
         }
-        if (!untold.isEmpty() && !busy) {
-            scheduleSettle();
+        if (!pendingNotices.isEmpty() && !busy) {
+            scheduleDrain();
         }
-        memory.look(events.get(0), machine);
+        memoryGuard.warnIfOutOfMemory(events.get(0), machine);
         return (Event.Reply) events.get(0);
     }
 
-    private void scheduleSettle() {
-        if (!settleScheduled && !executor.isShuttingDown()) {
-            settleScheduled = true;
+    private void scheduleDrain() {
+        if (!drainScheduled && !executor.isShuttingDown()) {
+            drainScheduled = true;
             executor.execute(() -> {
-                settleScheduled = false;
-                settle();
+                drainScheduled = false;
+                drain();
             });
         }
     }
@@ -259,7 +259,7 @@ public final class VolatileSequencer implements Sequencer {
         timerNanos = Long.MAX_VALUE;
         if (!closed) {
             queued.add(this::applyIfDue);
-            settle();
+            drain();
         }
     }
 
@@ -271,7 +271,7 @@ public final class VolatileSequencer implements Sequencer {
         armTimer(now);
     }
 
-    private void beat() {
+    private void readClock() {
         clock.nowNanos();
         boolean nowAhead = Math.max(machine.lastIndex(), machine.lastToken()) - wallClockMicros() > MAX_AHEAD_MICROS;
         if (nowAhead && !ahead) {

@@ -7,29 +7,30 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** The engine's thread. Tasks from other threads are queued; tasks from this thread run at once. */
-public record MachineLoop(EventExecutor executor) {
-    /** How long the engine may take to answer. After that, the outcome of a command counts as unknown. */
-    private static final long ANSWER_MILLIS = 3_000;
+/** Runs tasks on the engine's thread. Tasks from other threads are queued; tasks from this thread run at once. */
+public record StateMachineLoop(EventExecutor executor) {
+    /** How long the engine may take to reply. After that, the outcome of a command counts as unknown. */
+    private static final long REPLY_TIMEOUT_MILLIS = 3_000;
 
     /** Returns whether the caller runs on the engine's thread. */
-    public boolean isHere() {
+    public boolean inEventLoop() {
         return executor.inEventLoop();
     }
 
     /**
-     * Passes an answer on, on the engine's thread. If the answer is already there, this happens within the call.
+     * Delivers the result of a stage on the engine's thread. If the stage is already complete, this happens within the
+     * call.
      *
-     * @param unknown runs instead if the answer fails or does not come within 3 s; the command was perhaps applied
+     * @param unknown runs instead if the stage fails or does not complete within 3 s; the command was perhaps applied
      */
-    public <T> void await(CompletionStage<T> answer, Consumer<T> then, Consumer<Throwable> unknown) {
-        CompletableFuture<T> future = answer.toCompletableFuture();
+    public <T> void await(CompletionStage<T> stage, Consumer<T> then, Consumer<Throwable> unknown) {
+        CompletableFuture<T> future = stage.toCompletableFuture();
         if (future.isDone() && !future.isCompletedExceptionally()) {
             then.accept(future.join());
             return;
         }
         future.copy()
-                .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                .orTimeout(REPLY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .whenComplete((value, failure) -> run(() -> {
                     if (failure == null) {
                         then.accept(value);
@@ -40,7 +41,7 @@ public record MachineLoop(EventExecutor executor) {
     }
 
     /** Runs a task on the engine's thread, which reads its sockets first. It would not do so before a queued task. */
-    public void afterOthers(Runnable task) {
+    public void runAfterIo(Runnable task) {
         var unused = executor.schedule(task, 0, TimeUnit.NANOSECONDS);
     }
 
@@ -56,7 +57,7 @@ public record MachineLoop(EventExecutor executor) {
         try {
             executor.execute(action);
         } catch (RejectedExecutionException stopped) {
-            // The server is closing. All calls end with it, so no answer is expected.
+            // The server is closing. All calls end with it, so no result is expected.
             return;
         }
     }

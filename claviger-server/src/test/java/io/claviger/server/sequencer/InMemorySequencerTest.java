@@ -20,14 +20,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class VolatileSequencerTest {
+class InMemorySequencerTest {
     private static final long SECOND = 1_000_000_000L;
     private static final Origin ONE = Origin.unnumbered(1);
     private static final Origin TWO = Origin.unnumbered(2);
 
     private final DefaultEventExecutor executor = new DefaultEventExecutor();
     private final AtomicLong monotonic = new AtomicLong(-5);
-    private final VolatileSequencer sequencer = new VolatileSequencer(executor, monotonic::get);
+    private final InMemorySequencer sequencer = new InMemorySequencer(executor, monotonic::get);
     private final List<String> told = Collections.synchronizedList(new ArrayList<>());
 
     @AfterEach
@@ -167,7 +167,7 @@ class VolatileSequencerTest {
     }
 
     private void tell(String what, CompletionStage<Event.Reply> reply) {
-        reply.thenAccept(answer -> told.add(what));
+        reply.thenAccept(response -> told.add(what));
     }
 
     private <T> T onThread(java.util.concurrent.Callable<T> action) {

@@ -23,7 +23,7 @@ import java.util.function.Function;
  *
  * <p>Thread-safe.
  */
-public interface Sequencer extends AutoCloseable {
+public interface CommandSequencer extends AutoCloseable {
 
     /**
      * Applies a command after all earlier ones.
@@ -36,11 +36,11 @@ public interface Sequencer extends AutoCloseable {
     CompletionStage<Event.Reply> submit(Command command);
 
     /**
-     * Applies a command like the other method, if an admission accepts it. A rejection is answered in the order of the
+     * Applies a command like the other method, if an admission accepts it. A rejection is sent in the order of the
      * commands, and is not logged. A retry of a command that has taken effect gets its reply instead (S8, K4). A
      * sequencer that does not implement this method applies nothing.
      */
-    default CompletionStage<Event.Reply> submit(Command command, Admission admission) {
+    default CompletionStage<Event.Reply> submit(Command command, CommandAdmissionCheck admission) {
         return CompletableFuture.failedFuture(
                 new RejectedExecutionException(outage().orElse("this sequencer cannot check permissions")));
     }
@@ -51,12 +51,13 @@ public interface Sequencer extends AutoCloseable {
     }
 
     /**
-     * Returns how much memory the unanswered commands of one connection may take now, counted by {@link CommandBytes}.
-     * Beyond that, a front submits no further request of the connection until it has a reply. A connection without
-     * unanswered commands may always submit one. The result shrinks while commands wait for the disk.
+     * Returns how much memory the pending commands of one connection may take now, counted by
+     * {@link CommandMemoryEstimator}. Beyond that, a front submits no further request of the connection until it has a
+     * reply. A connection without pending commands may always submit one. The result shrinks while commands wait for
+     * the disk.
      */
     default long allowanceBytes() {
-        return CommandBytes.MAX_PER_CONNECTION;
+        return CommandMemoryEstimator.MAX_PER_CONNECTION;
     }
 
     /** Returns {@link LockMachine#hasRoomForReply} for the current state. Must be called on the engine's thread. */
@@ -70,14 +71,14 @@ public interface Sequencer extends AutoCloseable {
      */
     void subscribe(long session, Consumer<Event.Notice> observer);
 
-    /** Returns whether new data is rejected because the disk is full, or that of a node which the majority needs. */
+    /** Returns whether new data is rejected because the disk is full, or that of a node which the quorum needs. */
     default boolean isDiskFull() {
         return false;
     }
 
     /**
-     * Returns why this server applies no command at all, as one line; empty if it does. A front tells its clients this
-     * reason, and that nothing was done.
+     * Returns why this server applies no command at all, as one line; empty if it does. A front reports this reason to
+     * its clients, and that nothing was done.
      */
     default Optional<String> outage() {
         return Optional.empty();
@@ -90,7 +91,7 @@ public interface Sequencer extends AutoCloseable {
      * Reads the state of the engine between two commands, with its time brought up to date. The function must neither
      * change the engine nor keep a reference to it.
      */
-    <T> CompletionStage<T> query(Function<LockMachine, T> question);
+    <T> CompletionStage<T> query(Function<LockMachine, T> query);
 
     /**
      * Called before the server closes its connections. If the state outlives this server, the end of a connection no
@@ -102,8 +103,11 @@ public interface Sequencer extends AutoCloseable {
     @Override
     void close();
 
-    /** Passes an answer to a callback. If the answer is already there, this happens within the call and is cheaper. */
-    static <T> void pass(CompletionStage<T> stage, Consumer<T> then, Consumer<Throwable> failed) {
+    /**
+     * Delivers the result of a stage to a callback. If the stage is already complete, this happens within the call and
+     * is cheaper.
+     */
+    static <T> void deliver(CompletionStage<T> stage, Consumer<T> then, Consumer<Throwable> failed) {
         CompletableFuture<T> future = stage.toCompletableFuture();
         if (future.isDone() && !future.isCompletedExceptionally()) {
             then.accept(future.join());

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  *
  * @param reason returns the current reason, without blocking
  */
-public record OutageSequencer(Supplier<String> reason) implements Sequencer {
+public record LeaderlessSequencer(Supplier<String> reason) implements CommandSequencer {
     @Override
     public Optional<String> outage() {
         return Optional.of(reason.get());
@@ -28,7 +28,7 @@ public record OutageSequencer(Supplier<String> reason) implements Sequencer {
     }
 
     @Override
-    public <T> CompletionStage<T> query(Function<LockMachine, T> question) {
+    public <T> CompletionStage<T> query(Function<LockMachine, T> query) {
         return CompletableFuture.failedFuture(new RejectedExecutionException(reason.get()));
     }
 

@@ -14,30 +14,30 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of one call for permits. It ends with the grant, with the end of its wait time, or when it is cancelled.
- * Even if these events cross, the request leaves no grant or waiter behind that the client does not know of (S9, L5).
- * Confined to the engine's thread.
+ * Tracks one call's request for permits. It ends with the grant, with its timeout, or when it is cancelled. Even if
+ * these events race, the request leaves no grant or waiter behind that the client does not know of (S9, L5). Confined
+ * to the engine's thread.
  */
-public final class Acquisition {
-    private final Function<Command, CompletionStage<Event.Reply>> submitting;
-    private final MachineLoop loop;
-    private final Map<OwnerKey, Acquisition> waiting;
-    private final Outcome outcome;
+public final class LockAcquisition {
+    private final Function<Command, CompletionStage<Event.Reply>> submitter;
+    private final StateMachineLoop loop;
+    private final Map<OwnerKey, LockAcquisition> waiting;
+    private final OutcomeListener listener;
     private final long session;
 
     /** The owner key of the request. If the engine recognizes a repeated request, this is the key of the first one. */
     private OwnerKey key = new OwnerKey(0, 0);
 
-    private State state = State.ASKED;
+    private State state = State.SUBMITTED;
     private @Nullable Future<?> timer;
     private Runnable settled = () -> {};
 
     /** The progress of the request. */
     private enum State {
-        ASKED,
+        SUBMITTED,
         WAITING,
         GRANTED,
-        OVER,
+        ENDED,
         CANCELLED
     }
 
@@ -45,7 +45,7 @@ public final class Acquisition {
      * Receives the outcome of the request. Exactly one outcome is reported, and only once. After
      * {@link #cancelled()} only {@link #unknown} may be called.
      */
-    public interface Outcome {
+    public interface OutcomeListener {
         /** Returns whether a grant belongs to an earlier call with the same key. Then this request is refused. */
         default boolean isOfEarlierCall(Event.Granted granted) {
             return false;
@@ -54,24 +54,24 @@ public final class Acquisition {
         /** The permits are granted. */
         void granted(Event.Granted granted);
 
-        /** The wait time has passed, or the request would have had to wait but must not. Nothing is left behind. */
+        /** The wait has timed out, or the request would have had to wait but must not. Nothing is left behind. */
         void notGranted();
 
         /** The engine rejected the request. Nothing is left behind. */
-        void refused(Event.Reply answer);
+        void refused(Event.Reply reply);
 
         /** The request stopped waiting because its session or the server ends. */
-        void ended(Ending ending);
+        void ended(WaitEndReason reason);
 
         /**
-         * The engine did not answer, so the outcome of the request is unknown and its session has to end. This may also
-         * be called after {@link Acquisition#cancelled()}.
+         * The engine did not reply, so the outcome of the request is unknown and its session has to end. This may also
+         * be called after {@link LockAcquisition#cancelled()}.
          */
         void unknown();
     }
 
     /** The reason why a request stopped waiting. */
-    public enum Ending {
+    public enum WaitEndReason {
         /** Its session has ended. */
         SESSION_ENDED,
         /** The server is closing. */
@@ -81,42 +81,42 @@ public final class Acquisition {
     /**
      * Creates a request of a session. {@link #start} submits it.
      *
-     * @param submitting submits a command for the client
+     * @param submitter submits a command for the client
      * @param waiting the waiting requests of the session, by owner key. A request adds and removes itself. The session
      *     reports the grant of a key by {@link #granted}
      */
-    public Acquisition(
-            Function<Command, CompletionStage<Event.Reply>> submitting,
-            MachineLoop loop,
-            Map<OwnerKey, Acquisition> waiting,
+    public LockAcquisition(
+            Function<Command, CompletionStage<Event.Reply>> submitter,
+            StateMachineLoop loop,
+            Map<OwnerKey, LockAcquisition> waiting,
             long session,
-            Outcome outcome) {
-        this.submitting = submitting;
+            OutcomeListener listener) {
+        this.submitter = submitter;
         this.loop = loop;
         this.waiting = waiting;
         this.session = session;
-        this.outcome = outcome;
+        this.listener = listener;
     }
 
     /**
      * Submits the request.
      *
      * @param waitNanos the longest wait; {@link Long#MAX_VALUE} = no limit
-     * @return completes when the sequencer has answered the command
+     * @return completes when the sequencer has replied to the command
      */
     public CompletionStage<?> start(Command.Acquire command, long waitNanos) {
         if (state == State.CANCELLED) {
             return CompletableFuture.completedFuture(null);
         }
         key = command.key();
-        return submit(command, answer -> {
-            if (answer instanceof Event.Queued queued) {
+        return submit(command, reply -> {
+            if (reply instanceof Event.Queued queued) {
                 queued(queued, waitNanos);
-            } else if (answer instanceof Event.Granted granted && !outcome.isOfEarlierCall(granted)) {
+            } else if (reply instanceof Event.Granted granted && !listener.isOfEarlierCall(granted)) {
                 key = granted.key();
                 granted(granted);
             } else {
-                refused(answer);
+                refused(reply);
             }
         });
     }
@@ -130,10 +130,10 @@ public final class Acquisition {
     public void granted(Event.Granted granted) {
         stopWaiting();
         if (state == State.CANCELLED) {
-            giveBack();
-        } else if (state != State.OVER && state != State.GRANTED) {
+            release();
+        } else if (state != State.ENDED && state != State.GRANTED) {
             state = State.GRANTED;
-            outcome.granted(granted);
+            listener.granted(granted);
         }
     }
 
@@ -141,40 +141,40 @@ public final class Acquisition {
     public void dismissed(Event.Dismissed dismissed) {
         if (state == State.WAITING) {
             stopWaiting();
-            state = State.OVER;
-            outcome.refused(dismissed.asRejection());
+            state = State.ENDED;
+            listener.refused(dismissed.asRejection());
         }
     }
 
     /** Stops waiting, because the session or the server ends. */
-    public void end(Ending ending) {
+    public void end(WaitEndReason reason) {
         if (state == State.WAITING) {
             stopWaiting();
-            state = State.OVER;
-            outcome.ended(ending);
+            state = State.ENDED;
+            listener.ended(reason);
         }
     }
 
     /**
      * Cancels the request for a client that cancelled the call. The client would not learn of a grant, so a grant is
-     * given back.
+     * released.
      */
     public void cancelled() {
-        State was = state;
+        State previous = state;
         state = State.CANCELLED;
         stopWaiting();
-        if (was == State.WAITING) {
-            withdrawOrGiveBack();
-        } else if (was == State.GRANTED) {
-            giveBack();
+        if (previous == State.WAITING) {
+            withdrawOrRelease();
+        } else if (previous == State.GRANTED) {
+            release();
         }
     }
 
-    /** Cancels the request at the wish of another call, and tells its own caller that nothing was granted. */
+    /** Cancels the request on behalf of another call, and notifies its own caller that nothing was granted. */
     public void abort() {
-        if (state == State.ASKED || state == State.WAITING) {
+        if (state == State.SUBMITTED || state == State.WAITING) {
             cancelled();
-            outcome.notGranted();
+            listener.notGranted();
         }
     }
 
@@ -188,34 +188,34 @@ public final class Acquisition {
         state = State.WAITING;
         waiting.put(key, this);
         if (waitNanos != Long.MAX_VALUE) {
-            timer = loop.executor().schedule(this::timeUp, waitNanos, TimeUnit.NANOSECONDS);
+            timer = loop.executor().schedule(this::onTimeout, waitNanos, TimeUnit.NANOSECONDS);
         }
     }
 
-    private void timeUp() {
+    private void onTimeout() {
         if (state == State.WAITING) {
-            withdraw(answer -> {
-                if (answer instanceof Event.Granted granted) {
+            withdraw(reply -> {
+                if (reply instanceof Event.Granted granted) {
                     granted(granted);
                 } else if (state == State.WAITING) {
                     stopWaiting();
-                    state = State.OVER;
-                    outcome.notGranted();
+                    state = State.ENDED;
+                    listener.notGranted();
                 }
             });
         }
     }
 
-    private void refused(Event.Reply answer) {
+    private void refused(Event.Reply reply) {
         settled.run();
-        if (state != State.ASKED) {
+        if (state != State.SUBMITTED) {
             return;
         }
-        state = State.OVER;
-        if (answer instanceof Event.NotGranted) {
-            outcome.notGranted();
+        state = State.ENDED;
+        if (reply instanceof Event.NotGranted) {
+            listener.notGranted();
         } else {
-            outcome.refused(answer);
+            listener.refused(reply);
         }
     }
 
@@ -223,36 +223,36 @@ public final class Acquisition {
         submit(new Command.Withdraw(Origin.unnumbered(session), key), then);
     }
 
-    private void giveBack() {
+    private void release() {
         Command release = new Command.Release(Origin.unnumbered(session), key);
-        loop.await(submitting.apply(release), answer -> settled.run(), unknown -> settled.run());
+        loop.await(submitter.apply(release), reply -> settled.run(), unknown -> settled.run());
     }
 
     private CompletionStage<?> submit(Command command, Consumer<Event.Reply> then) {
-        CompletionStage<Event.Reply> reply = submitting.apply(command);
+        CompletionStage<Event.Reply> reply = submitter.apply(command);
         loop.await(reply, then, failure -> unknown());
         return reply;
     }
 
     /**
-     * Gives back a possible grant. The end of the session is not enough, because some servers keep the locks of ended
+     * Releases a possible grant. The end of the session is not enough, because some servers keep the locks of ended
      * sessions.
      */
     private void unknown() {
-        if (state != State.OVER) {
-            state = State.OVER;
+        if (state != State.ENDED) {
+            state = State.ENDED;
             stopWaiting();
-            withdrawOrGiveBack();
-            outcome.unknown();
+            withdrawOrRelease();
+            listener.unknown();
         }
     }
 
     /**
-     * Submits both a withdrawal and a release; one of them has no effect. Waits for no answer, because none may come.
+     * Submits both a withdrawal and a release; one of them has no effect. Waits for no reply, because none may come.
      */
-    private void withdrawOrGiveBack() {
-        var unused = submitting.apply(new Command.Withdraw(Origin.unnumbered(session), key));
-        giveBack();
+    private void withdrawOrRelease() {
+        var unused = submitter.apply(new Command.Withdraw(Origin.unnumbered(session), key));
+        release();
     }
 
     private void stopWaiting() {
