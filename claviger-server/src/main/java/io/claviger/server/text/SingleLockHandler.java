@@ -1,6 +1,6 @@
 package io.claviger.server.text;
 
-import static io.claviger.server.text.LineWriter.ascii;
+import static io.claviger.server.text.ResponseLineWriter.ascii;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
@@ -8,7 +8,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.server.gate.Operation;
 import io.claviger.server.net.LogSanitizer;
 import io.claviger.server.sequencer.CommandSequencer;
-import io.claviger.server.text.Request.Form;
+import io.claviger.server.text.ParsedRequestLine.LineSyntax;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -16,14 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The classic dialogue, with one request per connection. If the request is a lock that is granted, the client holds the
- * lock as long as the connection lives.
+ * Handles the lines of the original protocol, which has one request per connection. If the request is a lock that is
+ * granted, the client holds the lock as long as the connection lives.
  *
- * <p>Lines that arrive while a lock request waits are kept, up to {@link TextLimits#MAX_LINE} bytes. They are answered
+ * <p>Lines that arrive while a lock request waits are kept, up to {@link TextLimits#MAX_LINE} bytes. They are handled
  * after the request, in their order. So a {@code .keepalive} that was sent early gets {@code alive} after the
  * {@code ok} of the lock.
  */
-final class SingleLockHandler implements LineHandler {
+final class SingleLockHandler implements TextLineHandler {
     private static final Logger log = LoggerFactory.getLogger(SingleLockHandler.class);
     private static final int SHORT_NAME = 256;
     private static final byte[] OK = ascii("ok");
@@ -35,16 +35,16 @@ final class SingleLockHandler implements LineHandler {
     private static final byte[] BAD_ACTION = ascii("bad-action");
     private static final byte[] BAD_REQUEST = ascii("bad-request");
     private static final byte[] NOT_HELD = ascii("err,not held");
-    private static final byte[] NOT_ALLOWED = ascii("err," + Reasons.NOT_ALLOWED);
+    private static final byte[] NOT_ALLOWED = ascii("err," + TextRejectionFormatter.NOT_ALLOWED);
     private static final byte[] SHUTTING_DOWN = ascii("shutting-down");
     private static final byte[] SHUTDOWN_REFUSED = ascii("err,shutdown not allowed");
 
-    /** The progress of the dialogue. */
+    /** The progress of the connection's request. */
     private enum State {
         /** The client has not sent a request yet. */
         FIRST,
-        /** The engine has not answered yet. */
-        ASKING,
+        /** The engine has not replied yet. */
+        REQUESTING,
         /** The lock request is in the queue. */
         WAITING,
         /** The wait time has passed, and the request is being withdrawn. */
@@ -57,7 +57,7 @@ final class SingleLockHandler implements LineHandler {
 
     private final TextConnection connection;
     private State state = State.FIRST;
-    private @Nullable LockRequest asked;
+    private @Nullable TextLockRequest lockRequest;
     private @Nullable TextSession session;
     private @Nullable Future<?> timer;
     private OwnerKey key = new OwnerKey(0, 0);
@@ -70,9 +70,9 @@ final class SingleLockHandler implements LineHandler {
     }
 
     @Override
-    public long keptBytes() {
-        // The place of the connection covers a short name.
-        return asked == null ? 0 : Character.BYTES * Math.max(0L, asked.name().length() - SHORT_NAME);
+    public long retainedBytes() {
+        // The slot of the connection covers a short name.
+        return lockRequest == null ? 0 : Character.BYTES * Math.max(0L, lockRequest.name().length() - SHORT_NAME);
     }
 
     @Override
@@ -86,11 +86,11 @@ final class SingleLockHandler implements LineHandler {
     }
 
     @Override
-    public void line(Request request) {
+    public void handleLine(ParsedRequestLine request) {
         if (state == State.HOLDING) {
-            held(request);
-        } else if (request.form() == Form.WELL_FORMED) {
-            first(request);
+            handleLineWhileHolding(request);
+        } else if (request.syntax() == LineSyntax.WELL_FORMED) {
+            handleFirstLine(request);
         } else {
             log.warn("Received invalid request: '{}'", LogSanitizer.of(request.lineText()));
             finish(BAD_REQUEST);
@@ -99,32 +99,32 @@ final class SingleLockHandler implements LineHandler {
 
     @Override
     public void inputEnded() {
-        boolean keep = asked != null && asked.keepHalfClosed();
+        boolean keep = lockRequest != null && lockRequest.keepHalfClosed();
         if (state == State.FIRST) {
             log.info("Client disconnected before getting line.");
             connection.end();
         } else if (isWaiting() && !keep) {
-            // The client may have closed only its sending side, so it gets an answer. The end of the session withdraws
+            // The client may have closed only its sending side, so it gets a response. The end of the session withdraws
             // the request.
             state = State.DONE;
             endSession(() -> notGranted());
         } else if (state == State.HOLDING && !keep) {
-            log.info("ClientDisconnected: lock will be released: {}", shownLock());
+            log.info("ClientDisconnected: lock will be released: {}", describeLock());
             connection.end();
         }
     }
 
     @Override
-    public void gone() {
+    public void connectionEnded() {
         if (state == State.HOLDING && !connection.isEnding()) {
-            log.info("ClientDisconnected: lock will be released: {}", shownLock());
+            log.info("ClientDisconnected: lock will be released: {}", describeLock());
         }
         state = State.DONE;
         stopTimer();
         endSession(() -> {});
     }
 
-    private void first(Request request) {
+    private void handleFirstLine(ParsedRequestLine request) {
         switch (request.action()) {
             case LOCK -> lock(request);
             case PING -> finish(PONG);
@@ -132,8 +132,8 @@ final class SingleLockHandler implements LineHandler {
             case SERVER_SHUTDOWN -> shutdown();
             case AUTH -> password();
             case SESSION -> {
-                connection.answer(SESSION);
-                connection.become(new SessionMode(connection, label(request)));
+                connection.respond(SESSION);
+                connection.switchTo(new SessionModeHandler(connection, label(request)));
             }
             default -> {
                 log.warn("Received invalid action: '{}'", LogSanitizer.of(request.lineText()));
@@ -150,7 +150,7 @@ final class SingleLockHandler implements LineHandler {
         if (connection.front().password().isPresent()) {
             finish(BAD_ACTION);
         } else {
-            connection.answer(OK);
+            connection.respond(OK);
         }
     }
 
@@ -158,58 +158,58 @@ final class SingleLockHandler implements LineHandler {
      * Handles a line of a client that holds its lock. Only UTF-8 is checked, as in the original protocol, and an
      * invalid line does not end the lock.
      */
-    private void held(Request request) {
-        if (request.form() == Form.NOT_UTF8) {
-            connection.answer(BAD_REQUEST);
+    private void handleLineWhileHolding(ParsedRequestLine request) {
+        if (request.syntax() == LineSyntax.NOT_UTF8) {
+            connection.respond(BAD_REQUEST);
             return;
         }
         switch (request.action()) {
             case RELEASE -> release();
             case KEEPALIVE -> keepAlive();
-            default -> connection.answer(BAD_ACTION);
+            default -> connection.respond(BAD_ACTION);
         }
     }
 
-    private void lock(Request request) {
-        LockRequest lock;
+    private void lock(ParsedRequestLine request) {
+        TextLockRequest lock;
         try {
-            lock = LockRequest.of(request);
-        } catch (Refusal refusal) {
-            log.warn("Received {}: '{}'", refusal.reason(), LogSanitizer.of(request.lineText()));
-            finish(ascii("err," + refusal.reason()));
+            lock = TextLockRequest.of(request);
+        } catch (InvalidLineException invalid) {
+            log.warn("Received {}: '{}'", invalid.reason(), LogSanitizer.of(request.lineText()));
+            finish(ascii("err," + invalid.reason()));
             return;
         }
-        asked = lock;
-        clientId = TextSession.cut(request.text(Param.CLIENT_ID));
-        state = State.ASKING;
-        TextSession opened = TextSession.open(connection, label(request), this::notice);
+        lockRequest = lock;
+        clientId = TextSession.truncateLabel(request.text(TextRequestParam.CLIENT_ID));
+        state = State.REQUESTING;
+        TextSession opened = TextSession.open(connection, label(request), this::onNotice);
         session = opened;
-        key = connection.tools().keys().next();
-        opened.submit(lock.command(opened.origin(), key), reply -> asked(lock, reply));
+        key = connection.scratch().keys().next();
+        opened.submit(lock.command(opened.origin(), key), reply -> onAcquireReply(lock, reply));
     }
 
-    private String label(Request request) {
-        String id = request.text(Param.CLIENT_ID);
+    private String label(ParsedRequestLine request) {
+        String id = request.text(TextRequestParam.CLIENT_ID);
         return id.isEmpty() ? String.valueOf(connection.peer()) : id;
     }
 
-    private void asked(LockRequest lock, Event.Reply reply) {
+    private void onAcquireReply(TextLockRequest lock, Event.Reply reply) {
         if (reply instanceof Event.Granted granted) {
             granted(granted);
         } else if (reply instanceof Event.Queued) {
             state = State.WAITING;
-            timer = connection.after(lock.waitNanos(), TimeUnit.NANOSECONDS, this::limitReached);
+            timer = connection.schedule(lock.waitNanos(), TimeUnit.NANOSECONDS, this::onWaitTimeout);
             // The client may have disconnected meanwhile, or sent too much data.
             connection.resume();
         } else if (reply instanceof Event.NotGranted) {
             notGranted();
         } else {
-            finish(ascii("err," + Reasons.of(reply)));
+            finish(ascii("err," + TextRejectionFormatter.of(reply)));
         }
     }
 
     private void granted(Event.Granted granted) {
-        LockRequest lock = asked;
+        TextLockRequest lock = lockRequest;
         if (lock == null || state == State.DONE || state == State.HOLDING) {
             return;
         }
@@ -219,30 +219,30 @@ final class SingleLockHandler implements LineHandler {
         sinceNanos = System.nanoTime();
         connection.front().stats().acquired.increment();
         if (lock.info()) {
-            LineWriter line = connection.line().add(OK);
-            line.add(CommonAnswers.TOKEN)
+            ResponseLineWriter line = connection.beginLine().add(OK);
+            line.add(TextResponseParts.TOKEN)
                     .add(token)
-                    .add(CommonAnswers.KEY)
+                    .add(TextResponseParts.KEY)
                     .add(key)
                     .end();
         } else {
-            connection.answer(OK);
+            connection.respond(OK);
         }
-        log.info("Lock granted: {}", shownLock());
+        log.info("Lock granted: {}", describeLock());
         connection.resume();
     }
 
     private void notGranted() {
         connection.front().stats().notAcquired.increment();
-        log.info("Lock NOT granted: {}", asked == null ? "" : asked.name());
+        log.info("Lock NOT granted: {}", lockRequest == null ? "" : lockRequest.name());
         finish(NOT_GRANTED);
     }
 
     /**
-     * Withdraws the request when the wait time has passed. The answer follows only after that, so that no grant can
+     * Withdraws the request when the wait time has passed. The response follows only after that, so that no grant can
      * come later (S9).
      */
-    private void limitReached() {
+    private void onWaitTimeout() {
         TextSession open = session;
         if (state != State.WAITING || open == null) {
             return;
@@ -262,7 +262,7 @@ final class SingleLockHandler implements LineHandler {
         if (open == null) {
             return;
         }
-        log.info("Releasing lock: {}", shownLock());
+        log.info("Releasing lock: {}", describeLock());
         state = State.RELEASING;
         open.submit(
                 new Command.Release(open.origin(), key),
@@ -271,39 +271,39 @@ final class SingleLockHandler implements LineHandler {
 
     private void keepAlive() {
         TextSession open = session;
-        if (open == null || asked == null) {
+        if (open == null || lockRequest == null) {
             return;
         }
         state = State.RENEWING;
-        if (asked.leaseNanos() != 0) {
-            open.submit(new Command.Renew(open.origin(), key, 0), reply -> keptAlive(reply instanceof Event.Renewed));
+        if (lockRequest.leaseNanos() != 0) {
+            open.submit(new Command.Renew(open.origin(), key, 0), reply -> onKeepAliveResult(reply instanceof Event.Renewed));
             return;
         }
-        // A query writes nothing, but a former leader cannot answer it (S18).
+        // A query writes nothing, but a former leader cannot serve it (S18).
         OwnerKey held = key;
         CommandSequencer.deliver(
                 connection
                         .front()
                         .sequencer()
                         .query(machine -> machine.isHeld(open.origin().session(), held)),
-                isHeld -> connection.onLoop(() -> keptAlive(isHeld)),
+                isHeld -> connection.onLoop(() -> onKeepAliveResult(isHeld)),
                 failure -> connection.onLoop(() -> connection.drop("the server did not answer a query")));
     }
 
-    private void keptAlive(boolean isHeld) {
+    private void onKeepAliveResult(boolean isHeld) {
         if (state != State.RENEWING) {
             return;
         }
         if (isHeld) {
             state = State.HOLDING;
-            connection.answer(ALIVE);
+            connection.respond(ALIVE);
             connection.resume();
         } else {
             finish(NOT_HELD);
         }
     }
 
-    private void notice(Event.Notice notice) {
+    private void onNotice(Event.Notice notice) {
         if (notice instanceof Event.Granted granted && isWaiting()) {
             granted(granted);
         } else if (notice instanceof Event.Dismissed && isWaiting()) {
@@ -320,19 +320,19 @@ final class SingleLockHandler implements LineHandler {
      * revocation.
      */
     private void lost(Event.Lost lost) {
-        log.info("Lock lost ({}): {}", lost.reason(), shownLock());
-        if (asked != null && asked.info()) {
-            CommonAnswers.lost(connection.line(), lost).end();
+        log.info("Lock lost ({}): {}", lost.reason(), describeLock());
+        if (lockRequest != null && lockRequest.info()) {
+            TextResponseParts.lost(connection.beginLine(), lost).end();
         }
         connection.end();
     }
 
     private void stats() {
-        if (!connection.may(Operation.SEE_SERVER, TextStats.ACTION)) {
+        if (!connection.isAllowed(Operation.SEE_SERVER, TextStats.ACTION)) {
             finish(NOT_ALLOWED);
             return;
         }
-        state = State.ASKING;
+        state = State.REQUESTING;
         connection
                 .front()
                 .statsLine()
@@ -346,7 +346,7 @@ final class SingleLockHandler implements LineHandler {
     }
 
     private void shutdown() {
-        if (!connection.may(Operation.CHANGE_SERVER, "stop the server")) {
+        if (!connection.isAllowed(Operation.CHANGE_SERVER, "stop the server")) {
             finish(NOT_ALLOWED);
             return;
         }
@@ -360,12 +360,12 @@ final class SingleLockHandler implements LineHandler {
         if (connection.caller().isNamed()) {
             log.atInfo().addKeyValue("identity", connection.caller().name()).log("Shutdown accepted");
         }
-        connection.answer(SHUTTING_DOWN);
+        connection.respond(SHUTTING_DOWN);
         connection.end(connection.front()::shutDown);
     }
 
-    private void finish(byte[] answer) {
-        connection.answer(answer);
+    private void finish(byte[] response) {
+        connection.respond(response);
         state = State.DONE;
         connection.end();
     }
@@ -384,10 +384,10 @@ final class SingleLockHandler implements LineHandler {
         }
     }
 
-    private String shownLock() {
-        String name = asked == null ? "" : asked.name();
+    private String describeLock() {
+        String name = lockRequest == null ? "" : lockRequest.name();
         long age = (System.nanoTime() - sinceNanos) / 1_000_000_000L;
         return "Lock: '" + LogSanitizer.of(name) + "', client-id: '" + LogSanitizer.of(clientId) + "', age: " + age
-                + connection.shownIdentity();
+                + connection.identitySuffix();
     }
 }

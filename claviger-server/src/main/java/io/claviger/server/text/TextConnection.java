@@ -1,6 +1,6 @@
 package io.claviger.server.text;
 
-import static io.claviger.server.text.LineWriter.ascii;
+import static io.claviger.server.text.ResponseLineWriter.ascii;
 
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.Operation;
@@ -26,13 +26,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the bytes of one connection. Splits the input into lines, collects the answers and writes them once per
- * batch, and limits both directions. Closes the connection in a way that the last answer arrives. The {@link LineHandler}
- * handles the content of the lines.
+ * Handles the bytes of one connection. Splits the input into lines, collects the responses and writes them once per
+ * batch, and limits both directions. Closes the connection in a way that the last response arrives. The
+ * {@link TextLineHandler} handles the content of the lines.
  *
- * <p>Everything runs on the connection's event loop. Only {@link #takeLines} passes lines on, and never while an
- * observer or an answer of another connection is running. The reason is that all connections of an event loop share one
- * {@link Request}.
+ * <p>Everything runs on the connection's event loop. Only {@link #processLines} dispatches lines, and never while an
+ * observer or a response of another connection is running. The reason is that all connections of an event loop share
+ * one {@link ParsedRequestLine}.
  */
 // Netty's futures need no check: a failed operation closes the channel, and channelInactive handles that.
 @SuppressWarnings("FutureReturnValueIgnored")
@@ -43,35 +43,35 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     private static final byte[] TOO_MANY = ascii(RefusedConnectionLimiter.LINE);
 
     private final TextFront front;
-    private final LoopTools tools;
+    private final EventLoopScratch scratch;
     private final Channel channel;
-    private final Backlog.ConnectionUsage waiting;
-    private @Nullable Slot place;
-    private LineHandler lineHandler;
+    private final Backlog.ConnectionUsage bufferedBytes;
+    private @Nullable Slot slot;
+    private TextLineHandler lineHandler;
 
-    /** If the server asks for credentials, {@link PasswordStep} replaces this before the first request. */
+    /** If the server requires credentials, {@link PasswordLineHandler} replaces this before the first request. */
     private Caller caller = Caller.UNRESTRICTED;
 
     private @Nullable ByteBuf in;
     private @Nullable ByteBuf out;
     private int scanned;
     private int drained;
-    private boolean spoken;
+    private boolean firstByteReceived;
     private boolean inBatch;
-    private boolean takingLines;
+    private boolean processingLines;
     private boolean flushScheduled;
     private boolean stalled;
     private boolean inputEnded;
     private boolean ending;
-    private boolean answersWritten;
+    private boolean responsesWritten;
     private boolean closed;
     private @Nullable Future<?> stallTimer;
 
-    TextConnection(TextFront front, LoopTools tools, Channel channel) {
+    TextConnection(TextFront front, EventLoopScratch scratch, Channel channel) {
         this.front = front;
-        this.tools = tools;
+        this.scratch = scratch;
         this.channel = channel;
-        this.waiting = front.backlog().of(channel);
+        this.bufferedBytes = front.backlog().of(channel);
         this.lineHandler = new SingleLockHandler(this);
     }
 
@@ -79,35 +79,35 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         return front;
     }
 
-    LoopTools tools() {
-        return tools;
+    EventLoopScratch scratch() {
+        return scratch;
     }
 
     InetSocketAddress peer() {
         return (InetSocketAddress) channel.remoteAddress();
     }
 
-    /** Records who the client is. Returns false if its identity has too many connections. */
-    boolean identified(Caller proved) {
-        caller = proved;
-        return place == null || place.authenticateAs(proved);
+    /** Records the client's identity. Returns false if its identity has too many connections. */
+    boolean identified(Caller authenticated) {
+        caller = authenticated;
+        return slot == null || slot.authenticateAs(authenticated);
     }
 
     Caller caller() {
         return caller;
     }
 
-    /** Returns the end of a line in the log that names the client's identity; empty without an access file. */
-    String shownIdentity() {
+    /** Returns the suffix of a log line that names the client's identity; empty without an access file. */
+    String identitySuffix() {
         return caller.isNamed() ? ", identity: " + caller.name() : "";
     }
 
-    /** Returns whether the client may do something with the whole server. Records a refusal. */
-    boolean may(Operation need, String action) {
-        return front.gate().denial(caller, need, action).isEmpty();
+    /** Returns whether the client may perform an operation on the whole server. Records a denial. */
+    boolean isAllowed(Operation operation, String action) {
+        return front.gate().denial(caller, operation, action).isEmpty();
     }
 
-    void become(LineHandler next) {
+    void switchTo(TextLineHandler next) {
         lineHandler = next;
     }
 
@@ -120,13 +120,13 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    Future<?> after(long delay, TimeUnit unit, Runnable action) {
+    Future<?> schedule(long delay, TimeUnit unit, Runnable action) {
         return channel.eventLoop().schedule(() -> guarded(action), delay, unit);
     }
 
-    /** Begins an answer line, which is sent soon after its end. The caller must not keep the writer. */
-    LineWriter line() {
-        return tools.writer().begin(out());
+    /** Begins a response line, which is sent soon after its end. The caller must not keep the writer. */
+    ResponseLineWriter beginLine() {
+        return scratch.writer().begin(out());
     }
 
     private ByteBuf out() {
@@ -141,9 +141,9 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         return buffer;
     }
 
-    void answer(byte[] line) {
+    void respond(byte[] line) {
         if (!ending) {
-            line().add(line).end();
+            beginLine().add(line).end();
         }
     }
 
@@ -151,10 +151,10 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         return ending;
     }
 
-    /** Continues with lines that arrived while the dialogue was busy. */
+    /** Continues with lines that arrived while the line handler was busy. */
     void resume() {
-        if (!takingLines) {
-            channel.eventLoop().execute(() -> guarded(this::takeLinesAndFlush));
+        if (!processingLines) {
+            channel.eventLoop().execute(() -> guarded(this::processLinesAndFlush));
         }
     }
 
@@ -163,39 +163,39 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Ends the connection after the answers that were already given. The server closes its sending side, and reads and
-     * discards input for a while. If it closed the socket with unread input, the connection would be reset, and the
-     * last answer could be lost.
+     * Ends the connection after the responses that are already buffered. The server closes its sending side, and reads
+     * and discards input for a while. If it closed the socket with unread input, the connection would be reset, and the
+     * last response could be lost.
      */
-    void end(Runnable afterAnswers) {
+    void end(Runnable afterResponses) {
         if (ending) {
             return;
         }
         ending = true;
-        lineHandler.gone();
+        lineHandler.connectionEnded();
         releaseInput();
         ByteBuf last = out();
         out = null;
         channel.writeAndFlush(last).addListener((ChannelFutureListener) written -> {
-            answersWritten = true;
-            afterAnswers.run();
+            responsesWritten = true;
+            afterResponses.run();
             linger();
         });
     }
 
     /**
-     * Tells the client that its request has perhaps taken effect. The end of the session then releases a possible grant
+     * Notifies the client that its request may have taken effect. The end of the session then releases a possible grant
      * (S9).
      */
     void outcomeUnknown(String why) {
         if (!ending) {
             log.warn("Connection of {} ended, since the outcome of a request is unknown: {}", peer(), why);
-            answer(OUTCOME_UNKNOWN);
+            respond(OUTCOME_UNKNOWN);
             end();
         }
     }
 
-    /** Closes the connection at once, without an answer. */
+    /** Closes the connection at once, without a response. */
     void drop(String reason) {
         if (channel.isOpen()) {
             log.warn("Connection of {} dropped: {}", peer(), reason);
@@ -205,15 +205,15 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        front.password().ifPresent(password -> lineHandler = new PasswordStep(this, password, channel));
+        front.password().ifPresent(password -> lineHandler = new PasswordLineHandler(this, password, channel));
     }
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        place = front.accepted(channel).orElse(null);
-        if (place == null) {
-            if (front.isTimeToRefuse(channel)) {
-                answer(TOO_MANY);
+        slot = front.tryAdmit(channel).orElse(null);
+        if (slot == null) {
+            if (front.tryBeginRefusal(channel)) {
+                respond(TOO_MANY);
                 end();
             } else {
                 channel.close();
@@ -224,12 +224,12 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf bytes = (ByteBuf) message;
-        if (!spoken && !ending && place != null && bytes.isReadable()) {
-            spoken = true;
+        if (!firstByteReceived && !ending && slot != null && bytes.isReadable()) {
+            firstByteReceived = true;
             Optional<ChannelHandler> handler =
-                    front.nativeHandler(bytes.getUnsignedByte(bytes.readerIndex()), channel, place);
+                    front.nativeHandler(bytes.getUnsignedByte(bytes.readerIndex()), channel, slot);
             if (handler.isPresent()) {
-                leaveTo(handler.get(), ctx, bytes);
+                replaceWith(handler.get(), ctx, bytes);
                 return;
             }
         }
@@ -248,13 +248,13 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
                 bytes.release();
             }
         }
-        takeLines();
+        processLines();
         compact(earlier == null);
     }
 
     /** Replaces this handler, because the client speaks the native protocol. */
-    private void leaveTo(ChannelHandler handler, ChannelHandlerContext ctx, ByteBuf bytes) {
-        lineHandler.gone();
+    private void replaceWith(ChannelHandler handler, ChannelHandlerContext ctx, ByteBuf bytes) {
+        lineHandler.connectionEnded();
         ctx.pipeline().addLast(handler);
         ctx.fireChannelRead(bytes);
         ctx.pipeline().remove(this);
@@ -270,18 +270,18 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (TlsConnectionShutdown.isInputEnd(event)) {
             inputEnded = true;
-            if (answersWritten) {
+            if (responsesWritten) {
                 linger();
             } else if (!ending) {
-                takeLinesAndFlush();
+                processLinesAndFlush();
                 if (event == ChannelInputShutdownEvent.INSTANCE) {
-                    HalfClosed.watch(this, channel);
+                    HalfClosedSocketMonitor.watch(this, channel);
                 }
             }
         }
     }
 
-    /** Stops reading from a client that does not read its answers, and closes the connection if this continues. */
+    /** Stops reading from a client that does not read its responses, and closes the connection if this continues. */
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         stalled = !ctx.channel().isWritable();
@@ -290,7 +290,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
             stallTimer = null;
         }
         if (stalled) {
-            stallTimer = after(
+            stallTimer = schedule(
                     TextLimits.MAX_UNREAD_MILLIS, TimeUnit.MILLISECONDS, () -> drop("it does not read its responses"));
             ctx.channel().config().setAutoRead(false);
         } else if (!ending) {
@@ -305,11 +305,11 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         if (stallTimer != null) {
             stallTimer.cancel(false);
         }
-        lineHandler.gone();
+        lineHandler.connectionEnded();
         releaseInput();
         ReferenceCountUtil.release(out);
         out = null;
-        waiting.set(0);
+        bufferedBytes.set(0);
     }
 
     @Override
@@ -344,9 +344,9 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         channel.close();
     }
 
-    private void takeLinesAndFlush() {
+    private void processLinesAndFlush() {
         if (!closed) {
-            takeLines();
+            processLines();
             ByteBuf rest = in;
             if (rest != null && !rest.isReadable()) {
                 releaseInput();
@@ -355,16 +355,16 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void takeLines() {
-        takingLines = true;
+    private void processLines() {
+        processingLines = true;
         try {
-            while (!ending && !stalled && !lineHandler.isBusy() && takeLine()) {
+            while (!ending && !stalled && !lineHandler.isBusy() && processLine()) {
                 if (out != null && out.readableBytes() > TextLimits.BATCH_BYTES) {
                     flush();
                 }
             }
         } finally {
-            takingLines = false;
+            processingLines = false;
         }
         if (ending || stalled) {
             return;
@@ -376,7 +376,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Handles one line if it is complete. Returns false if it is not. */
-    private boolean takeLine() {
+    private boolean processLine() {
         ByteBuf bytes = in;
         if (bytes == null) {
             return false;
@@ -392,19 +392,19 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
             refuseInput();
             return false;
         }
-        tools.request().read(bytes, start, end - start);
+        scratch.request().read(bytes, start, end - start);
         bytes.readerIndex(end + 1);
         Optional<String> outage = front.sequencer().outage();
-        if (outage.isPresent() && !(lineHandler instanceof PasswordStep)) {
-            answer(ascii("err," + outage.get()));
+        if (outage.isPresent() && !(lineHandler instanceof PasswordLineHandler)) {
+            respond(ascii("err," + outage.get()));
             end();
             return false;
         }
-        lineHandler.line(tools.request());
+        lineHandler.handleLine(scratch.request());
         return true;
     }
 
-    /** Limits the memory for an incomplete line, and for lines that were sent before an answer. */
+    /** Limits the memory for an incomplete line, and for lines that were sent before a response. */
     private void boundInput() {
         int kept = in == null ? 0 : in.readableBytes();
         boolean tooMuch = kept > lineHandler.maxInput();
@@ -417,7 +417,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
 
     private void refuseInput() {
         log.warn("Connection of {} ended: more than {} bytes without an end", peer(), lineHandler.maxInput());
-        answer(BAD_REQUEST);
+        respond(BAD_REQUEST);
         end();
     }
 
@@ -438,7 +438,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void releaseInput() {
-        // The loop in takeLines may be running. It checks `ending` before it uses the buffer again.
+        // The loop in processLines may be running. It checks `ending` before it uses the buffer again.
         ReferenceCountUtil.release(in);
         in = null;
         scanned = 0;
@@ -455,12 +455,12 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void flush() {
-        ByteBuf answers = out;
-        if (answers != null) {
+        ByteBuf responses = out;
+        if (responses != null) {
             out = null;
-            channel.writeAndFlush(answers);
+            channel.writeAndFlush(responses);
         }
-        waiting.set((in == null ? 0 : in.capacity()) + lineHandler.keptBytes(), channel);
+        bufferedBytes.set((in == null ? 0 : in.capacity()) + lineHandler.retainedBytes(), channel);
     }
 
     private void linger() {
@@ -474,7 +474,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         if (channel instanceof DuplexChannel duplex && !duplex.isOutputShutdown()) {
             TlsConnectionShutdown.endOutput(channel, duplex);
             duplex.config().setAutoRead(true);
-            after(TextLimits.LINGER_MILLIS, TimeUnit.MILLISECONDS, channel::close);
+            schedule(TextLimits.LINGER_MILLIS, TimeUnit.MILLISECONDS, channel::close);
         }
     }
 

@@ -48,15 +48,15 @@ public final class TextFront implements Front {
     private final AuthorizationGate gate;
     private final CommandSequencer sequencer;
     private final Runnable shutdown;
-    private final @Nullable NativeSessions natives;
+    private final @Nullable NativeSessions nativeSessions;
     private final StateMachineLoop machine;
     private final TextStats stats = new TextStats();
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
     private final SessionIdGenerator sessions;
-    private final FastThreadLocal<LoopTools> tools = new FastThreadLocal<>() {
+    private final FastThreadLocal<EventLoopScratch> scratch = new FastThreadLocal<>() {
         @Override
-        protected LoopTools initialValue() {
-            return new LoopTools();
+        protected EventLoopScratch initialValue() {
+            return new EventLoopScratch();
         }
     };
     private @Nullable Channel listener;
@@ -65,7 +65,7 @@ public final class TextFront implements Front {
      * Creates a front that does not listen yet.
      *
      * @param shutdown stops the server. Runs when a client requests a shutdown and may do so
-     * @param natives the sessions of the native protocol; null = the native protocol is disabled
+     * @param nativeSessions the sessions of the native protocol; null = the native protocol is disabled
      */
     public TextFront(
             ServerConfig config,
@@ -73,7 +73,7 @@ public final class TextFront implements Front {
             AuthorizationGate gate,
             SessionIdGenerator sessions,
             Runnable shutdown,
-            @Nullable NativeSessions natives,
+            @Nullable NativeSessions nativeSessions,
             StateMachineLoop machine) {
         this.config = config;
         this.guard = guard;
@@ -81,7 +81,7 @@ public final class TextFront implements Front {
         this.sequencer = gate.sequencer();
         this.sessions = sessions;
         this.shutdown = shutdown;
-        this.natives = natives;
+        this.nativeSessions = nativeSessions;
         this.machine = machine;
     }
 
@@ -102,8 +102,9 @@ public final class TextFront implements Front {
                     @Override
                     protected void initChannel(Channel channel) {
                         guard.encryptText(channel);
-                        // This runs on the channel's event loop, so the connection gets the tools of that loop.
-                        channel.pipeline().addLast(new TextConnection(TextFront.this, tools.get(), channel));
+                        // This runs on the channel's event loop, so the connection gets the reusable objects of that
+                        // loop.
+                        channel.pipeline().addLast(new TextConnection(TextFront.this, scratch.get(), channel));
                     }
                 })
                 .bind(address)
@@ -165,7 +166,7 @@ public final class TextFront implements Front {
                 .query(LockMachine::lockCount)
                 .thenApply(stats::json)
                 .toCompletableFuture()
-                .orTimeout(TextLimits.ANSWER_MILLIS, TimeUnit.MILLISECONDS);
+                .orTimeout(TextLimits.REPLY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     boolean allowsShutdown() {
@@ -180,20 +181,20 @@ public final class TextFront implements Front {
         return sessions.next();
     }
 
-    /** Counts a new connection and gives it a place in the connection limit; empty if there is none. */
-    Optional<Slot> accepted(Channel channel) {
+    /** Counts a new connection and gives it a slot in the connection limit; empty if there is none. */
+    Optional<Slot> tryAdmit(Channel channel) {
         stats.requests.increment();
         connections.add(channel);
-        Optional<Slot> place = guard.connections().tryAdmit(channel.remoteAddress(), channel::close);
-        place.ifPresent(taken -> channel.closeFuture().addListener(closed -> taken.release()));
-        return place;
+        Optional<Slot> slot = guard.connections().tryAdmit(channel.remoteAddress(), channel::close);
+        slot.ifPresent(taken -> channel.closeFuture().addListener(closed -> taken.release()));
+        return slot;
     }
 
     /**
      * Counts a connection that is refused with an error message, which takes some time. Returns false if there are too
      * many of them.
      */
-    boolean isTimeToRefuse(Channel channel) {
+    boolean tryBeginRefusal(Channel channel) {
         RefusedConnectionLimiter refusals = guard.connections().refusedConnections();
         if (!refusals.tryAdmit()) {
             return false;
@@ -209,10 +210,10 @@ public final class TextFront implements Front {
     /**
      * Returns the handler for a connection that begins with this byte; empty if the byte belongs to the text protocol.
      */
-    Optional<ChannelHandler> nativeHandler(int firstByte, Channel channel, Slot place) {
-        return natives == null || firstByte != Protocol.FIRST_BYTE
+    Optional<ChannelHandler> nativeHandler(int firstByte, Channel channel, Slot slot) {
+        return nativeSessions == null || firstByte != Protocol.FIRST_BYTE
                 ? Optional.empty()
                 : Optional.of(new NativeConnection(
-                        natives, machine, guard.authenticator(), false, channel, place, guard.backlog()));
+                        nativeSessions, machine, guard.authenticator(), false, channel, slot, guard.backlog()));
     }
 }

@@ -19,11 +19,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The session of one connection. Passes the engine's replies and notices to the connection's event loop.
+ * The session of one connection. Forwards the engine's replies and notices to the connection's event loop.
  *
- * <p>A reply may be late, fail or never come. If it fails, or does not come within {@link TextLimits#ANSWER_MILLIS}, it
- * is unknown whether the command was applied. Then the server tells the client, and closes the connection. This ends the
- * session and frees its lock.
+ * <p>A reply may be late, fail or never come. If it fails, or does not come within {@link TextLimits#REPLY_TIMEOUT_MILLIS}, it
+ * is unknown whether the command was applied. Then the server notifies the client, and closes the connection. This ends
+ * the session and frees its lock.
  */
 final class TextSession {
     private final TextConnection connection;
@@ -31,28 +31,31 @@ final class TextSession {
     private final AuthorizationGate.CommandSubmitter pass;
     private final Origin origin;
 
-    /** Answers that wait for the replies to earlier commands, each with the number of these commands. */
-    private final Queue<Deferred> deferred = new ConcurrentLinkedQueue<>();
+    /** Responses that wait for the replies to earlier commands, each with the number of these commands. */
+    private final Queue<DeferredResponse> deferred = new ConcurrentLinkedQueue<>();
 
     private final Command.OpenSession opening;
 
-    /** Why the engine refused to open this session; null if it has not, or has opened it since. */
-    private Event.@Nullable Rejected notOpened;
+    /**
+     * The engine's rejection of the opening of this session; null if there was none, or the session has been opened
+     * since.
+     */
+    private Event.@Nullable Rejected openRejection;
 
     private boolean mustOpen = true;
     private boolean ended;
     private long submitted;
-    private long answered;
+    private long completed;
     private long progressNanos;
-    private boolean watched;
+    private boolean timerRunning;
 
-    /** The memory of the unanswered commands and of the deferred answers. */
+    /** The memory of the pending commands and of the deferred responses. */
     private long pendingBytes;
 
     /** Whether lines may be waiting for replies. */
     private boolean paused;
 
-    private record Deferred(long after, int bytes, Runnable answer) {}
+    private record DeferredResponse(long after, int bytes, Runnable respond) {}
 
     private TextSession(TextConnection connection, Consumer<Event.Notice> observer, Command.OpenSession opening) {
         long id = opening.session();
@@ -73,12 +76,12 @@ final class TextSession {
     static TextSession open(TextConnection connection, String label, Consumer<Event.Notice> observer) {
         long id = connection.front().nextSession();
 
-        OwnerKey secret = connection.tools().keys().next();
+        OwnerKey secret = connection.scratch().keys().next();
         String address = ClientNetworkKey.of(connection.peer());
         return new TextSession(
                 connection,
                 observer,
-                new Command.OpenSession(id, SessionKind.CONNECTION, 0, secret, cut(label), address));
+                new Command.OpenSession(id, SessionKind.CONNECTION, 0, secret, truncateLabel(label), address));
     }
 
     Origin origin() {
@@ -86,20 +89,20 @@ final class TextSession {
     }
 
     /**
-     * Submits a command, and passes the reply on unless the session has ended meanwhile. The first command opens the
-     * session. If the server is full, the reply names that cause, and the next command tries again.
+     * Submits a command, and forwards the reply unless the session has ended meanwhile. The first command opens the
+     * session. If the server is full, the reply names that cause, and the next command retries.
      */
     void submit(Command command, Consumer<Event.Reply> then) {
         if (mustOpen && !ended) {
             mustOpen = false;
-            pass(opening, reply -> {
-                notOpened = reply instanceof Event.Rejected rejected ? rejected : null;
-                mustOpen = notOpened != null;
+            send(opening, reply -> {
+                openRejection = reply instanceof Event.Rejected rejected ? rejected : null;
+                mustOpen = openRejection != null;
             });
         }
-        pass(command, reply -> {
+        send(command, reply -> {
             if (!ended) {
-                then.accept(notOpened == null ? reply : notOpened);
+                then.accept(openRejection == null ? reply : openRejection);
             }
         });
     }
@@ -110,55 +113,55 @@ final class TextSession {
             return;
         }
         ended = true;
-        pass(new Command.EndSession(origin), reply -> then.run());
+        send(new Command.EndSession(origin), reply -> then.run());
         connection.front().gate().unsubscribe(origin.session());
     }
 
     /**
-     * Gives an answer that needs no command, after the answers to all earlier commands.
+     * Sends a response that needs no command, after the responses to all earlier commands.
      *
-     * @param idBytes the length of the id, which the answer keeps
+     * @param idBytes the length of the id, which the response keeps
      */
-    void inOrder(int idBytes, Runnable answer) {
-        if (unanswered() == 0) {
-            answer.run();
+    void respondInOrder(int idBytes, Runnable respond) {
+        if (pendingCommands() == 0) {
+            respond.run();
         } else {
             int bytes = CommandMemoryEstimator.BASE + idBytes;
             pendingBytes += bytes;
-            deferred.add(new Deferred(submitted, bytes, answer));
+            deferred.add(new DeferredResponse(submitted, bytes, respond));
         }
     }
 
     /** Returns whether the next line has to wait for replies. Then the connection is resumed when enough have come. */
     boolean isBusy() {
-        boolean busy = unanswered() >= TextLimits.MAX_UNANSWERED
-                || (unanswered() > 0 && pendingBytes >= sequencer.allowanceBytes());
+        boolean busy = pendingCommands() >= TextLimits.MAX_PENDING_COMMANDS
+                || (pendingCommands() > 0 && pendingBytes >= sequencer.allowanceBytes());
         paused |= busy;
         return busy;
     }
 
-    private long unanswered() {
-        return submitted - answered;
+    private long pendingCommands() {
+        return submitted - completed;
     }
 
-    private void pass(Command command, Consumer<Event.Reply> then) {
+    private void send(Command command, Consumer<Event.Reply> then) {
         CompletionStage<Event.Reply> stage = pass.submit(command);
         CompletableFuture<Event.Reply> future = stage.toCompletableFuture();
         if (future.isDone() && !future.isCompletedExceptionally()) {
             then.accept(future.join());
             return;
         }
-        if (unanswered() == 0) {
+        if (pendingCommands() == 0) {
             progressNanos = System.nanoTime();
         }
         submitted++;
         int bytes = CommandMemoryEstimator.of(command);
         pendingBytes += bytes;
-        if (!watched) {
-            watch(TextLimits.ANSWER_MILLIS);
+        if (!timerRunning) {
+            startReplyTimer(TextLimits.REPLY_TIMEOUT_MILLIS);
         }
         stage.whenComplete((reply, failure) -> onLoop(() -> {
-            answered++;
+            completed++;
             pendingBytes -= bytes;
             progressNanos = System.nanoTime();
             if (failure != null) {
@@ -166,9 +169,9 @@ final class TextSession {
             } else {
                 then.accept(reply);
             }
-            answerDeferred();
+            sendDeferred();
             if (paused
-                    && unanswered() <= TextLimits.MAX_UNANSWERED / 2
+                    && pendingCommands() <= TextLimits.MAX_PENDING_COMMANDS / 2
                     && pendingBytes <= sequencer.allowanceBytes() / 2) {
                 paused = false;
                 connection.resume();
@@ -176,24 +179,24 @@ final class TextSession {
         }));
     }
 
-    private void answerDeferred() {
-        while (!ended && !deferred.isEmpty() && deferred.peek().after() <= answered) {
-            Deferred next = deferred.remove();
+    private void sendDeferred() {
+        while (!ended && !deferred.isEmpty() && deferred.peek().after() <= completed) {
+            DeferredResponse next = deferred.remove();
             pendingBytes -= next.bytes();
-            next.answer().run();
+            next.respond().run();
         }
     }
 
     /** Starts a timer for late replies. A single timer is enough for all commands, because replies come in order. */
-    private void watch(long millis) {
-        watched = true;
-        connection.after(millis, TimeUnit.MILLISECONDS, () -> {
-            watched = false;
+    private void startReplyTimer(long millis) {
+        timerRunning = true;
+        connection.schedule(millis, TimeUnit.MILLISECONDS, () -> {
+            timerRunning = false;
             long silentMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - progressNanos);
-            if (unanswered() > 0 && silentMillis >= TextLimits.ANSWER_MILLIS) {
+            if (pendingCommands() > 0 && silentMillis >= TextLimits.REPLY_TIMEOUT_MILLIS) {
                 connection.outcomeUnknown("no response within " + silentMillis + " ms");
-            } else if (unanswered() > 0) {
-                watch(TextLimits.ANSWER_MILLIS - silentMillis);
+            } else if (pendingCommands() > 0) {
+                startReplyTimer(TextLimits.REPLY_TIMEOUT_MILLIS - silentMillis);
             }
         });
     }
@@ -203,7 +206,7 @@ final class TextSession {
     }
 
     /** Returns as much of a label as the engine accepts. */
-    static String cut(String label) {
+    static String truncateLabel(String label) {
         if (label.length() <= EngineLimits.MAX_LABEL_LENGTH) {
             return label;
         }

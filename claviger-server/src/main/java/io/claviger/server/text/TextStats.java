@@ -6,14 +6,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The statistics in the answer to {@code .stats}. */
+/** The statistics in the response to {@code .stats}. */
 final class TextStats {
-    /** The words for this request in a refusal. */
+    /** The description of this request in a denial. */
     static final String ACTION = "read the statistics";
 
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final String PEAK = "VmHWM:";
-    private static final long KEEP_NANOS = 1_000_000_000L;
+    private static final long CACHE_NANOS = 1_000_000_000L;
 
     /** The number of accepted connections, including those without a request. */
     final LongAdder requests = new LongAdder();
@@ -21,7 +21,7 @@ final class TextStats {
     final LongAdder acquired = new LongAdder();
     final LongAdder notAcquired = new LongAdder();
 
-    private volatile Peak peak = new Peak(System.nanoTime() - KEEP_NANOS, "\"n/a\"");
+    private volatile PeakMemory peak = new PeakMemory(System.nanoTime() - CACHE_NANOS, "\"n/a\"");
 
     /** Returns the statistics as JSON. The keys, their order and the separators are those of the original protocol. */
     String json(int lockCount) {
@@ -38,9 +38,9 @@ final class TextStats {
      */
     private String peakKilobytes() {
         long now = System.nanoTime();
-        Peak known = peak;
-        if (now - known.readNanos >= KEEP_NANOS) {
-            known = new Peak(now, readPeak());
+        PeakMemory known = peak;
+        if (now - known.readNanos >= CACHE_NANOS) {
+            known = new PeakMemory(now, readPeak());
             peak = known;
         }
         return known.json;
@@ -57,5 +57,5 @@ final class TextStats {
         }
     }
 
-    private record Peak(long readNanos, String json) {}
+    private record PeakMemory(long readNanos, String json) {}
 }

@@ -16,7 +16,7 @@ class LateTextTest {
     class Additions extends TextAdditionsTest {}
 
     @Nested
-    class Sessions extends SessionModeTest {}
+    class Sessions extends SessionModeHandlerTest {}
 
     @Nested
     class Passwords extends PasswordFrontTest {}

@@ -34,7 +34,7 @@ class PiecesMemoryTest {
             () -> {},
             null,
             new StateMachineLoop(ImmediateEventExecutor.INSTANCE));
-    private final LoopTools tools = new LoopTools();
+    private final EventLoopScratch tools = new EventLoopScratch();
 
     @Test
     void anAnswerThatFoundNoMemoryDoesNotReachAnotherConnection() {
@@ -123,12 +123,12 @@ class PiecesMemoryTest {
         }
 
         String answers() {
-            StringBuilder answer = new StringBuilder();
+            StringBuilder response = new StringBuilder();
             for (ByteBuf part = readOutbound(); part != null; part = readOutbound()) {
-                answer.append(part.toString(StandardCharsets.US_ASCII));
+                response.append(part.toString(StandardCharsets.US_ASCII));
                 part.release();
             }
-            return answer.toString();
+            return response.toString();
         }
     }
 }

@@ -22,17 +22,17 @@ class PiecesTest {
         Random random = new Random(42);
         for (int i = 0; i < 1_000; i++) {
             OwnerKey key = new OwnerKey(random.nextLong(), random.nextLong());
-            byte[] text = new byte[KeyText.LENGTH + 2];
-            KeyText.write(key, text, 1);
-            assertThat(new String(text, 1, KeyText.LENGTH, StandardCharsets.US_ASCII))
+            byte[] text = new byte[AsciiOwnerKeyCodec.LENGTH + 2];
+            AsciiOwnerKeyCodec.write(key, text, 1);
+            assertThat(new String(text, 1, AsciiOwnerKeyCodec.LENGTH, StandardCharsets.US_ASCII))
                     .isEqualTo(key.text());
-            assertThat(KeyText.parse(text, 1, KeyText.LENGTH + 1)).isEqualTo(key);
+            assertThat(AsciiOwnerKeyCodec.parse(text, 1, AsciiOwnerKeyCodec.LENGTH + 1)).isEqualTo(key);
         }
         for (String bad : new String[] {
             "", "x", "0".repeat(36), "00000000-0000-0000-0000-00000000000g", "000000000-000-0000-0000-000000000001"
         }) {
             byte[] text = bad.getBytes(StandardCharsets.US_ASCII);
-            assertThat(KeyText.parse(text, 0, text.length)).isNull();
+            assertThat(AsciiOwnerKeyCodec.parse(text, 0, text.length)).isNull();
         }
     }
 
@@ -54,14 +54,14 @@ class PiecesTest {
     void numbersAreWrittenAsDecimals() {
         for (long number : new long[] {0, 9, 10, 99, 100, 1_234_567_890_123_456L, Long.MAX_VALUE}) {
             ByteBuf out = Unpooled.buffer();
-            new LineWriter().begin(out).add("n:").add(number).end();
+            new ResponseLineWriter().begin(out).add("n:").add(number).end();
             assertThat(out.toString(StandardCharsets.US_ASCII)).isEqualTo("n:" + number + "\n");
         }
     }
 
     @Test
     void aLineThatCouldNotBeEndedLeavesNothingToTheNext() {
-        LineWriter writer = new LineWriter();
+        ResponseLineWriter writer = new ResponseLineWriter();
         assertThatThrownBy(
                         () -> writer.begin(Unpooled.buffer(0, 3)).add("secret").end())
                 .isInstanceOf(IndexOutOfBoundsException.class);
@@ -76,7 +76,7 @@ class PiecesTest {
     void whiteSpaceIsPythons() {
         StringBuilder spaces = new StringBuilder();
         for (int c = 0; c <= 0xffff; c++) {
-            if (Whitespace.is(c)) {
+            if (PythonWhitespace.is(c)) {
                 spaces.append(Integer.toHexString(c)).append(' ');
             }
         }

@@ -91,9 +91,9 @@ class TextAdditionsTest {
         long last = 0;
         for (int i = 0; i < 5; i++) {
             try (Wire wire = server.connect()) {
-                String answer = wire.ask("lock,name:a,info:1");
-                assertThat(answer).matches(TOKEN_AND_KEY);
-                long token = Long.parseLong(answer.replaceAll("ok,token:(\\d+),.*", "$1"));
+                String response = wire.ask("lock,name:a,info:1");
+                assertThat(response).matches(TOKEN_AND_KEY);
+                long token = Long.parseLong(response.replaceAll("ok,token:(\\d+),.*", "$1"));
                 assertThat(token).isGreaterThan(last);
                 last = token;
                 assertThat(wire.ask("release")).isEqualTo("released");

@@ -105,12 +105,12 @@ class TextIdentitiesTest {
         try (SSLSocket socket = pki.connect(pki.issue("client"), server.text().getPort())) {
             BufferedReader in =
                     new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-            String answer = "";
+            String response = "";
             for (String line : lines) {
                 socket.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
-                answer = in.readLine();
+                response = in.readLine();
             }
-            return answer;
+            return response;
         }
     }
 }

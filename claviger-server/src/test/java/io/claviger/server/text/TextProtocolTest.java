@@ -72,15 +72,15 @@ class TextProtocolTest {
                 row("lock,\u2003:v", "bad-request"));
     }
 
-    private static Arguments row(String request, String answer) {
-        return Arguments.of(request, answer);
+    private static Arguments row(String request, String response) {
+        return Arguments.of(request, response);
     }
 
     @ParameterizedTest
     @MethodSource("firstRequests")
-    void answersAFirstRequestAndCloses(String request, String answer) {
+    void answersAFirstRequestAndCloses(String request, String response) {
         try (Wire wire = server.connect()) {
-            assertThat(wire.send(request + "\n").rest()).isEqualTo(answer + "\n");
+            assertThat(wire.send(request + "\n").rest()).isEqualTo(response + "\n");
         }
     }
 
@@ -121,9 +121,9 @@ class TextProtocolTest {
 
     @ParameterizedTest
     @MethodSource("holdersLines")
-    void aHoldersLineIsAnsweredAndTheLockStays(String request, String answer) {
+    void aHoldersLineIsAnsweredAndTheLockStays(String request, String response) {
         try (Wire wire = server.holder("kept")) {
-            assertThat(wire.ask(request)).isEqualTo(answer);
+            assertThat(wire.ask(request)).isEqualTo(response);
             assertThat(wire.ask(".keepalive")).isEqualTo("alive");
             assertThat(wire.send("release,:bad,\n").rest()).isEqualTo("released\n");
         }

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 public final class TextRows implements PermissionTable.Protocol {
     @Override
     public Set<String> requestTypes() {
-        return Stream.of(Action.values()).map(Action::name).collect(Collectors.toSet());
+        return Stream.of(TextRequestAction.values()).map(TextRequestAction::name).collect(Collectors.toSet());
     }
 
     @Override
@@ -46,16 +46,16 @@ public final class TextRows implements PermissionTable.Protocol {
     private static Row row(String type, Allowed allowed, String success, String... lines) {
         return new Row(type, allowed, scene -> {
             try (Wire client = new Wire(scene.server().text())) {
-                String answer = client.ask(".auth,password:" + scene.password());
+                String response = client.ask(".auth,password:" + scene.password());
                 for (String line : lines) {
-                    answer = client.ask(line.replace("FREE", scene.freeName())
+                    response = client.ask(line.replace("FREE", scene.freeName())
                             .replace("TAKEN", scene.name())
                             .replace("KEY", scene.key().text()));
-                    if (answer.matches("err,not allowed(,id:1)?")) {
+                    if (response.matches("err,not allowed(,id:1)?")) {
                         return false;
                     }
                 }
-                assertThat(answer).startsWith(success);
+                assertThat(response).startsWith(success);
                 return true;
             }
         });

@@ -42,9 +42,9 @@ final class TextServer implements AutoCloseable {
     /** Connects and acquires a lock, which must be free. */
     Wire holder(String name) {
         Wire wire = connect();
-        String answer = wire.ask("lock,name:" + name);
-        if (!answer.equals("ok")) {
-            throw new AssertionError("expected ok for " + name + " but got " + answer);
+        String response = wire.ask("lock,name:" + name);
+        if (!response.equals("ok")) {
+            throw new AssertionError("expected ok for " + name + " but got " + response);
         }
         return wire;
     }
@@ -52,9 +52,9 @@ final class TextServer implements AutoCloseable {
     /** Connects in session mode. */
     Wire session() {
         Wire wire = connect();
-        String answer = wire.ask(".session");
-        if (!answer.equals("session")) {
-            throw new AssertionError("expected session but got " + answer);
+        String response = wire.ask(".session");
+        if (!response.equals("session")) {
+            throw new AssertionError("expected session but got " + response);
         }
         return wire;
     }

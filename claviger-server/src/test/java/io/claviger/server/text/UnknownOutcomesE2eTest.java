@@ -71,16 +71,16 @@ class UnknownOutcomesE2eTest {
             } else if (leave == 1) {
                 wire.halfClose();
             }
-            String answer = session ? wire.line() + wire.line() : wire.line();
-            if (answer.contains("outcome unknown")) {
+            String response = session ? wire.line() + wire.line() : wire.line();
+            if (response.contains("outcome unknown")) {
                 unknown.incrementAndGet();
             }
-            if (!session && leave == 2 && answer.equals("ok")) {
+            if (!session && leave == 2 && response.equals("ok")) {
                 wire.send("release\n").rest();
             } else if (leave == 3) {
                 wire.reset();
             }
-            return answer.contains("ok") ? 1 : 0;
+            return response.contains("ok") ? 1 : 0;
         } catch (UncheckedIOException ended) {
             // The server closes a connection if the outcome of a request is unknown.
             return 0;

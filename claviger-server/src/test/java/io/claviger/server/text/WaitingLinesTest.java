@@ -59,7 +59,7 @@ class WaitingLinesTest {
                 () -> {},
                 null,
                 new StateMachineLoop(channel.eventLoop()));
-        channel.pipeline().addLast(new TextConnection(front, new LoopTools(), channel));
+        channel.pipeline().addLast(new TextConnection(front, new EventLoopScratch(), channel));
         channel.pipeline().fireChannelActive();
         send(".session\n");
     }

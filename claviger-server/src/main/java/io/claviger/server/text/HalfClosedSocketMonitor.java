@@ -9,14 +9,14 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>When such a connection breaks, or its keep-alive fails, the channel gets no event, because it has stopped reading.
  * So this class checks the state of the socket regularly. That works only with epoll. Elsewhere, the lock is held until
- * its lease ends or an answer cannot be sent.
+ * its lease ends or a response cannot be sent.
  */
 @SuppressWarnings("FutureReturnValueIgnored")
-final class HalfClosed {
-    /** The state of a socket whose peer has closed its sending side, as a number of Linux. */
+final class HalfClosedSocketMonitor {
+    /** The state of a socket whose peer has closed its sending side, as Linux numbers it. */
     private static final int TCP_CLOSE_WAIT = 8;
 
-    private HalfClosed() {}
+    private HalfClosedSocketMonitor() {}
 
     static void watch(TextConnection connection, Channel channel) {
         if (connection.isEnding() || !(channel instanceof EpollSocketChannel epoll)) {
@@ -25,7 +25,7 @@ final class HalfClosed {
         if (epoll.tcpInfo().state() != TCP_CLOSE_WAIT) {
             channel.close();
         } else {
-            connection.after(TextLimits.HALF_CLOSED_MILLIS, TimeUnit.MILLISECONDS, () -> watch(connection, channel));
+            connection.schedule(TextLimits.HALF_CLOSED_CHECK_MILLIS, TimeUnit.MILLISECONDS, () -> watch(connection, channel));
         }
     }
 }

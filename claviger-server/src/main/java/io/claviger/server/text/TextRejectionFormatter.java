@@ -5,16 +5,16 @@ import io.claviger.engine.Rejection;
 import java.util.Locale;
 
 /** Translates the engine's reasons for a rejection into texts of this protocol. */
-final class Reasons {
+final class TextRejectionFormatter {
     static final String NOT_ALLOWED = "not allowed";
 
-    private Reasons() {}
+    private TextRejectionFormatter() {}
 
     static String of(Event.Reply reply) {
         if (!(reply instanceof Event.Rejected rejected)) {
             return "not held";
         }
-        // A refusal for a missing role and one at a limit have the same words.
+        // A denial for a missing role and a denial at a limit have the same text.
         return rejected.denial().isEmpty() ? of(rejected.reason()) : NOT_ALLOWED;
     }
 

@@ -7,11 +7,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Builds an answer line in an array, which is faster than in a buffer. All connections of an event loop share one
+ * Builds a response line in an array, which is faster than in a buffer. All connections of an event loop share one
  * writer. So a line that failed, perhaps for lack of memory, must leave nothing behind for the next line, which may be
  * for another client.
  */
-final class LineWriter {
+final class ResponseLineWriter {
     private static final int MAX_DECIMAL_DIGITS = 20;
 
     private byte[] line = new byte[1024];
@@ -19,7 +19,7 @@ final class LineWriter {
     private ByteBuf out = Unpooled.EMPTY_BUFFER;
 
     /** Begins a line for the buffer. Discards a line that was not ended. */
-    LineWriter begin(ByteBuf buffer) {
+    ResponseLineWriter begin(ByteBuf buffer) {
         length = 0;
         out = buffer;
         return this;
@@ -29,26 +29,26 @@ final class LineWriter {
         return word.getBytes(StandardCharsets.US_ASCII);
     }
 
-    LineWriter add(byte[] bytes) {
+    ResponseLineWriter add(byte[] bytes) {
         reserve(bytes.length);
         System.arraycopy(bytes, 0, line, length, bytes.length);
         length += bytes.length;
         return this;
     }
 
-    LineWriter add(String text) {
+    ResponseLineWriter add(String text) {
         return add(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    LineWriter add(OwnerKey key) {
-        reserve(KeyText.LENGTH);
-        KeyText.write(key, line, length);
-        length += KeyText.LENGTH;
+    ResponseLineWriter add(OwnerKey key) {
+        reserve(AsciiOwnerKeyCodec.LENGTH);
+        AsciiOwnerKeyCodec.write(key, line, length);
+        length += AsciiOwnerKeyCodec.LENGTH;
         return this;
     }
 
     /** Adds a number, which must not be negative. */
-    LineWriter add(long number) {
+    ResponseLineWriter add(long number) {
         reserve(MAX_DECIMAL_DIGITS);
         int digits = 1;
         for (long rest = number / 10; rest != 0; rest /= 10) {

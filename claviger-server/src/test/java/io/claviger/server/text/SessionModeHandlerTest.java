@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests session mode over real sockets. */
-class SessionModeTest {
+class SessionModeHandlerTest {
     private static final String UNKNOWN_KEY = "00000000-0000-0000-0000-000000000001";
 
     private final TextServer server = new TextServer();
@@ -54,8 +54,8 @@ class SessionModeTest {
         "'refresh,key:" + UNKNOWN_KEY + ",lease:x,id:1', 'err,invalid lease,id:1'",
         "'cancel,id:1', 'err,not waiting,id:1'",
     })
-    void answersAndStaysOpen(String request, String answer) {
-        assertThat(wire.ask(request)).isEqualTo(answer);
+    void answersAndStaysOpen(String request, String response) {
+        assertThat(wire.ask(request)).isEqualTo(response);
         assertThat(wire.ask(".ping,id:still here")).isEqualTo("pong,id:still here");
     }
 
@@ -104,9 +104,9 @@ class SessionModeTest {
         wire.send(requests.toString());
         List<String> keys = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
-            String answer = wire.line();
-            assertThat(answer).startsWith("ok,id:" + i + ",token:");
-            keys.add(keyOf(answer));
+            String response = wire.line();
+            assertThat(response).startsWith("ok,id:" + i + ",token:");
+            keys.add(keyOf(response));
         }
         assertThat(keys).doesNotHaveDuplicates();
         assertThat(server.lockCount()).isEqualTo(1_000);
@@ -173,13 +173,13 @@ class SessionModeTest {
                     assertThat(wire.line()).isEqualTo("released,id:r");
                 }
                 other.send("cancel,id:w\n");
-                String answer = other.line();
-                if (answer.startsWith("ok,id:w,")) {
+                String response = other.line();
+                if (response.startsWith("ok,id:w,")) {
                     assertThat(other.line()).isEqualTo("err,not waiting,id:w");
-                    assertThat(other.ask("release,key:" + keyOf(answer) + ",id:x"))
+                    assertThat(other.ask("release,key:" + keyOf(response) + ",id:x"))
                             .isEqualTo("released,id:x");
                 } else {
-                    assertThat(answer).isEqualTo("cancelled,id:w");
+                    assertThat(response).isEqualTo("cancelled,id:w");
                 }
                 assertThat(other.ask(".ping,id:q")).isEqualTo("pong,id:q");
                 if (!grantIsFirst) {
@@ -203,7 +203,7 @@ class SessionModeTest {
         }
     }
 
-    private static String keyOf(String answer) {
-        return answer.substring(answer.indexOf(",key:") + 5);
+    private static String keyOf(String response) {
+        return response.substring(response.indexOf(",key:") + 5);
     }
 }

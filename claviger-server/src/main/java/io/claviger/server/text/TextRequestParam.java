@@ -3,7 +3,7 @@ package io.claviger.server.text;
 import org.jspecify.annotations.Nullable;
 
 /** The parameters that the server uses. All others are ignored, as in the original protocol. */
-enum Param {
+enum TextRequestParam {
     ID(0, "id"),
     KEY(1, "key"),
     NAME(2, "name"),
@@ -17,47 +17,47 @@ enum Param {
 
     static final int COUNT = values().length;
 
-    private final int slot;
+    private final int index;
     private final String word;
 
-    Param(int slot, String word) {
-        this.slot = slot;
+    TextRequestParam(int index, String word) {
+        this.index = index;
         this.word = word;
     }
 
     /** Returns the position of the parameter in arrays: 0 to {@link #COUNT} - 1. */
-    int slot() {
-        return slot;
+    int index() {
+        return index;
     }
 
     String word() {
         return word;
     }
 
-    static @Nullable Param of(byte[] line, int from, int to) {
+    static @Nullable TextRequestParam of(byte[] line, int from, int to) {
         return switch (to - from) {
-            case 2 -> ID.ifIn(line, from, to);
-            case 3 -> KEY.ifIn(line, from, to);
+            case 2 -> ID.ifMatches(line, from, to);
+            case 3 -> KEY.ifMatches(line, from, to);
             case 4 -> ofFour(line, from, to);
-            case 5 -> LEASE.ifIn(line, from, to);
-            case 7 -> PERMITS.ifIn(line, from, to);
-            case 9 -> CLIENT_ID.ifIn(line, from, to);
-            case 10 -> HALF_CLOSE.ifIn(line, from, to);
+            case 5 -> LEASE.ifMatches(line, from, to);
+            case 7 -> PERMITS.ifMatches(line, from, to);
+            case 9 -> CLIENT_ID.ifMatches(line, from, to);
+            case 10 -> HALF_CLOSE.ifMatches(line, from, to);
             default -> null;
         };
     }
 
-    private static @Nullable Param ofFour(byte[] line, int from, int to) {
+    private static @Nullable TextRequestParam ofFour(byte[] line, int from, int to) {
         return switch (line[from]) {
-            case 'n' -> NAME.ifIn(line, from, to);
-            case 'w' -> WAIT.ifIn(line, from, to);
-            case 's' -> SIZE.ifIn(line, from, to);
-            case 'i' -> INFO.ifIn(line, from, to);
+            case 'n' -> NAME.ifMatches(line, from, to);
+            case 'w' -> WAIT.ifMatches(line, from, to);
+            case 's' -> SIZE.ifMatches(line, from, to);
+            case 'i' -> INFO.ifMatches(line, from, to);
             default -> null;
         };
     }
 
-    private @Nullable Param ifIn(byte[] line, int from, int to) {
+    private @Nullable TextRequestParam ifMatches(byte[] line, int from, int to) {
         return isWord(word, line, from, to) ? this : null;
     }
 

@@ -1,11 +1,11 @@
 package io.claviger.server.text;
 
-import static io.claviger.server.text.LineWriter.ascii;
+import static io.claviger.server.text.ResponseLineWriter.ascii;
 
 import io.claviger.engine.Event;
 
-/** Parts of answers that {@link SingleLockHandler} and {@link SessionMode} have in common. */
-final class CommonAnswers {
+/** Parts of responses that {@link SingleLockHandler} and {@link SessionModeHandler} have in common. */
+final class TextResponseParts {
     static final byte[] TOKEN = ascii(",token:");
     static final byte[] KEY = ascii(",key:");
 
@@ -14,16 +14,16 @@ final class CommonAnswers {
     private static final byte[] REVOKED = ascii(",reason:revoked");
     private static final byte[] RELEASED = ascii(",reason:released");
 
-    private CommonAnswers() {}
+    private TextResponseParts() {}
 
-    static LineWriter lost(LineWriter writer, Event.Lost lost) {
+    static ResponseLineWriter lost(ResponseLineWriter writer, Event.Lost lost) {
         byte[] reason = switch (lost.reason()) {
             case EXPIRED -> EXPIRED;
             case REVOKED -> REVOKED;
             case RELEASED -> RELEASED;
         };
         return writer.add(LOST)
-                .add(NameText.write(lost.name()))
+                .add(LockNameEscaper.escape(lost.name()))
                 .add(TOKEN)
                 .add(lost.token())
                 .add(reason);

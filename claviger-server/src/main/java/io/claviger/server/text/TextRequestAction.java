@@ -1,7 +1,7 @@
 package io.claviger.server.text;
 
-/** The action that a line requests. */
-enum Action {
+/** The action that a request line of the text protocol names. */
+enum TextRequestAction {
     LOCK("lock"),
     RELEASE("release"),
     REFRESH("refresh"),
@@ -10,18 +10,18 @@ enum Action {
     STATS(".stats"),
     SESSION(".session"),
     KEEPALIVE(".keepalive"),
-    /** Recognized by the beginning of the line, see {@link Request}. */
+    /** Recognized by the beginning of the line, see {@link ParsedRequestLine}. */
     AUTH(""),
     SERVER_SHUTDOWN(".server-shutdown"),
     OTHER("");
 
     private final String word;
 
-    Action(String word) {
+    TextRequestAction(String word) {
         this.word = word;
     }
 
-    static Action of(byte[] line, int from, int to) {
+    static TextRequestAction of(byte[] line, int from, int to) {
         return switch (to - from) {
             case 4 -> LOCK.orOther(line, from, to);
             case 5 -> PING.orOther(line, from, to);
@@ -34,7 +34,7 @@ enum Action {
         };
     }
 
-    private Action orOther(byte[] line, int from, int to) {
-        return Param.isWord(word, line, from, to) ? this : OTHER;
+    private TextRequestAction orOther(byte[] line, int from, int to) {
+        return TextRequestParam.isWord(word, line, from, to) ? this : OTHER;
     }
 }

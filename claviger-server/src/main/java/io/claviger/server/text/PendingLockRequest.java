@@ -7,21 +7,21 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock request in session mode that has no answer yet. It is withdrawn when its wait time passes or the client
+ * A lock request in session mode that has no response yet. It is withdrawn when its wait time passes or the client
  * cancels it. A grant may cross the withdrawal. After a timeout, the client still gets such a grant; after a cancel,
  * the grant is released (S9).
  */
-final class PendingLock {
-    private final SessionMode mode;
+final class PendingLockRequest {
+    private final SessionModeHandler handler;
     private final byte[] id;
     private final OwnerKey key;
     private final long waitNanos;
     private @Nullable Future<?> timer;
-    private boolean answered;
+    private boolean completed;
     private boolean cancelled;
 
-    PendingLock(SessionMode mode, byte[] id, OwnerKey key, long waitNanos) {
-        this.mode = mode;
+    PendingLockRequest(SessionModeHandler handler, byte[] id, OwnerKey key, long waitNanos) {
+        this.handler = handler;
         this.id = id;
         this.key = key;
         this.waitNanos = waitNanos;
@@ -35,26 +35,26 @@ final class PendingLock {
         return key;
     }
 
-    boolean isAnswered() {
-        return answered;
+    boolean isCompleted() {
+        return completed;
     }
 
     /** Handles the engine's reply to the lock request. */
-    void asked(Event.Reply reply) {
-        if (answered || cancelled) {
+    void onAcquireReply(Event.Reply reply) {
+        if (completed || cancelled) {
             return;
         }
         if (reply instanceof Event.Granted granted) {
-            answered();
-            mode.granted(granted, id);
+            complete();
+            handler.granted(granted, id);
         } else if (reply instanceof Event.Queued) {
-            timer = mode.connection().after(waitNanos, TimeUnit.NANOSECONDS, this::limitReached);
+            timer = handler.connection().schedule(waitNanos, TimeUnit.NANOSECONDS, this::onWaitTimeout);
         } else if (reply instanceof Event.NotGranted) {
-            answered();
-            mode.notGranted(id);
+            complete();
+            handler.notGranted(id);
         } else {
-            answered();
-            mode.refuse(Reasons.of(reply), id);
+            complete();
+            handler.refuse(TextRejectionFormatter.of(reply), id);
         }
     }
 
@@ -62,23 +62,23 @@ final class PendingLock {
      * Handles the grant of a request that waited. For a cancelled request, the reply to the withdrawal reports the
      * grant.
      */
-    void grantedAtLast(Event.Granted granted) {
-        if (!answered && !cancelled) {
-            answered();
-            mode.granted(granted, id);
+    void onQueuedGrant(Event.Granted granted) {
+        if (!completed && !cancelled) {
+            complete();
+            handler.granted(granted, id);
         }
     }
 
     void cancel() {
         if (cancelled) {
-            // The client has already cancelled this request, which gets only one answer.
+            // The client has already cancelled this request, which gets only one response.
             return;
         }
         cancelled = true;
         stopTimer();
-        mode.withdraw(key, reply -> {
+        handler.withdraw(key, reply -> {
             if (reply instanceof Event.Granted) {
-                mode.giveBack(key, this::cancelApplied);
+                handler.releaseUnwanted(key, this::cancelApplied);
             } else {
                 cancelApplied();
             }
@@ -86,40 +86,40 @@ final class PendingLock {
     }
 
     void abandon() {
-        answered = true;
+        completed = true;
         stopTimer();
     }
 
-    private void limitReached() {
-        if (answered || cancelled) {
+    private void onWaitTimeout() {
+        if (completed || cancelled) {
             return;
         }
-        mode.withdraw(key, this::limitApplied);
+        handler.withdraw(key, this::onTimeoutWithdrawn);
     }
 
-    private void limitApplied(Event.Reply reply) {
-        if (answered || cancelled) {
+    private void onTimeoutWithdrawn(Event.Reply reply) {
+        if (completed || cancelled) {
             return;
         }
-        answered();
+        complete();
         if (reply instanceof Event.Granted granted) {
-            mode.granted(granted, id);
+            handler.granted(granted, id);
         } else {
-            mode.notGranted(id);
+            handler.notGranted(id);
         }
     }
 
     private void cancelApplied() {
-        if (!answered) {
-            answered();
-            mode.cancelled(id);
+        if (!completed) {
+            complete();
+            handler.cancelled(id);
         }
     }
 
-    private void answered() {
-        answered = true;
+    private void complete() {
+        completed = true;
         stopTimer();
-        mode.forget(this);
+        handler.forget(this);
     }
 
     private void stopTimer() {

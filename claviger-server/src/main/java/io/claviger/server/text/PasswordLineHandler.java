@@ -1,6 +1,6 @@
 package io.claviger.server.text;
 
-import static io.claviger.server.text.LineWriter.ascii;
+import static io.claviger.server.text.ResponseLineWriter.ascii;
 
 import io.claviger.server.access.Caller;
 import io.claviger.server.limits.RefusedConnectionLimiter;
@@ -16,11 +16,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks the password of a new connection if the server has one. The first line must be {@code .auth,password:P}. The
- * answer is {@code ok}, and then the connection continues like one without a password. Lines that the client has
+ * response is {@code ok}, and then the connection continues like one without a password. Lines that the client has
  * already sent are kept until then. A client whose certificate names an identity needs no such line.
  */
-final class PasswordStep implements LineHandler {
-    private static final Logger log = LoggerFactory.getLogger(PasswordStep.class);
+final class PasswordLineHandler implements TextLineHandler {
+    private static final Logger log = LoggerFactory.getLogger(PasswordLineHandler.class);
     private static final byte[] OK = ascii("ok");
     private static final byte[] REQUIRED = ascii("err,authentication required");
     private static final byte[] WRONG = ascii("err,wrong password");
@@ -33,20 +33,20 @@ final class PasswordStep implements LineHandler {
     /**
      * Ends a connection that sends no line. Otherwise clients without the password could use up the connection limit.
      */
-    private final Future<?> limit;
+    private final Future<?> timeout;
 
-    private boolean judged;
+    private boolean passwordReceived;
 
-    PasswordStep(TextConnection connection, ClientAuthenticator password, Channel channel) {
+    PasswordLineHandler(TextConnection connection, ClientAuthenticator password, Channel channel) {
         this.channel = channel;
         this.connection = connection;
         this.password = password;
-        this.limit = connection.after(TextLimits.PASSWORD_MILLIS, TimeUnit.MILLISECONDS, this::timeUp);
+        this.timeout = connection.schedule(TextLimits.PASSWORD_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS, this::onTimeout);
     }
 
     @Override
     public boolean isBusy() {
-        return judged;
+        return passwordReceived;
     }
 
     @Override
@@ -55,31 +55,31 @@ final class PasswordStep implements LineHandler {
     }
 
     @Override
-    public void line(Request request) {
-        limit.cancel(false);
-        if (request.action() != Action.AUTH) {
+    public void handleLine(ParsedRequestLine request) {
+        timeout.cancel(false);
+        if (request.action() != TextRequestAction.AUTH) {
             Optional<Caller> caller = password.byCertificate(channel);
             if (caller.isPresent()) {
-                accept(caller.get()).ifPresent(next -> next.line(request));
+                accept(caller.get()).ifPresent(next -> next.handleLine(request));
             } else {
                 log.warn("No password from {}", RelayedClientRegistry.describe(connection.peer()));
                 refuse(REQUIRED);
             }
             return;
         }
-        judged = true;
+        passwordReceived = true;
         AuthResult judgement = password.authenticate(connection.peer(), request.password());
         if (judgement.delayNanos() == 0) {
-            tell(judgement);
+            applyJudgement(judgement);
         } else {
-            connection.after(judgement.delayNanos(), TimeUnit.NANOSECONDS, () -> tell(judgement));
+            connection.schedule(judgement.delayNanos(), TimeUnit.NANOSECONDS, () -> applyJudgement(judgement));
         }
     }
 
     @Override
     public int maxInput() {
         return password.byCertificate(channel).isPresent()
-                ? LineHandler.super.maxInput()
+                ? TextLineHandler.super.maxInput()
                 : TextLimits.MAX_PASSWORD_LINE;
     }
 
@@ -89,32 +89,32 @@ final class PasswordStep implements LineHandler {
     }
 
     @Override
-    public void gone() {
-        limit.cancel(false);
+    public void connectionEnded() {
+        timeout.cancel(false);
     }
 
-    private void timeUp() {
+    private void onTimeout() {
         password.byCertificate(channel).ifPresentOrElse(this::accept, () -> refuse(REQUIRED));
     }
 
-    private Optional<LineHandler> accept(Caller caller) {
+    private Optional<TextLineHandler> accept(Caller caller) {
         if (!connection.identified(caller)) {
             refuse(ascii(RefusedConnectionLimiter.LINE));
             return Optional.empty();
         }
-        LineHandler next = new SingleLockHandler(connection);
-        connection.become(next);
+        TextLineHandler next = new SingleLockHandler(connection);
+        connection.switchTo(next);
         return Optional.of(next);
     }
 
-    private void tell(AuthResult judgement) {
+    private void applyJudgement(AuthResult judgement) {
         if (connection.isEnding()) {
             return;
         }
         switch (judgement.verdict()) {
             case RIGHT ->
                 accept(judgement.caller()).ifPresent(next -> {
-                    connection.answer(OK);
+                    connection.respond(OK);
                     connection.resume();
                 });
             case WRONG -> {
@@ -125,8 +125,8 @@ final class PasswordStep implements LineHandler {
         }
     }
 
-    private void refuse(byte[] answer) {
-        connection.answer(answer);
+    private void refuse(byte[] response) {
+        connection.respond(response);
         connection.end();
     }
 }

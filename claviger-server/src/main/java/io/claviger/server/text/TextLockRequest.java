@@ -9,35 +9,35 @@ import io.claviger.engine.OwnerKey;
  * The parameters of a {@code lock} line.
  *
  * @param name the name of the lock
- * @param waitNanos the longest wait; 0 = do not wait
+ * @param waitNanos the wait timeout; 0 = do not wait
  * @param leaseNanos the lease; 0 = the lock is held as long as the connection lives
  * @param size how many permits the lock has
  * @param permits how many permits the request needs
  * @param keepHalfClosed whether the client keeps the lock when it closes its sending side
- * @param info whether answers contain the token and the key
+ * @param info whether responses contain the token and the key
  */
-record LockRequest(
+record TextLockRequest(
         String name, long waitNanos, long leaseNanos, int size, int permits, boolean keepHalfClosed, boolean info) {
 
     /** Reads and checks the parameters. The name is checked first, so its error comes first. */
-    static LockRequest of(Request request) throws Refusal {
+    static TextLockRequest of(ParsedRequestLine request) throws InvalidLineException {
         return of(request.name(), request);
     }
 
-    /** Does the same in session mode, which takes every name. */
-    static LockRequest inSession(Request request) throws Refusal {
-        return of(NameText.read(request.bytes(Param.NAME)), request);
+    /** Does the same in session mode, which accepts every name. */
+    static TextLockRequest inSession(ParsedRequestLine request) throws InvalidLineException {
+        return of(LockNameEscaper.unescape(request.bytes(TextRequestParam.NAME)), request);
     }
 
-    private static LockRequest of(String name, Request request) throws Refusal {
-        return new LockRequest(
+    private static TextLockRequest of(String name, ParsedRequestLine request) throws InvalidLineException {
+        return new TextLockRequest(
                 name,
-                request.nanos(Param.WAIT, 0),
-                request.nanos(Param.LEASE, 0),
-                request.count(Param.SIZE),
-                request.count(Param.PERMITS),
-                request.flag(Param.HALF_CLOSE, "keep", "release"),
-                request.flag(Param.INFO, "1", "0"));
+                request.nanos(TextRequestParam.WAIT, 0),
+                request.nanos(TextRequestParam.LEASE, 0),
+                request.count(TextRequestParam.SIZE),
+                request.count(TextRequestParam.PERMITS),
+                request.flag(TextRequestParam.HALF_CLOSE, "keep", "release"),
+                request.flag(TextRequestParam.INFO, "1", "0"));
     }
 
     Acquire command(Origin origin, OwnerKey key) {

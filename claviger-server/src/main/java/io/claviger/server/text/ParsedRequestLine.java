@@ -12,14 +12,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a line of the form {@code action *("," key [":" value])} without copying its parts. All lines of an event loop
- * use the same object, one after the other, so values that are needed later must be copied. Lines with characters other
- * than ASCII are first converted, which is slower.
+ * A request line, parsed from the form {@code action *("," key [":" value])} without copying its parts. All lines of an
+ * event loop use the same object, one after the other, so values that are needed later must be copied. Lines with
+ * characters other than ASCII are first converted, which is slower.
  */
-final class Request {
+final class ParsedRequestLine {
 
     /** The result of the checks of the whole line, in the order of the checks. */
-    enum Form {
+    enum LineSyntax {
         NOT_UTF8,
         MALFORMED,
         WELL_FORMED
@@ -34,13 +34,13 @@ final class Request {
      * A line with this beginning is not split into parameters, because a password may contain commas, colons, and
      * spaces at its ends.
      */
-    private static final byte[] PASSWORD_LINE = LineWriter.ascii(".auth,password:");
+    private static final byte[] PASSWORD_LINE = ResponseLineWriter.ascii(".auth,password:");
 
     private final byte[] line = new byte[TextLimits.MAX_LINE];
-    private final int[] from = new int[Param.COUNT];
-    private final int[] to = new int[Param.COUNT];
-    private Form form = Form.MALFORMED;
-    private Action action = Action.OTHER;
+    private final int[] from = new int[TextRequestParam.COUNT];
+    private final int[] to = new int[TextRequestParam.COUNT];
+    private LineSyntax syntax = LineSyntax.MALFORMED;
+    private TextRequestAction action = TextRequestAction.OTHER;
     private int length;
 
     /** Reads a line of at most {@link TextLimits#MAX_LINE} bytes, without its line end. */
@@ -48,43 +48,43 @@ final class Request {
         in.getBytes(index, line, 0, bytes);
         length = bytes;
         Arrays.fill(from, ABSENT);
-        action = Action.OTHER;
+        action = TextRequestAction.OTHER;
         if (isPasswordLine()) {
-            form = Form.WELL_FORMED;
-            action = Action.AUTH;
+            syntax = LineSyntax.WELL_FORMED;
+            action = TextRequestAction.AUTH;
             return;
         }
         if (!isAscii() && !normalise()) {
-            form = Form.NOT_UTF8;
+            syntax = LineSyntax.NOT_UTF8;
             return;
         }
         parse();
     }
 
-    Form form() {
-        return form;
+    LineSyntax syntax() {
+        return syntax;
     }
 
-    Action action() {
+    TextRequestAction action() {
         return action;
     }
 
-    boolean has(Param param) {
-        return from[param.slot()] != ABSENT;
+    boolean has(TextRequestParam param) {
+        return from[param.index()] != ABSENT;
     }
 
     /** Returns the bytes of a value; empty if the parameter is absent. */
-    byte[] bytes(Param param) {
-        return has(param) ? Arrays.copyOfRange(line, from[param.slot()], to[param.slot()]) : new byte[0];
+    byte[] bytes(TextRequestParam param) {
+        return has(param) ? Arrays.copyOfRange(line, from[param.index()], to[param.index()]) : new byte[0];
     }
 
     /** Returns a value as text; empty if the parameter is absent. */
-    String text(Param param) {
+    String text(TextRequestParam param) {
         return new String(bytes(param), StandardCharsets.UTF_8);
     }
 
     /**
-     * Returns the password of a line with {@link Action#AUTH}. It is the rest of the line; the line may end in CR LF.
+     * Returns the password of a line with {@link TextRequestAction#AUTH}. It is the rest of the line; the line may end in CR LF.
      */
     byte[] password() {
         int end = length > PASSWORD_LINE.length && line[length - 1] == '\r' ? length - 1 : length;
@@ -111,15 +111,15 @@ final class Request {
     }
 
     /** Returns the lock name. */
-    String name() throws Refusal {
-        int start = from[Param.NAME.slot()];
-        int end = to[Param.NAME.slot()];
+    String name() throws InvalidLineException {
+        int start = from[TextRequestParam.NAME.index()];
+        int end = to[TextRequestParam.NAME.index()];
         if (start == ABSENT || start == end) {
-            throw new Refusal("invalid lock name");
+            throw new InvalidLineException("invalid lock name");
         }
         for (int i = start; i < end; i++) {
             if (!isNameByte(line[i])) {
-                throw new Refusal("invalid lock name");
+                throw new InvalidLineException("invalid lock name");
             }
         }
         return new String(line, start, end - start, StandardCharsets.ISO_8859_1);
@@ -128,7 +128,7 @@ final class Request {
     /** Returns the owner key; null if it is absent or not valid. */
     @Nullable
     OwnerKey key() {
-        return has(Param.KEY) ? KeyText.parse(line, from[Param.KEY.slot()], to[Param.KEY.slot()]) : null;
+        return has(TextRequestParam.KEY) ? AsciiOwnerKeyCodec.parse(line, from[TextRequestParam.KEY.index()], to[TextRequestParam.KEY.index()]) : null;
     }
 
     /**
@@ -136,16 +136,16 @@ final class Request {
      *
      * @param absent the result if the parameter is absent
      */
-    long nanos(Param param, long absent) throws Refusal {
+    long nanos(TextRequestParam param, long absent) throws InvalidLineException {
         if (!has(param)) {
             return absent;
         }
-        int end = to[param.slot()];
-        int point = from[param.slot()];
+        int end = to[param.index()];
+        int point = from[param.index()];
         while (point < end && line[point] != '.') {
             point++;
         }
-        long millis = digits(param, from[param.slot()], point) * 1000;
+        long millis = digits(param, from[param.index()], point) * 1000;
         if (point < end) {
             int decimals = end - point - 1;
             if (decimals > 3) {
@@ -161,11 +161,11 @@ final class Request {
     }
 
     /** Returns an integer of at least 1; 1 if absent. */
-    int count(Param param) throws Refusal {
+    int count(TextRequestParam param) throws InvalidLineException {
         if (!has(param)) {
             return 1;
         }
-        long value = digits(param, from[param.slot()], to[param.slot()]);
+        long value = digits(param, from[param.index()], to[param.index()]);
         if (value < 1 || value > Integer.MAX_VALUE) {
             throw invalid(param);
         }
@@ -175,9 +175,9 @@ final class Request {
     /**
      * Returns whether the parameter has the value {@code yes}; false if it is absent.
      *
-     * @throws Refusal if the value is neither {@code yes} nor {@code no}
+     * @throws InvalidLineException if the value is neither {@code yes} nor {@code no}
      */
-    boolean flag(Param param, String yes, String no) throws Refusal {
+    boolean flag(TextRequestParam param, String yes, String no) throws InvalidLineException {
         if (!has(param)) {
             return false;
         }
@@ -188,12 +188,12 @@ final class Request {
         return value.equals(yes);
     }
 
-    static Refusal invalid(Param param) {
-        return new Refusal("invalid " + param.word());
+    static InvalidLineException invalid(TextRequestParam param) {
+        return new InvalidLineException("invalid " + param.word());
     }
 
     /** Parses digits. Accepts at most 13, which is more than any limit has. */
-    private long digits(Param param, int start, int end) throws Refusal {
+    private long digits(TextRequestParam param, int start, int end) throws InvalidLineException {
         long value = 0;
         for (int i = start; i < end; i++) {
             int digit = line[i] - '0';
@@ -240,10 +240,10 @@ final class Request {
             int colon = first ? -1 : part.indexOf(':');
             normal.append(first ? "" : ",");
             if (colon < 0) {
-                normal.append(Whitespace.strip(part));
+                normal.append(PythonWhitespace.strip(part));
             } else {
-                normal.append(Whitespace.strip(part.substring(0, colon))).append(':');
-                normal.append(Whitespace.strip(part.substring(colon + 1)));
+                normal.append(PythonWhitespace.strip(part.substring(0, colon))).append(':');
+                normal.append(PythonWhitespace.strip(part.substring(colon + 1)));
             }
             first = false;
         }
@@ -257,8 +257,8 @@ final class Request {
         int end = partEnd(0);
         int start = skip(0, end);
         int stop = trim(start, end);
-        action = Action.of(line, start, stop);
-        form = start == stop ? Form.MALFORMED : Form.WELL_FORMED;
+        action = TextRequestAction.of(line, start, stop);
+        syntax = start == stop ? LineSyntax.MALFORMED : LineSyntax.WELL_FORMED;
         while (end < length) {
             int begin = end + 1;
             end = partEnd(begin);
@@ -274,15 +274,15 @@ final class Request {
         int start = skip(begin, colon);
         int stop = trim(start, colon);
         if (start == stop) {
-            form = Form.MALFORMED;
+            syntax = LineSyntax.MALFORMED;
             return;
         }
-        Param param = Param.of(line, start, stop);
+        TextRequestParam param = TextRequestParam.of(line, start, stop);
         if (param != null) {
             int value = skip(Math.min(colon + 1, end), end);
             // If a parameter appears several times, the last value counts.
-            from[param.slot()] = value;
-            to[param.slot()] = trim(value, end);
+            from[param.index()] = value;
+            to[param.index()] = trim(value, end);
         }
     }
 
@@ -296,7 +296,7 @@ final class Request {
 
     private int skip(int start, int end) {
         int i = start;
-        while (i < end && Whitespace.is(line[i])) {
+        while (i < end && PythonWhitespace.is(line[i])) {
             i++;
         }
         return i;
@@ -304,7 +304,7 @@ final class Request {
 
     private int trim(int start, int end) {
         int i = end;
-        while (i > start && Whitespace.is(line[i - 1])) {
+        while (i > start && PythonWhitespace.is(line[i - 1])) {
             i--;
         }
         return i;

@@ -1,6 +1,6 @@
 package io.claviger.server.text;
 
-import static io.claviger.server.text.LineWriter.ascii;
+import static io.claviger.server.text.ResponseLineWriter.ascii;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
@@ -8,7 +8,7 @@ import io.claviger.engine.LossReason;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.gate.Operation;
 import io.claviger.server.net.LogSanitizer;
-import io.claviger.server.text.Request.Form;
+import io.claviger.server.text.ParsedRequestLine.LineSyntax;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;
@@ -17,27 +17,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Session mode, in which a connection can hold many locks. A client can send requests without waiting for earlier
- * answers. Each request has an id, which its answer repeats.
+ * Handles the lines of session mode, in which a connection can hold many locks. A client can send requests without
+ * waiting for earlier responses. Each request has an id, which its response repeats.
  *
  * <ul>
  * <li>{@code lock,name:N,id:X} with optional wait, lease, size and permits: {@code ok,id:X,token:T,key:K} or
- *     {@code not-granted,id:X}. A request that waits gets one answer, when it is granted, cancelled or timed out.
+ *     {@code not-granted,id:X}. A request that waits gets one response, when it is granted, cancelled or timed out.
  * <li>{@code release,key:K,id:X}: {@code released,id:X}. The key identifies the grant; a name is ignored.
  * <li>{@code refresh,key:K,id:X}: {@code refreshed,id:X}. {@code lease:S} sets a new length of the lease; without it or
  *     with 0, the length stays the same.
- * <li>{@code cancel,id:X} withdraws the waiting request X, whose only answer is then {@code cancelled,id:X}. If the
- *     request was granted before, the grant is released before that answer (S9).
+ * <li>{@code cancel,id:X} withdraws the waiting request X, whose only response is then {@code cancelled,id:X}. If the
+ *     request was granted before, the grant is released before that response (S9).
  * <li>{@code .ping,id:X}: {@code pong,id:X}; {@code .stats,id:X}: <code>stats,id:X,{JSON}</code>.
- * <li>{@code lost,name:N,token:T,reason:R} reports a lost lock. It is not an answer to a request. A revoked lock is
+ * <li>{@code lost,name:N,token:T,reason:R} reports a lost lock. It is not a response to a request. A revoked lock is
  *     released after this line.
  * </ul>
  *
  * <p>Errors keep the connection open: {@code err,REASON,id:X}, without the id if the request has no valid one. A new
  * request may not use the id of a waiting one. When the client closes its sending side, the session ends.
  */
-final class SessionMode implements LineHandler {
-    private static final Logger log = LoggerFactory.getLogger(SessionMode.class);
+final class SessionModeHandler implements TextLineHandler {
+    private static final Logger log = LoggerFactory.getLogger(SessionModeHandler.class);
     private static final byte[] OK = ascii("ok,id:");
     private static final byte[] NOT_GRANTED = ascii("not-granted,id:");
     private static final byte[] RELEASED = ascii("released,id:");
@@ -49,10 +49,10 @@ final class SessionMode implements LineHandler {
     private static final byte[] ID = ascii(",id:");
     private static final byte[] NO_ID = {};
 
-    /** The approximate memory of a lock request without an answer, with its timer and without its id. */
+    /** The approximate memory of a lock request without a response, with its timer and without its id. */
     private static final int PENDING_LOCK_BYTES = 300;
 
-    /** How many requests for statistics may be without an answer before the next line waits. */
+    /** How many requests for statistics may be without a response before the next line waits. */
     private static final int MAX_PENDING_STATS = 16;
 
     private final TextConnection connection;
@@ -60,18 +60,18 @@ final class SessionMode implements LineHandler {
     private final String label;
     private @Nullable TextSession session;
 
-    /** Lock requests without an answer, by id and by key. Unlike a hash table, a tree shrinks after a burst. */
-    private final Map<String, PendingLock> pendingById = new TreeMap<>();
+    /** Lock requests without a response, by id and by key. Unlike a hash table, a tree shrinks after a burst. */
+    private final Map<String, PendingLockRequest> pendingById = new TreeMap<>();
 
-    private final Map<OwnerKey, PendingLock> pendingByKey = new TreeMap<>();
+    private final Map<OwnerKey, PendingLockRequest> pendingByKey = new TreeMap<>();
 
     private long pendingBytes;
     private int pendingStats;
 
-    SessionMode(TextConnection connection, String label) {
+    SessionModeHandler(TextConnection connection, String label) {
         this.connection = connection;
         this.stats = connection.front().stats();
-        this.label = TextSession.cut(label);
+        this.label = TextSession.truncateLabel(label);
     }
 
     @Override
@@ -80,12 +80,12 @@ final class SessionMode implements LineHandler {
     }
 
     @Override
-    public long keptBytes() {
+    public long retainedBytes() {
         return pendingBytes;
     }
 
     /** Returns the memory of a pending request, which has its id as bytes and as text. */
-    private static long bytesOf(PendingLock pending) {
+    private static long bytesOf(PendingLockRequest pending) {
         return PENDING_LOCK_BYTES + 3L * pending.id().length;
     }
 
@@ -100,8 +100,8 @@ final class SessionMode implements LineHandler {
     }
 
     @Override
-    public void gone() {
-        pendingById.values().forEach(PendingLock::abandon);
+    public void connectionEnded() {
+        pendingById.values().forEach(PendingLockRequest::abandon);
         pendingById.clear();
         pendingByKey.clear();
         pendingBytes = 0;
@@ -111,51 +111,51 @@ final class SessionMode implements LineHandler {
     }
 
     @Override
-    public void line(Request request) {
-        if (request.form() == Form.NOT_UTF8) {
-            inOrder(NO_ID, () -> refuse("bad-request"));
+    public void handleLine(ParsedRequestLine request) {
+        if (request.syntax() == LineSyntax.NOT_UTF8) {
+            respondInOrder(NO_ID, () -> refuse("bad-request"));
             return;
         }
-        byte[] id = request.bytes(Param.ID);
-        String fault = fault(request, id);
-        if (fault != null) {
+        byte[] id = request.bytes(TextRequestParam.ID);
+        String error = validate(request, id);
+        if (error != null) {
             boolean echo = id.length != 0 && !isTooLong(id);
-            inOrder(id, () -> {
+            respondInOrder(id, () -> {
                 if (echo) {
-                    refuse(fault, id);
+                    refuse(error, id);
                 } else {
-                    refuse(fault);
+                    refuse(error);
                 }
             });
             return;
         }
         try {
-            act(request, id);
-        } catch (Refusal refusal) {
-            inOrder(id, () -> refuse(refusal.reason(), id));
+            dispatch(request, id);
+        } catch (InvalidLineException invalid) {
+            respondInOrder(id, () -> refuse(invalid.reason(), id));
         }
     }
 
-    /** Sends an answer that does not depend on the engine, after the answers to earlier requests. */
-    private void inOrder(byte[] id, Runnable answer) {
+    /** Sends a response that does not depend on the engine, after the responses to earlier requests. */
+    private void respondInOrder(byte[] id, Runnable respond) {
         if (session == null) {
-            answer.run();
+            respond.run();
         } else {
-            session.inOrder(id.length, answer);
+            session.respondInOrder(id.length, respond);
         }
     }
 
-    private @Nullable String fault(Request request, byte[] id) {
+    private @Nullable String validate(ParsedRequestLine request, byte[] id) {
         if (isTooLong(id)) {
             return "invalid id";
         }
-        if (request.form() == Form.MALFORMED) {
+        if (request.syntax() == LineSyntax.MALFORMED) {
             return "bad-request";
         }
         if (id.length == 0) {
             return "missing id";
         }
-        boolean duplicate = request.action() != Action.CANCEL && !pendingById.isEmpty() && pending(id) != null;
+        boolean duplicate = request.action() != TextRequestAction.CANCEL && !pendingById.isEmpty() && pending(id) != null;
         return duplicate ? "duplicate id" : null;
     }
 
@@ -163,27 +163,27 @@ final class SessionMode implements LineHandler {
         return id.length > TextLimits.MAX_ID && codePoints(id) > TextLimits.MAX_ID;
     }
 
-    private void act(Request request, byte[] id) throws Refusal {
+    private void dispatch(ParsedRequestLine request, byte[] id) throws InvalidLineException {
         switch (request.action()) {
-            case LOCK -> lock(LockRequest.inSession(request), id);
+            case LOCK -> lock(TextLockRequest.inSession(request), id);
             case RELEASE -> release(keyOf(request), id);
-            case REFRESH -> refresh(keyOf(request), request.nanos(Param.LEASE, 0), id);
+            case REFRESH -> refresh(keyOf(request), request.nanos(TextRequestParam.LEASE, 0), id);
             case CANCEL -> cancel(id);
-            case PING -> inOrder(id, () -> answer(PONG, id));
+            case PING -> respondInOrder(id, () -> respond(PONG, id));
             case STATS -> stats(id);
-            default -> inOrder(id, () -> refuse("bad-action", id));
+            default -> respondInOrder(id, () -> refuse("bad-action", id));
         }
     }
 
-    private void lock(LockRequest lock, byte[] id) throws Refusal {
+    private void lock(TextLockRequest lock, byte[] id) throws InvalidLineException {
         if (pendingById.size() >= TextLimits.MAX_WAITING) {
-            throw new Refusal("too many waiting");
+            throw new InvalidLineException("too many waiting");
         }
         TextSession open = session();
-        PendingLock pending =
-                new PendingLock(this, id, connection.tools().keys().next(), lock.waitNanos());
-        open.submit(lock.command(open.origin(), pending.key()), pending::asked);
-        if (!pending.isAnswered()) {
+        PendingLockRequest pending =
+                new PendingLockRequest(this, id, connection.scratch().keys().next(), lock.waitNanos());
+        open.submit(lock.command(open.origin(), pending.key()), pending::onAcquireReply);
+        if (!pending.isCompleted()) {
             pendingById.put(text(id), pending);
             pendingByKey.put(pending.key(), pending);
             pendingBytes += bytesOf(pending);
@@ -194,9 +194,9 @@ final class SessionMode implements LineHandler {
         TextSession open = session();
         open.submit(new Command.Release(open.origin(), key), reply -> {
             if (reply instanceof Event.Released) {
-                answer(RELEASED, id);
+                respond(RELEASED, id);
             } else {
-                refuse(Reasons.of(reply), id);
+                refuse(TextRejectionFormatter.of(reply), id);
             }
         });
     }
@@ -205,25 +205,25 @@ final class SessionMode implements LineHandler {
         TextSession open = session();
         open.submit(new Command.Renew(open.origin(), key, leaseNanos), reply -> {
             if (reply instanceof Event.Renewed) {
-                answer(REFRESHED, id);
+                respond(REFRESHED, id);
             } else {
-                refuse(Reasons.of(reply), id);
+                refuse(TextRejectionFormatter.of(reply), id);
             }
         });
     }
 
     private void cancel(byte[] id) {
-        PendingLock pending = pending(id);
+        PendingLockRequest pending = pending(id);
         if (pending == null) {
-            inOrder(id, () -> refuse("not waiting", id));
+            respondInOrder(id, () -> refuse("not waiting", id));
         } else {
             pending.cancel();
         }
     }
 
-    private void stats(byte[] id) throws Refusal {
-        if (!connection.may(Operation.SEE_SERVER, TextStats.ACTION)) {
-            throw new Refusal(Reasons.NOT_ALLOWED);
+    private void stats(byte[] id) throws InvalidLineException {
+        if (!connection.isAllowed(Operation.SEE_SERVER, TextStats.ACTION)) {
+            throw new InvalidLineException(TextRejectionFormatter.NOT_ALLOWED);
         }
         pendingStats++;
         connection
@@ -236,10 +236,10 @@ final class SessionMode implements LineHandler {
                     if (failure != null) {
                         connection.drop("the server did not answer a query");
                     } else if (!connection.isEnding()) {
-                        inOrder(
+                        respondInOrder(
                                 id,
                                 () -> connection
-                                        .line()
+                                        .beginLine()
                                         .add(STATS)
                                         .add(id)
                                         .add(",")
@@ -249,16 +249,16 @@ final class SessionMode implements LineHandler {
                 }));
     }
 
-    private void notice(Event.Notice notice) {
+    private void onNotice(Event.Notice notice) {
         if (notice instanceof Event.Granted granted) {
-            PendingLock pending = pendingByKey.get(granted.key());
+            PendingLockRequest pending = pendingByKey.get(granted.key());
             if (pending != null) {
-                pending.grantedAtLast(granted);
+                pending.onQueuedGrant(granted);
             }
         } else if (notice instanceof Event.Dismissed dismissed) {
-            PendingLock pending = pendingByKey.get(dismissed.key());
+            PendingLockRequest pending = pendingByKey.get(dismissed.key());
             if (pending != null) {
-                pending.asked(dismissed.asRejection());
+                pending.onAcquireReply(dismissed.asRejection());
             }
         } else if (notice instanceof Event.Lost lost) {
             lost(lost);
@@ -273,20 +273,20 @@ final class SessionMode implements LineHandler {
                 lost.reason(),
                 LogSanitizer.of(lost.name()),
                 LogSanitizer.of(label),
-                connection.shownIdentity());
-        CommonAnswers.lost(connection.line(), lost).end();
+                connection.identitySuffix());
+        TextResponseParts.lost(connection.beginLine(), lost).end();
         if (lost.reason() == LossReason.REVOKED) {
-            giveBack(lost.key(), () -> {});
+            releaseUnwanted(lost.key(), () -> {});
         }
     }
 
     /** Releases a grant that the client does not want, and then runs the action. */
-    void giveBack(OwnerKey key, Runnable then) {
+    void releaseUnwanted(OwnerKey key, Runnable then) {
         TextSession open = session();
         open.submit(new Command.Release(open.origin(), key), reply -> then.run());
     }
 
-    /** Withdraws a waiting request, and then passes on the engine's reply. */
+    /** Withdraws a waiting request, and then forwards the engine's reply. */
     void withdraw(OwnerKey key, java.util.function.Consumer<Event.Reply> then) {
         TextSession open = session();
         open.submit(new Command.Withdraw(open.origin(), key), then);
@@ -296,7 +296,7 @@ final class SessionMode implements LineHandler {
         return connection;
     }
 
-    void forget(PendingLock pending) {
+    void forget(PendingLockRequest pending) {
         if (!pendingByKey.isEmpty() && pendingByKey.remove(pending.key()) != null) {
             pendingById.remove(text(pending.id()));
             pendingBytes -= bytesOf(pending);
@@ -310,54 +310,54 @@ final class SessionMode implements LineHandler {
                     "Lock granted: Lock: '{}', client-id: '{}'{}",
                     LogSanitizer.of(granted.name()),
                     LogSanitizer.of(label),
-                    connection.shownIdentity());
+                    connection.identitySuffix());
         }
-        LineWriter line = connection.line().add(OK).add(id);
-        line.add(CommonAnswers.TOKEN)
+        ResponseLineWriter line = connection.beginLine().add(OK).add(id);
+        line.add(TextResponseParts.TOKEN)
                 .add(granted.token())
-                .add(CommonAnswers.KEY)
+                .add(TextResponseParts.KEY)
                 .add(granted.key())
                 .end();
     }
 
     void notGranted(byte[] id) {
         stats.notAcquired.increment();
-        answer(NOT_GRANTED, id);
+        respond(NOT_GRANTED, id);
     }
 
     void cancelled(byte[] id) {
-        answer(CANCELLED, id);
+        respond(CANCELLED, id);
     }
 
     void refuse(String reason, byte[] id) {
-        connection.line().add(ERR).add(reason).add(ID).add(id).end();
+        connection.beginLine().add(ERR).add(reason).add(ID).add(id).end();
     }
 
     private void refuse(String reason) {
-        connection.line().add(ERR).add(reason).end();
+        connection.beginLine().add(ERR).add(reason).end();
     }
 
-    private void answer(byte[] word, byte[] id) {
-        connection.line().add(word).add(id).end();
+    private void respond(byte[] word, byte[] id) {
+        connection.beginLine().add(word).add(id).end();
     }
 
     private TextSession session() {
         TextSession open = session;
         if (open == null) {
-            open = TextSession.open(connection, label, this::notice);
+            open = TextSession.open(connection, label, this::onNotice);
             session = open;
         }
         return open;
     }
 
-    private @Nullable PendingLock pending(byte[] id) {
+    private @Nullable PendingLockRequest pending(byte[] id) {
         return pendingById.get(text(id));
     }
 
-    private static OwnerKey keyOf(Request request) throws Refusal {
+    private static OwnerKey keyOf(ParsedRequestLine request) throws InvalidLineException {
         OwnerKey key = request.key();
         if (key == null) {
-            throw Request.invalid(Param.KEY);
+            throw ParsedRequestLine.invalid(TextRequestParam.KEY);
         }
         return key;
     }

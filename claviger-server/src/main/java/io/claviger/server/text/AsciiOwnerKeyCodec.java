@@ -6,13 +6,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads and writes owner keys as ASCII bytes, without creating a string. The format is that of {@link OwnerKey#text()}.
  */
-final class KeyText {
+final class AsciiOwnerKeyCodec {
     /** The length of a key in characters. */
     static final int LENGTH = 36;
 
     private static final byte[] HEX = {'0', '1', '2', '3', '4', '5', '6', '7', '8', '9', 'a', 'b', 'c', 'd', 'e', 'f'};
 
-    private KeyText() {}
+    private AsciiOwnerKeyCodec() {}
 
     static void write(OwnerKey key, byte[] target, int at) {
         int i = write(key.high(), 60, 8, target, at);

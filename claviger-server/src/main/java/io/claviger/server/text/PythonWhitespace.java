@@ -1,8 +1,8 @@
 package io.claviger.server.text;
 
 /** Recognizes white space as Python's {@code str.strip} does, because the original protocol removes it that way. */
-final class Whitespace {
-    private Whitespace() {}
+final class PythonWhitespace {
+    private PythonWhitespace() {}
 
     static boolean is(int c) {
         return switch (c) {
