@@ -11,9 +11,9 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.wire.NativeSessions;
-import io.claviger.server.wire.NativeStream;
-import io.claviger.server.wire.Outbound;
+import io.claviger.server.wire.NativeSessionRegistry;
+import io.claviger.server.wire.NativeProtocolStream;
+import io.claviger.server.wire.NativeFrameTransport;
 import io.claviger.test.VirtualTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.wire.ClientFrame;
@@ -59,7 +59,7 @@ final class VirtualNetwork implements ContractBackend {
 
     final VirtualServer server;
     private final AtomicLong ids = new AtomicLong();
-    private final NativeSessions sessions;
+    private final NativeSessionRegistry sessions;
 
     private final List<VirtualClient> clients = new CopyOnWriteArrayList<>();
     private volatile @Nullable Thread loopThread;
@@ -100,8 +100,8 @@ final class VirtualNetwork implements ContractBackend {
         this.sessions = sessions();
     }
 
-    private NativeSessions sessions() {
-        return new NativeSessions(
+    private NativeSessionRegistry sessions() {
+        return new NativeSessionRegistry(
                 new AuthorizationGate(server, new LockEventHistory()),
                 ids::incrementAndGet,
                 OwnerKeyGenerator::next,
@@ -475,7 +475,7 @@ final class VirtualNetwork implements ContractBackend {
         private final VirtualClient owner;
         private final ServerAddress address;
         private final Connector.Listener client;
-        private final NativeStream stream = new NativeStream(sessions, new ToClient());
+        private final NativeProtocolStream stream = new NativeProtocolStream(sessions, new ToClient());
         private final ArrayDeque<ByteReader> toServer = new ArrayDeque<>();
         private final ArrayDeque<Runnable> toClient = new ArrayDeque<>();
         private boolean reading = true;
@@ -545,10 +545,10 @@ final class VirtualNetwork implements ContractBackend {
             // The second frame arrives in one piece with the first, if it is a ping.
             while ((reading || (framesRead == 1 && beginsWithPing)) && !isHeldUp() && !toServer.isEmpty()) {
                 framesRead++;
-                stream.frame(toServer.remove());
+                stream.handleFrame(toServer.remove());
             }
             if (clientEnded && !isHeldUp() && toServer.isEmpty() && owner.links.remove(this) && !lostToServer) {
-                stream.closed();
+                stream.inputEnded();
             }
         }
 
@@ -567,7 +567,7 @@ final class VirtualNetwork implements ContractBackend {
 
         void cut() {
             owner.links.remove(this);
-            stream.gone();
+            stream.connectionLost();
             toClient.clear();
             owner.execute(() -> endClient("the connection is broken"));
         }
@@ -575,7 +575,7 @@ final class VirtualNetwork implements ContractBackend {
         /** Ends the server's side. The client notices that after the frames that are on their way. */
         void orphan() {
             owner.links.remove(this);
-            stream.gone();
+            stream.connectionLost();
             toClient.add(() -> endClient("the server closed the connection"));
             owner.closing.add(this);
         }
@@ -600,7 +600,7 @@ final class VirtualNetwork implements ContractBackend {
         }
 
         /** The direction from the server to the client. */
-        private final class ToClient implements Outbound {
+        private final class ToClient implements NativeFrameTransport {
             @Override
             public void send(ByteBuffer frame) {
                 lostToClient |= owner.toClientLost;
@@ -618,7 +618,7 @@ final class VirtualNetwork implements ContractBackend {
             }
 
             @Override
-            public void admit(String password, Runnable accepted) {
+            public void authenticate(String password, Runnable accepted) {
                 if (passwordDelay.isZero()) {
                     accepted.run();
                 } else {
@@ -627,7 +627,7 @@ final class VirtualNetwork implements ContractBackend {
             }
 
             @Override
-            public void read(boolean goOn) {
+            public void setReading(boolean goOn) {
                 reading = goOn;
                 VirtualNetwork.this.execute(Link.this::pump);
             }

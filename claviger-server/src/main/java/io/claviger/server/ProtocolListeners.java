@@ -26,8 +26,8 @@ import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.SessionIdGenerator;
 import io.claviger.server.text.TextFront;
-import io.claviger.server.wire.LocalSocket;
-import io.claviger.server.wire.NativeSessions;
+import io.claviger.server.wire.UnixSocketServer;
+import io.claviger.server.wire.NativeSessionRegistry;
 import io.claviger.server.wire.SocketFileException;
 import io.claviger.wire.ProtocolTexts.Durability;
 import io.claviger.wire.Version;
@@ -68,10 +68,10 @@ final class ProtocolListeners implements ClientFacingService {
     private final ServerStatus status;
     private final SessionIdGenerator sessions = new SessionIdGenerator();
     private final StateMachineLoop machine;
-    private final NativeSessions nativeSessions;
+    private final NativeSessionRegistry nativeSessions;
     private final LdlmSessionRegistry ldlm;
     private final List<Front> open = new CopyOnWriteArrayList<>();
-    private volatile @Nullable LocalSocket socket;
+    private volatile @Nullable UnixSocketServer socket;
     private volatile @Nullable Future<?> watchTimer;
 
     /**
@@ -112,7 +112,7 @@ final class ProtocolListeners implements ClientFacingService {
                 gate::isShareFull,
                 guard.memory(),
                 guard.node().flatMap(NodeSecurityGuard::warning).stream().toList());
-        this.nativeSessions = new NativeSessions(
+        this.nativeSessions = new NativeSessionRegistry(
                 gate, sessions::next, new BulkOwnerKeyGenerator()::next, machineLoop, machine::runAfterIo, status);
         this.ldlm = new LdlmSessionRegistry(gate, machine, sessions::next, new BulkOwnerKeyGenerator()::next, config.ldlm());
     }
@@ -176,14 +176,14 @@ final class ProtocolListeners implements ClientFacingService {
 
     @Override
     public Optional<Path> socketFile() {
-        return Optional.ofNullable(socket).map(LocalSocket::file);
+        return Optional.ofNullable(socket).map(UnixSocketServer::file);
     }
 
     @Override
     public void close(long stepMillis) {
         guard.access().ifPresent(file -> file.removeListener(rulesChanged));
         sequencer.keepSessions();
-        LocalSocket opened = socket;
+        UnixSocketServer opened = socket;
         if (opened != null) {
             opened.close();
         }
@@ -205,7 +205,7 @@ final class ProtocolListeners implements ClientFacingService {
             return;
         }
         try {
-            socket = LocalSocket.open(requested.file(), nativeSessions, machine, guard);
+            socket = UnixSocketServer.open(requested.file(), nativeSessions, machine, guard);
         } catch (SocketFileException failed) {
             if (requested.required()) {
                 Reason reason = failed.isInUse() ? Reason.SOCKET_IN_USE : Reason.SOCKET_UNUSABLE;
@@ -215,7 +215,7 @@ final class ProtocolListeners implements ClientFacingService {
         }
     }
 
-    private @Nullable NativeSessions nativeSessionsOnPorts() {
+    private @Nullable NativeSessionRegistry nativeSessionsOnPorts() {
         return config.nativeProtocol() ? nativeSessions : null;
     }
 

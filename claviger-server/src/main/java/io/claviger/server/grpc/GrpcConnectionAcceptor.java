@@ -7,7 +7,7 @@ import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.wire.NativeConnection;
-import io.claviger.server.wire.NativeSessions;
+import io.claviger.server.wire.NativeSessionRegistry;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
@@ -32,7 +32,7 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
     private final ConnectionSecurityGuard guard;
     private final OverLimitConnectionHandler refused;
     private final StateMachineLoop machine;
-    private final @Nullable NativeSessions nativeSessions;
+    private final @Nullable NativeSessionRegistry nativeSessions;
     private final Map<SocketAddress, AcceptedConnection> open = new ConcurrentHashMap<>();
 
     /** The connections that gRPC does not close: native ones, and those that have not sent a byte yet. */
@@ -40,7 +40,7 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
 
     private record AcceptedConnection(Channel channel, Slot slot, Optional<ProtocolDetector> detector) {}
 
-    GrpcConnectionAcceptor(ConnectionSecurityGuard guard, OverLimitConnectionHandler refused, StateMachineLoop machine, @Nullable NativeSessions nativeSessions) {
+    GrpcConnectionAcceptor(ConnectionSecurityGuard guard, OverLimitConnectionHandler refused, StateMachineLoop machine, @Nullable NativeSessionRegistry nativeSessions) {
         this.guard = guard;
         this.refused = refused;
         this.machine = machine;
@@ -122,7 +122,7 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
                                 () -> OverLimitConnectionHandler.refuseNative(channel))));
     }
 
-    private void serveNative(NativeSessions sessions, Channel channel, Slot slot) {
+    private void serveNative(NativeSessionRegistry sessions, Channel channel, Slot slot) {
         slot.resize(ConnectionLimiter.PLAIN_BYTES);
         NettyTransport.keepAlive(channel);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);

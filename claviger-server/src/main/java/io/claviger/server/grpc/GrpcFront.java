@@ -7,7 +7,7 @@ import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.net.Front;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.StateMachineLoop;
-import io.claviger.server.wire.NativeSessions;
+import io.claviger.server.wire.NativeSessionRegistry;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyServerBuilder;
@@ -65,7 +65,7 @@ public final class GrpcFront implements Front {
      * @param nativeSessions the sessions of the native protocol; null = the native protocol is disabled
      */
     public GrpcFront(
-            ServerConfig config, ConnectionSecurityGuard guard, StateMachineLoop loop, LdlmSessionRegistry ldlm, @Nullable NativeSessions nativeSessions) {
+            ServerConfig config, ConnectionSecurityGuard guard, StateMachineLoop loop, LdlmSessionRegistry ldlm, @Nullable NativeSessionRegistry nativeSessions) {
         this.guard = guard;
         this.loop = loop;
         this.refused = new OverLimitConnectionHandler(guard.connections().refusedConnections());

@@ -14,7 +14,7 @@ import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.SessionIdGenerator;
 import io.claviger.server.wire.NativeConnection;
-import io.claviger.server.wire.NativeSessions;
+import io.claviger.server.wire.NativeSessionRegistry;
 import io.claviger.wire.Protocol;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -48,7 +48,7 @@ public final class TextFront implements Front {
     private final AuthorizationGate gate;
     private final CommandSequencer sequencer;
     private final Runnable shutdown;
-    private final @Nullable NativeSessions nativeSessions;
+    private final @Nullable NativeSessionRegistry nativeSessions;
     private final StateMachineLoop machine;
     private final TextStats stats = new TextStats();
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
@@ -73,7 +73,7 @@ public final class TextFront implements Front {
             AuthorizationGate gate,
             SessionIdGenerator sessions,
             Runnable shutdown,
-            @Nullable NativeSessions nativeSessions,
+            @Nullable NativeSessionRegistry nativeSessions,
             StateMachineLoop machine) {
         this.config = config;
         this.guard = guard;

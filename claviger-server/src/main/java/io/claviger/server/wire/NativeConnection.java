@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the bytes of one native connection. Splits the input into frames for its {@link NativeStream}, and writes the
+ * Handles the bytes of one native connection. Splits the input into frames for its {@link NativeProtocolStream}, and writes the
  * frames that the stream sends.
  *
  * <p>The stream runs on the engine's thread. With one event loop, which is the default, this is also the connection's
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  */
 // Netty's futures need no check: a failed operation closes the channel, and channelInactive handles that.
 @SuppressWarnings("FutureReturnValueIgnored")
-public final class NativeConnection extends ByteToMessageDecoder implements Outbound {
+public final class NativeConnection extends ByteToMessageDecoder implements NativeFrameTransport {
     private static final Logger log = LoggerFactory.getLogger(NativeConnection.class);
 
     /** How long a client may take to send its first frame. */
@@ -63,60 +63,60 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     private final Optional<Caller> peer;
     private volatile @Nullable Caller caller;
     private final Channel channel;
-    private final Slot place;
+    private final Slot slot;
     private final Backlog.ConnectionUsage incoming;
     private final Backlog.ConnectionUsage outgoing;
-    private final NativeStream stream;
-    private boolean greeted;
-    private boolean spoken;
-    private @Nullable Future<?> limit;
+    private final NativeProtocolStream stream;
+    private boolean prefaceReceived;
+    private boolean firstFrameReceived;
+    private @Nullable Future<?> firstFrameTimeout;
     private volatile boolean ended;
 
     /** The memory of the frames that wait for the engine's thread. */
     private final AtomicLong queued = new AtomicLong();
 
     /** Whether the stream takes more frames. */
-    private volatile boolean wanted = true;
+    private volatile boolean readRequested = true;
 
     /**
      * Creates the handler for a connection that begins with the native protocol.
      *
      * @param password checks passwords; empty if clients need none
      * @param sameUser whether the client is a process of the same user on this machine
-     * @param place the connection's place in the connection limit
+     * @param slot the connection's slot in the connection limit
      */
     public NativeConnection(
-            NativeSessions sessions,
+            NativeSessionRegistry sessions,
             StateMachineLoop machine,
             Optional<ClientAuthenticator> password,
             boolean sameUser,
             Channel channel,
-            Slot place,
+            Slot slot,
             Backlog backlog) {
-        this(sessions, machine, password, sameUser, Optional.empty(), channel, place, backlog);
+        this(sessions, machine, password, sameUser, Optional.empty(), channel, slot, backlog);
     }
 
-    /** @param peer who the client is if it sends no password, by the user of a Unix socket */
+    /** @param peer the client's identity if it sends no password, derived from its user on a Unix socket */
     NativeConnection(
-            NativeSessions sessions,
+            NativeSessionRegistry sessions,
             StateMachineLoop machine,
             Optional<ClientAuthenticator> password,
             boolean sameUser,
             Optional<Caller> peer,
             Channel channel,
-            Slot place,
+            Slot slot,
             Backlog backlog) {
         this.peer = peer;
         this.machine = machine;
         this.password = password;
         this.sameUser = sameUser;
         this.channel = channel;
-        this.place = place;
+        this.slot = slot;
         this.incoming = backlog.of(channel);
-        this.stream = new NativeStream(sessions, this);
+        this.stream = new NativeProtocolStream(sessions, this);
         this.outgoing = backlog.of(channel.remoteAddress(), () -> {
             // Free the memory at once. The channel reports its end only after all other channels have been read.
-            machine.run(stream::gone);
+            machine.run(stream::connectionLost);
             channel.close();
         });
     }
@@ -126,7 +126,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
         machine.run(stream::opened);
-        limit = channel.eventLoop()
+        firstFrameTimeout = channel.eventLoop()
                 .schedule(
                         () -> fail("the client did not open a session within " + FIRST_FRAME_SECONDS + " s"),
                         FIRST_FRAME_SECONDS,
@@ -139,7 +139,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
             in.skipBytes(in.readableBytes());
             return;
         }
-        if (!greeted) {
+        if (!prefaceReceived) {
             if (in.readableBytes() < PREFACE_BYTES) {
                 return;
             }
@@ -148,40 +148,43 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
                 fail("the server speaks version " + Protocol.VERSION + " of the protocol, not " + version);
                 return;
             }
-            greeted = true;
+            prefaceReceived = true;
         }
         if (in.readableBytes() < Protocol.LENGTH_BYTES) {
             return;
         }
         int length = in.getInt(in.readerIndex());
-        int most = spoken ? Protocol.MAX_CLIENT_FRAME_BYTES : Protocol.MAX_FIRST_FRAME_BYTES;
-        if (length < 0 || length > most) {
-            fail("a frame of " + Integer.toUnsignedString(length) + " bytes; at most " + most + " are allowed here");
+        int maxLength = firstFrameReceived ? Protocol.MAX_CLIENT_FRAME_BYTES : Protocol.MAX_FIRST_FRAME_BYTES;
+        if (length < 0 || length > maxLength) {
+            fail("a frame of " + Integer.toUnsignedString(length) + " bytes; at most " + maxLength + " are allowed here");
         } else if (in.readableBytes() >= Protocol.LENGTH_BYTES + length) {
             in.skipBytes(Protocol.LENGTH_BYTES);
-            take(in.readSlice(length));
+            dispatch(in.readSlice(length));
         }
     }
 
-    /** Does not call the superclass, which would read on although reading is stopped, since it has decoded no message. */
+    /**
+     * Does not call the superclass, which would continue to read although reading is stopped, since it has decoded no
+     * message.
+     */
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         discardSomeReadBytes();
-        measure();
+        reportMemory();
     }
 
     /** Counts the unfinished and the queued frames, and the bytes that the channel has not sent. */
-    private void measure() {
+    private void reportMemory() {
         incoming.set(internalBuffer().capacity() + queued.get(), channel);
     }
 
-    private void take(ByteBuf frame) {
-        if (!spoken) {
-            spoken = true;
-            cancelLimit();
+    private void dispatch(ByteBuf frame) {
+        if (!firstFrameReceived) {
+            firstFrameReceived = true;
+            cancelFirstFrameTimeout();
         }
         if (machine.inEventLoop()) {
-            stream.frame(new ByteReader(frame.nioBuffer()));
+            stream.handleFrame(new ByteReader(frame.nioBuffer()));
             return;
         }
         byte[] copy = new byte[frame.readableBytes()];
@@ -191,7 +194,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
             updateReading();
         }
         machine.run(() -> {
-            stream.frame(new ByteReader(copy));
+            stream.handleFrame(new ByteReader(copy));
             if (queued.getAndAdd(-bytes) > MAX_QUEUED_BYTES) {
                 onLoop(this::updateReading);
             }
@@ -199,8 +202,8 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     }
 
     private void updateReading() {
-        channel.config().setAutoRead(ended || (wanted && queued.get() <= MAX_QUEUED_BYTES));
-        measure();
+        channel.config().setAutoRead(ended || (readRequested && queued.get() <= MAX_QUEUED_BYTES));
+        reportMemory();
     }
 
     private void onLoop(Runnable action) {
@@ -228,17 +231,17 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
         super.userEventTriggered(ctx, event);
         if (TlsConnectionShutdown.isInputEnd(event)) {
-            machine.run(stream::closed);
+            machine.run(stream::inputEnded);
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) throws Exception {
-        cancelLimit();
+        cancelFirstFrameTimeout();
         super.channelInactive(ctx);
         incoming.set(0);
         machine.run(() -> {
-            stream.gone();
+            stream.connectionLost();
             outgoing.set(0);
         });
     }
@@ -253,9 +256,9 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
         channel.close();
     }
 
-    private void cancelLimit() {
-        if (limit != null) {
-            limit.cancel(false);
+    private void cancelFirstFrameTimeout() {
+        if (firstFrameTimeout != null) {
+            firstFrameTimeout.cancel(false);
         }
     }
 
@@ -270,18 +273,18 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     public void send(ByteBuffer frame) {
         channel.writeAndFlush(channel.alloc().buffer(frame.remaining()).writeBytes(frame), channel.voidPromise());
         if (!channel.isWritable()) {
-            channel.eventLoop().execute(this::measure);
+            channel.eventLoop().execute(this::reportMemory);
         }
     }
 
     @Override
-    public void unsent(long bytes) {
+    public void reportBuffered(long bytes) {
         outgoing.set(bytes);
     }
 
     @Override
-    public void read(boolean goOn) {
-        wanted = goOn;
+    public void setReading(boolean enabled) {
+        readRequested = enabled;
         onLoop(this::updateReading);
     }
 
@@ -296,7 +299,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     }
 
     @Override
-    public void admit(String attempt, Runnable accepted) {
+    public void authenticate(String attempt, Runnable accepted) {
         if (password.isEmpty()) {
             accept(Caller.UNRESTRICTED, accepted);
             return;
@@ -308,7 +311,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
             return;
         }
         AuthResult judgement = password.get().authenticate(channel.remoteAddress(), attempt.getBytes(StandardCharsets.UTF_8));
-        Runnable verdict = () -> tell(judgement, attempt.isEmpty(), accepted);
+        Runnable verdict = () -> applyJudgement(judgement, attempt.isEmpty(), accepted);
         if (judgement.delayNanos() == 0) {
             verdict.run();
         } else {
@@ -318,7 +321,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
 
     private void accept(Caller identified, Runnable accepted) {
         caller = identified;
-        if (place.authenticateAs(identified)) {
+        if (slot.authenticateAs(identified)) {
             accepted.run();
         } else {
             stream.finish(false, RefusedConnectionLimiter.IDENTITY_MESSAGE);
@@ -330,7 +333,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
         return Objects.requireNonNull(caller, "the client is not identified yet");
     }
 
-    private void tell(AuthResult judgement, boolean missing, Runnable accepted) {
+    private void applyJudgement(AuthResult judgement, boolean missing, Runnable accepted) {
         switch (judgement.verdict()) {
             case RIGHT -> accept(judgement.caller(), accepted);
             case WRONG -> {

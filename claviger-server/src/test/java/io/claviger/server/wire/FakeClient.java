@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.Optional;
 
 /** The client's end of a connection, in memory. Lock keys are small numbers. */
-final class FakeClient implements Outbound {
+final class FakeClient implements NativeFrameTransport {
     final List<ServerFrame> frames = new ArrayList<>();
-    final NativeStream stream;
+    final NativeProtocolStream stream;
     boolean ready = true;
     boolean reading = true;
     boolean ended;
@@ -35,8 +35,8 @@ final class FakeClient implements Outbound {
      *
      * @param turn runs the tasks of later turns; responses are sent at the end of a turn
      */
-    FakeClient(NativeSessions sessions, Runnable turn) {
-        stream = new NativeStream(sessions, this);
+    FakeClient(NativeSessionRegistry sessions, Runnable turn) {
+        stream = new NativeProtocolStream(sessions, this);
         stream.opened();
         this.turn = turn;
     }
@@ -57,12 +57,12 @@ final class FakeClient implements Outbound {
     }
 
     @Override
-    public void unsent(long bytes) {
+    public void reportBuffered(long bytes) {
         unsent = bytes;
     }
 
     @Override
-    public void read(boolean goOn) {
+    public void setReading(boolean goOn) {
         reading = goOn;
     }
 
@@ -100,7 +100,7 @@ final class FakeClient implements Outbound {
     }
 
     void bytes(ByteBuffer body) {
-        stream.frame(new ByteReader(body));
+        stream.handleFrame(new ByteReader(body));
     }
 
     /** Returns the responses since the last call. */

@@ -55,7 +55,7 @@ class LongSearchesTest {
             sequencer.machine.apply(sequencer.machine.lastIndex() + 1, 0, acquire(Origin.unnumbered(1), i));
         }
         Queue<Runnable> afterOthers = new ArrayDeque<>();
-        NativeSessions sessions = new NativeSessions(
+        NativeSessionRegistry sessions = new NativeSessionRegistry(
                 new AuthorizationGate(sequencer, new LockEventHistory()),
                 () -> 2,
                 () -> new OwnerKey(2, 2),
@@ -66,9 +66,9 @@ class LongSearchesTest {
         ReloadingAccessFile access = ReloadingAccessFile.open(file, false);
         Caller team = Caller.of(access, rules -> rules.byName("team")).orElseThrow();
 
-        CompletableFuture<? extends Response> page = new NativeClient(
+        CompletableFuture<? extends Response> page = new NativeRequestHandler(
                         sessions, team, new Request.Administer("", "test"), false)
-                .ask(new Request.ListLocks(1, "", "", 10, 0), 0)
+                .query(new Request.ListLocks(1, "", "", 10, 0), 0)
                 .toCompletableFuture();
         sequencer.turn();
         assertThat(page).isNotDone();

@@ -66,8 +66,8 @@ class NativeMemoryTest {
         channel.finishAndReleaseAll();
     }
 
-    private NativeSessions sessions(CommandSequencer through) {
-        return new NativeSessions(
+    private NativeSessionRegistry sessions(CommandSequencer through) {
+        return new NativeSessionRegistry(
                 new AuthorizationGate(through, new LockEventHistory()),
                 counter::incrementAndGet,
                 () -> new OwnerKey(-1, counter.incrementAndGet()),
@@ -174,15 +174,15 @@ class NativeMemoryTest {
     @Test
     void S8_aClientThatDoesNotAcknowledgeIsDisconnected_andContinuesWhenItDoes() {
         sequencer.submit(new Command.LimitMemory(0, 1_000_000));
-        NativeSessions sessions = sessions(sequencer);
+        NativeSessionRegistry sessions = sessions(sequencer);
         FakeClient client = new FakeClient(sessions, channel::runPendingTasks);
         client.open(TTL);
         Response.Opened opened = client.takeOpened();
         client.frame(2, withdrawals(1, 4_096));
-        List<Response> answers = client.take();
-        int answered = answers.size() - 1;
+        List<Response> responses = client.take();
+        int answered = responses.size() - 1;
         assertThat(answered).isBetween(256, 2_000);
-        assertThat(answers.get(answered)).isInstanceOfSatisfying(Response.Closed.class, closed -> {
+        assertThat(responses.get(answered)).isInstanceOfSatisfying(Response.Closed.class, closed -> {
             assertThat(closed.refused()).isFalse();
             assertThat(closed.reason()).contains("unacknowledged answers");
         });

@@ -148,8 +148,8 @@ public final class NativeRows implements PermissionTable.Protocol {
                 type,
                 allowed,
                 scene -> send(scene, new Request.Watch(1, new WatchSelection(ofLocks, scene.name(), isPrefix), 0, 0))
-                                instanceof Response.Changes answer
-                        && (!isPrefix || !answer.batch().changes().isEmpty()));
+                                instanceof Response.Changes response
+                        && (!isPrefix || !response.batch().changes().isEmpty()));
     }
 
     private static List<Row> administration() {
@@ -175,27 +175,27 @@ public final class NativeRows implements PermissionTable.Protocol {
         return new Row(type, allowed, scene -> {
             try (TestConnection client = new TestConnection(scene.server().text())) {
                 client.send(request.apply(scene));
-                Response answer = client.next();
-                return answer instanceof Response.Told told
+                Response response = client.next();
+                return response instanceof Response.Told told
                         ? hasWorked(told.event(), Event.SessionAttached.class)
-                        : answer instanceof Response.Opened || answer instanceof Response.Accepted;
+                        : response instanceof Response.Opened || response instanceof Response.Accepted;
             }
         });
     }
 
-    private static Row unnumbered(String type, Class<?> answer, Function<Scene, List<Request>> requests) {
+    private static Row unnumbered(String type, Class<?> response, Function<Scene, List<Request>> requests) {
         return new Row(type, ANYONE, scene -> {
             try (TestConnection client = scene.server().open(scene.identity())) {
                 client.send(requests.apply(scene).toArray(Request[]::new));
-                return answer.isInstance(client.next());
+                return response.isInstance(client.next());
             }
         });
     }
 
     private static Row command(String type, Allowed allowed, Class<?> success, Function<Scene, Command> command) {
         return new Row(type, allowed, scene -> {
-            Response answer = send(scene, new Request.Apply(1, command.apply(scene)));
-            return hasWorked(((Response.Told) answer).event(), success);
+            Response response = send(scene, new Request.Apply(1, command.apply(scene)));
+            return hasWorked(((Response.Told) response).event(), success);
         });
     }
 
@@ -220,9 +220,9 @@ public final class NativeRows implements PermissionTable.Protocol {
 
     private static Row listing(String type, Allowed allowed, Function<Scene, Request> question) {
         return new Row(type, allowed, scene -> {
-            Response answer = send(scene, question.apply(scene));
-            assertThat(answer).isNotInstanceOf(Response.Denied.class);
-            return answer.toString().contains(scene.name());
+            Response response = send(scene, question.apply(scene));
+            assertThat(response).isNotInstanceOf(Response.Denied.class);
+            return response.toString().contains(scene.name());
         });
     }
 

@@ -23,20 +23,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to one thread, on which the sequencer delivers notices. The streams are used on that thread too.
  */
-public final class NativeSessions {
+public final class NativeSessionRegistry {
     private final AuthorizationGate gate;
     private final LongSupplier ids;
     private final Supplier<OwnerKey> secrets;
-    private final Executor turns;
-    private final Executor afterOthers;
+    private final Executor loop;
+    private final Executor afterIo;
     private final ServerStatus status;
-    private final LongObjectMap<NativeStream> bySession = new LongObjectHashMap<>();
-    private final Set<NativeStream> streams = new HashSet<>();
+    private final LongObjectMap<NativeProtocolStream> bySession = new LongObjectHashMap<>();
+    private final Set<NativeProtocolStream> streams = new HashSet<>();
 
-    /** Creates the sessions of a server whose thread has no sockets, so that it needs only one kind of turn. */
-    public NativeSessions(
-            AuthorizationGate gate, LongSupplier ids, Supplier<OwnerKey> secrets, Executor turns, ServerStatus status) {
-        this(gate, ids, secrets, turns, turns, status);
+    /** Creates the sessions of a server whose thread has no sockets, so that it needs only one executor. */
+    public NativeSessionRegistry(
+            AuthorizationGate gate, LongSupplier ids, Supplier<OwnerKey> secrets, Executor loop, ServerStatus status) {
+        this(gate, ids, secrets, loop, loop, status);
     }
 
     /**
@@ -45,22 +45,22 @@ public final class NativeSessions {
      * @param gate its sequencer delivers replies and notices on the confining thread
      * @param ids generates session ids; each id is used once
      * @param secrets generates random secrets
-     * @param turns runs a task on the confining thread, after the tasks that were submitted before
-     * @param afterOthers does the same, but lets the thread read its sockets first
+     * @param loop runs a task on the confining thread, after the tasks that were submitted before
+     * @param afterIo does the same, but lets the thread read its sockets first
      * @param status the information for administrators that the engine does not have
      */
-    public NativeSessions(
+    public NativeSessionRegistry(
             AuthorizationGate gate,
             LongSupplier ids,
             Supplier<OwnerKey> secrets,
-            Executor turns,
-            Executor afterOthers,
+            Executor loop,
+            Executor afterIo,
             ServerStatus status) {
         this.gate = gate;
         this.ids = ids;
         this.secrets = secrets;
-        this.turns = turns;
-        this.afterOthers = afterOthers;
+        this.loop = loop;
+        this.afterIo = afterIo;
         this.status = status;
     }
 
@@ -76,14 +76,17 @@ public final class NativeSessions {
         return status;
     }
 
-    /** Asks the cluster, which answers on a thread of its own. The stage completes on the confining thread. */
-    CompletionStage<Response.Nodes> askCluster(Request.ManageNodes request) {
-        return status.cluster().manageNodes(request).whenCompleteAsync((nodes, failure) -> {}, turns);
+    /**
+     * Sends a request to the cluster, which responds on a thread of its own. The stage completes on the confining
+     * thread.
+     */
+    CompletionStage<Response.Nodes> requestFromCluster(Request.ManageNodes request) {
+        return status.cluster().manageNodes(request).whenCompleteAsync((nodes, failure) -> {}, loop);
     }
 
     /** Makes the nodes compare their states. The stage completes on the confining thread. */
-    CompletionStage<Response.Comparison> askCluster(Request.CompareStates request) {
-        return status.cluster().compare(request).whenCompleteAsync((comparison, failure) -> {}, turns);
+    CompletionStage<Response.Comparison> requestFromCluster(Request.CompareStates request) {
+        return status.cluster().compare(request).whenCompleteAsync((comparison, failure) -> {}, loop);
     }
 
     long nextId() {
@@ -96,32 +99,34 @@ public final class NativeSessions {
 
     /** Runs a task on the confining thread, after this one. */
     void later(Runnable task) {
-        turns.execute(task);
+        loop.execute(task);
     }
 
     /** Completes on the confining thread, after the requests that have arrived meanwhile. */
-    CompletionStage<Void> afterOthers() {
-        return CompletableFuture.runAsync(() -> {}, afterOthers);
+    CompletionStage<Void> afterIo() {
+        return CompletableFuture.runAsync(() -> {}, afterIo);
     }
 
-    void opened(NativeStream stream) {
+    void opened(NativeProtocolStream stream) {
         streams.add(stream);
     }
 
-    void closed(NativeStream stream) {
+    void closed(NativeProtocolStream stream) {
         streams.remove(stream);
     }
 
-    /** Passes the notices of a session to a stream. Returns the stream that got them before; null if there was none. */
+    /**
+     * Forwards the notices of a session to a stream. Returns the stream that got them before; null if there was none.
+     */
     @Nullable
-    NativeStream attach(long session, AuthorizationGate.CommandSubmitter pass, NativeStream stream) {
-        NativeStream older = bySession.put(session, stream);
+    NativeProtocolStream attach(long session, AuthorizationGate.CommandSubmitter pass, NativeProtocolStream stream) {
+        NativeProtocolStream older = bySession.put(session, stream);
         pass.subscribe(session, stream::notice);
         return older;
     }
 
     /** Stops the notices of a session to a stream, unless another stream gets them by now. */
-    void detach(long session, NativeStream stream) {
+    void detach(long session, NativeProtocolStream stream) {
         if (bySession.get(session) == stream) {
             bySession.remove(session);
             gate.unsubscribe(session);
@@ -130,6 +135,6 @@ public final class NativeSessions {
 
     /** Ends all connections, because the server is closing. */
     public void close() {
-        List.copyOf(streams).forEach(NativeStream::serverCloses);
+        List.copyOf(streams).forEach(NativeProtocolStream::serverCloses);
     }
 }

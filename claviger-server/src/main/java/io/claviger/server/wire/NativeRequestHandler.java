@@ -21,23 +21,23 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Carries out the requests of an identified client of the native protocol. Any identity may open a connection for
- * administration, so each request is checked by itself. Confined to the thread of its {@link NativeSessions}.
+ * administration, so each request is checked by itself. Confined to the thread of its {@link NativeSessionRegistry}.
  */
-final class NativeClient {
-    private static final Logger log = LoggerFactory.getLogger(NativeClient.class);
+final class NativeRequestHandler {
+    private static final Logger log = LoggerFactory.getLogger(NativeRequestHandler.class);
     private static final Response.ServerState NO_STATE =
             new Response.ServerState("", 0, "", 0, 0, 0, 0, 0, 0, List.of(), 0, 0, List.of());
 
-    private final NativeSessions sessions;
+    private final NativeSessionRegistry sessions;
     private final AuthorizationGate.CommandSubmitter pass;
     private final Caller caller;
     private final boolean sameUser;
 
-    /** Describes the client in the history of administrative acts. */
+    /** Describes the client in the history of administrative actions. */
     private final String administrator;
 
     /** @param sameUser whether the client is a process of the server's user or of root, on the same machine */
-    NativeClient(NativeSessions sessions, Caller caller, Request.Opening opening, boolean sameUser) {
+    NativeRequestHandler(NativeSessionRegistry sessions, Caller caller, Request.Opening opening, boolean sameUser) {
         this.sessions = sessions;
         this.pass = sessions.gate().submitterFor(caller);
         this.caller = caller;
@@ -57,17 +57,17 @@ final class NativeClient {
         return pass.submit(command);
     }
 
-    /** Returns the reply to a command as the client may see it, and logs an administrative act. */
-    Event.Reply answered(Event.Reply reply) {
+    /** Returns the reply to a command as the client may see it, and logs an administrative action. */
+    Event.Reply visibleReply(Event.Reply reply) {
         if (reply instanceof Event.Revoked revoked) {
-            act().addKeyValue("lock", revoked.name())
+            adminLog().addKeyValue("lock", revoked.name())
                     .addKeyValue("holders", revoked.count())
                     .log("Unlocked by an administrator");
         }
         return pass.visible(reply);
     }
 
-    private LoggingEventBuilder act() {
+    private LoggingEventBuilder adminLog() {
         return caller.isNamed() ? log.atInfo().addKeyValue("identity", caller.name()) : log.atInfo();
     }
 
@@ -81,92 +81,92 @@ final class NativeClient {
                 0, caller.maySeeServer() ? sessions.status().cluster().states() : List.of(), outage);
     }
 
-    /** Answers a question, or refuses it. */
-    CompletionStage<? extends Response> ask(Request question, long session) {
-        Optional<Response> refusal = caller.isNamed() ? refusal(question) : Optional.empty();
-        if (refusal.isPresent()) {
-            return CompletableFuture.completedFuture(refusal.get());
+    /** Serves a query, or denies it. */
+    CompletionStage<? extends Response> query(Request query, long session) {
+        Optional<Response> denied = caller.isNamed() ? denial(query) : Optional.empty();
+        if (denied.isPresent()) {
+            return CompletableFuture.completedFuture(denied.get());
         }
-        if (question instanceof Request.ManageNodes manage) {
-            return sessions.askCluster(manage).thenApply(nodes -> recorded(manage, nodes));
+        if (query instanceof Request.ManageNodes manage) {
+            return sessions.requestFromCluster(manage).thenApply(nodes -> recordChange(manage, nodes));
         }
-        if (question instanceof Request.CompareStates compare) {
-            return sessions.askCluster(compare);
+        if (query instanceof Request.CompareStates compare) {
+            return sessions.requestFromCluster(compare);
         }
         boolean showsKeys = sameUser && caller.mayAll(AccessRole.ADMIN);
-        return answer(
-                question,
+        return runSteps(
+                query,
                 session,
                 caller.identity(),
-                new Questions(sessions.status(), caller, session, showsKeys).read(question));
+                new QueryHandler(sessions.status(), caller, session, showsKeys).prepare(query));
     }
 
-    /** Makes the steps of an answer. If the roles change between two of them, it begins again (A3). */
+    /** Runs the steps of a query. If the roles change between two steps, the query restarts (A3). */
     @SuppressWarnings("ReferenceEquality") // Each version of an identity is one object.
-    private CompletionStage<Response> answer(Request question, long session, Identity roles, Questions.Answering work) {
+    private CompletionStage<Response> runSteps(Request query, long session, Identity roles, QueryHandler.IncrementalQuery work) {
         return sessions.sequencer()
                 .query(work::step)
                 .thenCompose(found -> found.isPresent()
                         ? CompletableFuture.completedFuture(found.get())
-                        : sessions.afterOthers()
-                                .thenCompose(turn -> roles == caller.identity()
-                                        ? answer(question, session, roles, work)
-                                        : ask(question, session).thenApply(Response.class::cast)));
+                        : sessions.afterIo()
+                                .thenCompose(resumed -> roles == caller.identity()
+                                        ? runSteps(query, session, roles, work)
+                                        : query(query, session).thenApply(Response.class::cast)));
     }
 
-    private Response.Nodes recorded(Request.ManageNodes request, Response.Nodes answer) {
-        if (!caller.isNamed() || !isChange(request) || !answer.problem().isEmpty()) {
-            return answer;
+    private Response.Nodes recordChange(Request.ManageNodes request, Response.Nodes response) {
+        if (!caller.isNamed() || !isChange(request) || !response.problem().isEmpty()) {
+            return response;
         }
         if (request.isCancel()) {
-            act().log("A change of the members was cancelled");
+            adminLog().log("A change of the members was cancelled");
         } else if (request.nextLeader().isPresent()) {
-            act().log(
+            adminLog().log(
                             "The leadership was moved to the node {}",
                             LogSanitizer.of(request.nextLeader().get()));
         } else {
             String change = request.isRemoval() ? "removed" : "added";
-            act().log("The node {} was {}", LogSanitizer.of(request.node()), change);
+            adminLog().log("The node {} was {}", LogSanitizer.of(request.node()), change);
             sessions.status().history().membersChanged(request.node(), change + " by " + administrator);
         }
-        return answer;
+        return response;
     }
 
     private static boolean isChange(Request.ManageNodes request) {
         return !request.node().isEmpty() || !request.address().isEmpty();
     }
 
-    private Optional<Response> refusal(Request question) {
-        long number = question.sequence();
-        if (question instanceof Request.FindHolders find) {
-            return refusal(Operation.SEE_LOCK, find.name(), new Response.Holders(number, List.of()));
-        } else if (question instanceof Request.ReadRecord read) {
-            return refusal(Operation.READ_RECORD, read.key(), new Response.Records(number, List.of(), false));
-        } else if (question instanceof Request.ReadLock read) {
-            return refusal(Operation.SEE_LOCK, read.name(), new Response.Locks(number, List.of(), false, List.of()));
-        } else if (question instanceof Request.ReadHistory read) {
+    private Optional<Response> denial(Request query) {
+        long number = query.sequence();
+        if (query instanceof Request.FindHolders find) {
+            return denial(Operation.SEE_LOCK, find.name(), new Response.Holders(number, List.of()));
+        } else if (query instanceof Request.ReadRecord read) {
+            return denial(Operation.READ_RECORD, read.key(), new Response.Records(number, List.of(), false));
+        } else if (query instanceof Request.ReadLock read) {
+            return denial(Operation.SEE_LOCK, read.name(), new Response.Locks(number, List.of(), false, List.of()));
+        } else if (query instanceof Request.ReadHistory read) {
             return read.name().isEmpty()
                     ? Optional.empty()
-                    : refusal(Operation.READ_HISTORY, read.name(), new Response.History(number, List.of(), false));
-        } else if (question instanceof Request.ListSessions) {
-            return refusal(Operation.SEE_SERVER, "list the sessions", new Response.Sessions(number, List.of(), false));
-        } else if (question instanceof Request.CompareStates) {
-            return refusal(Operation.SEE_SERVER, "compare the nodes", new Response.Comparison(number, 0, List.of(), ""));
-        } else if (question instanceof Request.ManageNodes manage) {
+                    : denial(Operation.READ_HISTORY, read.name(), new Response.History(number, List.of(), false));
+        } else if (query instanceof Request.ListSessions) {
+            return denial(Operation.SEE_SERVER, "list the sessions", new Response.Sessions(number, List.of(), false));
+        } else if (query instanceof Request.CompareStates) {
+            return denial(Operation.SEE_SERVER, "compare the nodes", new Response.Comparison(number, 0, List.of(), ""));
+        } else if (query instanceof Request.ManageNodes manage) {
             Optional<String> denial = isChange(manage)
                     ? sessions.gate().denial(caller, Operation.CHANGE_SERVER, "change the cluster")
                     : sessions.gate().denial(caller, Operation.SEE_SERVER, "list the nodes");
             return denial.map(why -> new Response.Denied(new Response.Nodes(number, List.of(), why), why));
-        } else if (question instanceof Request.Verify
-                || question instanceof Request.ListRecords
-                || question instanceof Request.ListLocks) {
-            // These answers contain only the client's own grants, or the names that it may see.
+        } else if (query instanceof Request.Verify
+                || query instanceof Request.ListRecords
+                || query instanceof Request.ListLocks) {
+            // These responses contain only the client's own grants, or the names that it may see.
             return Optional.empty();
         }
-        return refusal(Operation.SEE_SERVER, "read the status of the server", new Response.Status(number, NO_STATE));
+        return denial(Operation.SEE_SERVER, "read the status of the server", new Response.Status(number, NO_STATE));
     }
 
-    private Optional<Response> refusal(Operation need, String name, Response empty) {
-        return sessions.gate().denial(caller, need, name).map(denial -> new Response.Denied(empty, denial));
+    private Optional<Response> denial(Operation operation, String name, Response empty) {
+        return sessions.gate().denial(caller, operation, name).map(denial -> new Response.Denied(empty, denial));
     }
 }

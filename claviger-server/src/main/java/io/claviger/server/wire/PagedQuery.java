@@ -8,23 +8,23 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the question for a page, in as many steps as its search takes. */
-final class Listing<V> implements Questions.Answering {
+/** Runs the query for one page of a listing, in as many steps as its search takes. */
+final class PagedQuery<V> implements QueryHandler.IncrementalQuery {
     private final Function<LockMachine, PageSearch<V>> start;
     private final ToLongFunction<V> length;
     private final long maxBytes;
-    private final Function<PageSearch.Page<V>, Response> answer;
+    private final Function<PageSearch.Page<V>, Response> toResponse;
     private @Nullable PageSearch<V> search;
 
-    Listing(
+    PagedQuery(
             Function<LockMachine, PageSearch<V>> start,
             ToLongFunction<V> length,
             long maxBytes,
-            Function<PageSearch.Page<V>, Response> answer) {
+            Function<PageSearch.Page<V>, Response> toResponse) {
         this.start = start;
         this.length = length;
         this.maxBytes = maxBytes;
-        this.answer = answer;
+        this.toResponse = toResponse;
     }
 
     @Override
@@ -32,6 +32,6 @@ final class Listing<V> implements Questions.Answering {
         if (search == null) {
             search = start.apply(machine);
         }
-        return search.advance(length, maxBytes).map(answer);
+        return search.advance(length, maxBytes).map(toResponse);
     }
 }

@@ -10,35 +10,38 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The watches of one connection. An answer is made only when the connection has room for it, so none waits in a queue (W4). */
-final class NativeWatches implements WatchRegistry.WatchOwner {
+/**
+ * Serves the watches of one connection. A response is built only when the connection has room for it, so none waits in
+ * a queue (W4).
+ */
+final class NativeWatchHandler implements WatchRegistry.WatchOwner {
     private static final int MAX_WATCHES = 1_000;
 
-    /** After this many watches, searched commands and changes, other tasks of the engine's thread have their turn. */
-    private static final int WORK_PER_TURN = 1_024;
+    /** After this many watches, searched commands and changes, other tasks of the engine's thread get to run. */
+    private static final int WORK_PER_ITERATION = 1_024;
 
-    private final NativeSessions sessions;
+    private final NativeSessionRegistry sessions;
     private final Caller caller;
-    private final Target target;
+    private final ResponseSink sink;
     private final Map<Long, WatchRegistry.Watcher> byId = new HashMap<>();
     private final Set<WatchRegistry.Watcher> woken = new LinkedHashSet<>();
     private final Set<WatchRegistry.Watcher> sending = new LinkedHashSet<>();
     private boolean scheduled;
 
-    /** The connection. */
-    interface Target {
+    /** The connection that receives the responses. */
+    interface ResponseSink {
         boolean hasRoom();
 
-        void send(Response answer);
+        void send(Response response);
 
         /** Ends the connection, so that the client continues on another one. */
         void interrupt();
     }
 
-    NativeWatches(NativeSessions sessions, Caller caller, Target target) {
+    NativeWatchHandler(NativeSessionRegistry sessions, Caller caller, ResponseSink sink) {
         this.sessions = sessions;
         this.caller = caller;
-        this.target = target;
+        this.sink = sink;
     }
 
     void handle(Request.OfWatch request) {
@@ -57,7 +60,7 @@ final class NativeWatches implements WatchRegistry.WatchOwner {
         if (byId.size() < MAX_WATCHES) {
             byId.put(request.watch(), sessions.gate().watches().open(this, request));
         } else {
-            target.send(new Response.WatchRefused(
+            sink.send(new Response.WatchRefused(
                     request.watch(),
                     Response.WatchRefused.Reason.TOO_MANY,
                     "this client has reached its limit of 1,000 watches. Close some, or watch a prefix"));
@@ -80,46 +83,46 @@ final class NativeWatches implements WatchRegistry.WatchOwner {
         resume();
     }
 
-    /** Must be called after the connection has passed its responses on, and when it has room again. */
+    /** Must be called after the connection has sent its responses, and when it has room again. */
     void flushed() {
-        if (target.hasRoom()) {
+        if (sink.hasRoom()) {
             sending.forEach(WatchRegistry.Watcher::sent);
             sending.clear();
         }
         resume();
     }
 
-    /** Answers the woken watches in a later turn. */
+    /** Serves the woken watches in a later iteration of the event loop. */
     private void resume() {
-        if (!scheduled && !woken.isEmpty() && target.hasRoom()) {
+        if (!scheduled && !woken.isEmpty() && sink.hasRoom()) {
             scheduled = true;
-            later(this::answer);
+            later(this::serveWoken);
         }
     }
 
-    private void answer() {
+    private void serveWoken() {
         scheduled = false;
         long work = 0;
-        while (work++ < WORK_PER_TURN && !woken.isEmpty() && target.hasRoom()) {
+        while (work++ < WORK_PER_ITERATION && !woken.isEmpty() && sink.hasRoom()) {
             WatchRegistry.Watcher watcher = woken.iterator().next();
             woken.remove(watcher);
             if (watcher.isInterrupted()) {
-                target.interrupt();
+                sink.interrupt();
                 return;
             }
             work += watcher.commandsBehind();
-            Response.OfWatch answer = watcher.read(false).orElse(null);
-            if (answer instanceof Response.Changes changes) {
+            Response.OfWatch response = watcher.read(false).orElse(null);
+            if (response instanceof Response.Changes changes) {
                 // Even a short snapshot may have read all names.
                 work += changes.batch().isSnapshot()
-                        ? WORK_PER_TURN
+                        ? WORK_PER_ITERATION
                         : changes.batch().changes().size();
                 sending.add(watcher);
-                target.send(answer);
-            } else if (answer != null) {
-                work += WORK_PER_TURN;
-                close(answer.watch());
-                target.send(answer);
+                sink.send(response);
+            } else if (response != null) {
+                work += WORK_PER_ITERATION;
+                close(response.watch());
+                sink.send(response);
             }
         }
         resume();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class SocketFileTest {
+class UnixSocketFileTest {
     @TempDir
     private Path folder;
 
@@ -47,7 +47,7 @@ class SocketFileTest {
 
     @Test
     void isPrivate_andAlone_andGoneAfterwards() throws Exception {
-        SocketFile socket = SocketFile.create(file);
+        UnixSocketFile socket = UnixSocketFile.create(file);
         try (ServerSocketChannel channel = socket.channel()) {
             assertThat(channel.isOpen()).isTrue();
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
@@ -62,20 +62,20 @@ class SocketFileTest {
     @Test
     void staleSocket_isReplaced() throws Exception {
         leave(file);
-        SocketFile socket = SocketFile.create(file);
+        UnixSocketFile socket = UnixSocketFile.create(file);
         try (ServerSocketChannel channel = socket.channel()) {
             assertThat(channel.isOpen()).isTrue();
             assertThat(entries()).containsExactly("ldlm-ipc.sock");
-            assertThatThrownBy(() -> SocketFile.create(file)).hasMessageContaining("is in use");
+            assertThatThrownBy(() -> UnixSocketFile.create(file)).hasMessageContaining("is in use");
         }
     }
 
     @Test
     void liveSocket_isLeftAlone() throws Exception {
-        SocketFile first = SocketFile.create(file);
+        UnixSocketFile first = UnixSocketFile.create(file);
         try (ServerSocketChannel channel = first.channel()) {
             assertThat(channel.isOpen()).isTrue();
-            assertThatThrownBy(() -> SocketFile.create(file))
+            assertThatThrownBy(() -> UnixSocketFile.create(file))
                     .isInstanceOfSatisfying(
                             SocketFileException.class,
                             failed -> assertThat(failed.isInUse()).isTrue())
@@ -89,12 +89,12 @@ class SocketFileTest {
     @Test
     void whatIsNoSocket_isLeftAlone() throws Exception {
         Files.writeString(file, "precious");
-        assertThatThrownBy(() -> SocketFile.create(file)).hasMessage(file + " exists and is not a socket");
+        assertThatThrownBy(() -> UnixSocketFile.create(file)).hasMessage(file + " exists and is not a socket");
         assertThat(file).hasContent("precious");
         Path link = Files.createSymbolicLink(folder.resolve("link"), file);
-        assertThatThrownBy(() -> SocketFile.create(link)).hasMessage(link + " exists and is not a socket");
+        assertThatThrownBy(() -> UnixSocketFile.create(link)).hasMessage(link + " exists and is not a socket");
         Path directory = Files.createDirectory(folder.resolve("directory"));
-        assertThatThrownBy(() -> SocketFile.create(directory)).hasMessage(directory + " exists and is not a socket");
+        assertThatThrownBy(() -> UnixSocketFile.create(directory)).hasMessage(directory + " exists and is not a socket");
         assertThat(entries()).containsExactly("directory", "ldlm-ipc.sock", "link");
     }
 
@@ -102,17 +102,17 @@ class SocketFileTest {
     void linkToAStaleSocket_isNoSocketEither() throws Exception {
         leave(file);
         Path link = Files.createSymbolicLink(folder.resolve("link"), file);
-        assertThatThrownBy(() -> SocketFile.create(link)).hasMessage(link + " exists and is not a socket");
+        assertThatThrownBy(() -> UnixSocketFile.create(link)).hasMessage(link + " exists and is not a socket");
         assertThat(Files.exists(file, LinkOption.NOFOLLOW_LINKS)).isTrue();
     }
 
     @Test
     void anothersFile_isNotRemoved() throws Exception {
-        SocketFile first = SocketFile.create(file);
+        UnixSocketFile first = UnixSocketFile.create(file);
         try (ServerSocketChannel channel = first.channel()) {
             assertThat(channel.isOpen()).isTrue();
             Files.delete(file);
-            SocketFile second = SocketFile.create(file);
+            UnixSocketFile second = UnixSocketFile.create(file);
             try (ServerSocketChannel other = second.channel()) {
                 assertThat(other.isOpen()).isTrue();
                 first.remove();
@@ -126,11 +126,11 @@ class SocketFileTest {
     @Test
     void placesThatCannotBe_areNamed() {
         Path nowhere = folder.resolve("missing/socket");
-        assertThatThrownBy(() -> SocketFile.create(nowhere))
+        assertThatThrownBy(() -> UnixSocketFile.create(nowhere))
                 .hasMessage(nowhere + " cannot be created: there is no such directory");
-        assertThatThrownBy(() -> SocketFile.create(Path.of("/"))).hasMessage("/ is not a file name");
+        assertThatThrownBy(() -> UnixSocketFile.create(Path.of("/"))).hasMessage("/ is not a file name");
         Path tooLong = folder.resolve("x".repeat(200));
-        assertThatThrownBy(() -> SocketFile.create(tooLong)).hasMessageEndingWith("and 107 are the most");
+        assertThatThrownBy(() -> UnixSocketFile.create(tooLong)).hasMessageEndingWith("and 107 are the most");
     }
 
     @RepeatedTest(100)
@@ -139,11 +139,11 @@ class SocketFileTest {
         ExecutorService threads = Executors.newFixedThreadPool(8);
         try {
             List<Callable<Boolean>> starts = new ArrayList<>();
-            List<SocketFile> made = java.util.Collections.synchronizedList(new ArrayList<>());
+            List<UnixSocketFile> made = java.util.Collections.synchronizedList(new ArrayList<>());
             for (int i = 0; i < 8; i++) {
                 starts.add(() -> {
                     try {
-                        made.add(SocketFile.create(file));
+                        made.add(UnixSocketFile.create(file));
                         return true;
                     } catch (SocketFileException inUse) {
                         assertThat(inUse.isInUse()).isTrue();

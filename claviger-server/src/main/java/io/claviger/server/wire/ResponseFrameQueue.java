@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
 /** The responses that wait for a client, in frames of a limited size. Not thread-safe. */
-final class Outbox {
+final class ResponseFrameQueue {
     /** When a frame has reached this length in bytes, the next response goes into a new frame. */
     private static final int FRAME_BYTES = 256 * 1024;
 
@@ -18,7 +18,7 @@ final class Outbox {
     static final int MAX_WAITING_BYTES = 16 * 1024 * 1024;
 
     /** A buffer that has grown above this length is replaced after use. */
-    private static final int KEPT_BYTES = 1024;
+    private static final int MAX_RETAINED_BYTES = 1024;
 
     private static final int NONE = -1;
 
@@ -64,24 +64,24 @@ final class Outbox {
         }
     }
 
-    /** Sends the answer to a ping: a frame without responses, which names no client frame. */
-    static void sendEmpty(Outbound out) {
+    /** Sends the response to a ping: a frame without responses, which names no client frame. */
+    static void sendEmpty(NativeFrameTransport transport) {
         ByteWriter frame = new ByteWriter();
         ServerFrame.end(ServerFrame.begin(0, frame), frame);
-        out.send(frame.asBuffer());
+        transport.send(frame.asBuffer());
     }
 
     /** Sends frames until the client cannot take more. */
-    void sendReady(Outbound out) {
-        while (!isEmpty() && out.isReady()) {
-            sendNext(out);
+    void sendReady(NativeFrameTransport transport) {
+        while (!isEmpty() && transport.isReady()) {
+            sendNext(transport);
         }
     }
 
     /** Sends all frames, even if the client does not read. */
-    void sendAll(Outbound out) {
+    void sendAll(NativeFrameTransport transport) {
         while (!isEmpty()) {
-            sendNext(out);
+            sendNext(transport);
         }
     }
 
@@ -91,22 +91,22 @@ final class Outbox {
         reopen();
     }
 
-    private void sendNext(Outbound out) {
+    private void sendNext(NativeFrameTransport transport) {
         byte[] next = full.poll();
         if (next != null) {
             fullBytes -= next.length;
-            out.send(ByteBuffer.wrap(next));
+            transport.send(ByteBuffer.wrap(next));
             return;
         }
         ServerFrame.end(begin, open);
         ByteBuffer last = open.asBuffer();
         // Forget the frame first, because sending may report that the client is ready for more.
         reopen();
-        out.send(last);
+        transport.send(last);
     }
 
     private void reopen() {
-        open.clear(KEPT_BYTES);
+        open.clear(MAX_RETAINED_BYTES);
         begin = NONE;
     }
 }

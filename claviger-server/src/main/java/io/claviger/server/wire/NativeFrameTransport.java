@@ -4,11 +4,11 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.limits.ClientNetworkKey;
 import java.nio.ByteBuffer;
 
-/** Sends the frames of a {@link NativeStream} to its client. All methods are called on the stream's thread. */
-public interface Outbound {
+/** Sends the frames of a {@link NativeProtocolStream} to its client. All methods are called on the stream's thread. */
+public interface NativeFrameTransport {
 
     /**
-     * Returns whether the client can take frames now. If it cannot, {@link NativeStream#ready()} must be called as soon
+     * Returns whether the client can take frames now. If it cannot, {@link NativeProtocolStream#ready()} must be called as soon
      * as it can.
      */
     default boolean isReady() {
@@ -18,23 +18,23 @@ public interface Outbound {
     /** Sends a frame, including its length. The buffer is valid only during this call. */
     void send(ByteBuffer frame);
 
-    /** Reports how many bytes are waiting: answers that the client does not read, and requests that are not submitted yet.
-     * May call {@link NativeStream#gone()}. */
-    default void unsent(long bytes) {}
+    /** Reports how many bytes are waiting: responses that the client does not read, and requests that are not submitted yet.
+     * May call {@link NativeProtocolStream#connectionLost()}. */
+    default void reportBuffered(long bytes) {}
 
     /** Stops or continues to read from the client. */
-    default void read(boolean goOn) {}
+    default void setReading(boolean enabled) {}
 
     /**
      * Checks the client's password. Ends the connection if the password is wrong.
      *
      * @param accepted runs if the password is right, perhaps after this method has returned
      */
-    default void admit(String password, Runnable accepted) {
+    default void authenticate(String password, Runnable accepted) {
         accepted.run();
     }
 
-    /** Returns who the client is, after {@link #admit} has accepted it. */
+    /** Returns the client's identity, after {@link #authenticate} has accepted it. */
     default Caller caller() {
         return Caller.UNRESTRICTED;
     }

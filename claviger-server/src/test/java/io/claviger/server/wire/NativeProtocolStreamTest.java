@@ -33,13 +33,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class NativeStreamTest {
+class NativeProtocolStreamTest {
     private static final long SECOND = 1_000_000_000L;
 
     private final InlineSequencer sequencer = new InlineSequencer();
     private final AtomicLong counter = new AtomicLong();
     private final LockEventHistory history = new LockEventHistory();
-    private final NativeSessions sessions = new NativeSessions(
+    private final NativeSessionRegistry sessions = new NativeSessionRegistry(
             new AuthorizationGate(sequencer, new LockEventHistory()),
             counter::incrementAndGet,
             () -> new OwnerKey(-1, counter.incrementAndGet()),
@@ -125,7 +125,7 @@ class NativeStreamTest {
         assertThat(one.ended).isTrue();
         assertThat(one.kinds()).containsExactly("Closed");
         two.frame(4, verify(1, 2), release(3, 1));
-        one.stream.gone();
+        one.stream.connectionLost();
         sequencer.turn();
         assertThat(two.kinds()).containsExactly("Accepted", "Verified", "3 Released", "Granted");
     }
@@ -166,7 +166,7 @@ class NativeStreamTest {
         two.attach(3, opened, 2);
         two.frame(4, acquire(1, "a", 1));
         assertThat(two.take().get(1)).isEqualTo(lost.get(0));
-        one.stream.gone();
+        one.stream.connectionLost();
         sequencer.turn();
         assertThat(sequencer.machine.isHeld(opened.session(), key(1))).isTrue();
         FakeClient rival = client();
@@ -193,10 +193,10 @@ class NativeStreamTest {
         one.frame(2, acquire(1, "a", 1));
         two.frame(2, acquire(1, "a", 2));
         two.take();
-        one.stream.gone();
+        one.stream.connectionLost();
         sequencer.turn();
         assertThat(two.kinds()).containsExactly("Granted");
-        two.stream.gone();
+        two.stream.connectionLost();
         assertThat(sequencer.isHosted(session)).isFalse();
         sequencer.pass(10 * SECOND - 1);
         assertThat(sequencer.machine.lockCount()).isEqualTo(1);
@@ -208,7 +208,7 @@ class NativeStreamTest {
     void L3_aClientThatIsGoneBeforeItsSessionOpensLeavesNothing() {
         sequencer.answerLate();
         one.frameInTurn(1, new Request.Open("", 10 * SECOND, "test"));
-        one.stream.gone();
+        one.stream.connectionLost();
         sequencer.turn();
         assertThat(sequencer.machine.sessionCount()).isZero();
         assertThat(one.frames).isEmpty();
@@ -286,7 +286,7 @@ class NativeStreamTest {
         };
         ServerStatus status = new ServerStatus("1", "replicated", 0, List.of(), history, cluster);
         FakeClient admin = new FakeClient(
-                new NativeSessions(
+                new NativeSessionRegistry(
                         new AuthorizationGate(sequencer, new LockEventHistory()),
                         counter::incrementAndGet,
                         () -> key(1),
@@ -348,14 +348,14 @@ class NativeStreamTest {
         admin.frame(2, apply(1, new Command.Revoke("b", Optional.empty(), Command.Urgency.NOW)));
         admin.take();
         admin.frame(3, new Request.ReadHistory(2, "a", 0, 10), new Request.ReadHistory(3, "", 0, 1));
-        List<Response> answers = admin.take();
-        Response.History ofA = (Response.History) answers.get(0);
+        List<Response> responses = admin.take();
+        Response.History ofA = (Response.History) responses.get(0);
         assertThat(ofA.more()).isFalse();
         assertThat(ofA.events()).singleElement().satisfies(event -> {
             assertThat(event.kind()).isEqualTo(HistoryEvent.Kind.FINISHED);
             assertThat(event.exitStatus()).isEqualTo(3);
         });
-        Response.History newest = (Response.History) answers.get(1);
+        Response.History newest = (Response.History) responses.get(1);
         assertThat(newest.more()).isTrue();
         HistoryEvent last = newest.events().get(0);
         assertThat(last.detail()).isEqualTo("by maria on bastion");

@@ -25,19 +25,19 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
- * Answers questions about the state of the engine. A page ends early if its content is long. Names that the caller may
+ * Serves queries about the state of the engine. A page ends early if its content is long. Names that the caller may
  * not see are left out before a page is cut, so that its length and its end reveal nothing (S14).
  *
  * @param server the information that the engine does not have
- * @param caller the client, which {@link NativeClient} has allowed to ask the question
+ * @param caller the client, which {@link NativeRequestHandler} has allowed to send the query
  * @param session the session of the client
  * @param showsKeys whether the client may see the keys of locks, which allow it to release them
  */
-record Questions(ServerStatus server, Caller caller, long session, boolean showsKeys) {
-    /** The approximate limit of an answer in bytes. */
-    private static final int ANSWER_BYTES = 2 * 1024 * 1024;
+record QueryHandler(ServerStatus server, Caller caller, long session, boolean showsKeys) {
+    /** The approximate limit of a response in bytes. */
+    private static final int RESPONSE_BYTES = 2 * 1024 * 1024;
 
-    /** The approximate limit of all records in an answer, in bytes. */
+    /** The approximate limit of all records in a response, in bytes. */
     private static final int RECORDS_BYTES = 1024 * 1024;
 
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
@@ -45,37 +45,37 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
     /** The length of an element without its texts, at most. */
     private static final int NUMBERS_BYTES = 80;
 
-    /** The work of one answer. Other clients are served between its steps. */
-    interface Answering {
-        /** Makes a step. Returns the answer after the last one. */
+    /** A query that runs in steps. Other clients are served between its steps. */
+    interface IncrementalQuery {
+        /** Runs one step. Returns the response after the last one. */
         Optional<Response> step(LockMachine machine);
     }
 
-    Answering read(Request question) {
-        if (question instanceof Request.ListRecords list) {
+    IncrementalQuery prepare(Request query) {
+        if (query instanceof Request.ListRecords list) {
             return records(list);
-        } else if (question instanceof Request.ListLocks list) {
+        } else if (query instanceof Request.ListLocks list) {
             return locks(list);
-        } else if (question instanceof Request.ListSessions list) {
+        } else if (query instanceof Request.ListSessions list) {
             return sessions(list);
         }
-        return machine -> Optional.of(answer(machine, question));
+        return machine -> Optional.of(execute(machine, query));
     }
 
-    private Response answer(LockMachine machine, Request question) {
-        if (question instanceof Request.Verify verify) {
+    private Response execute(LockMachine machine, Request query) {
+        if (query instanceof Request.Verify verify) {
             return verify(machine, verify);
-        } else if (question instanceof Request.FindHolders find) {
+        } else if (query instanceof Request.FindHolders find) {
             return holders(machine, find);
-        } else if (question instanceof Request.ReadRecord read) {
+        } else if (query instanceof Request.ReadRecord read) {
             return record(machine, read);
-        } else if (question instanceof Request.ReadLock read) {
+        } else if (query instanceof Request.ReadLock read) {
             return lock(machine, read);
-        } else if (question instanceof Request.ReadHistory read) {
+        } else if (query instanceof Request.ReadHistory read) {
             return history(read);
         }
         return new Response.Status(
-                question.sequence(), state(machine), Version.commit().orElse(""), server.warnings());
+                query.sequence(), state(machine), Version.commit().orElse(""), server.warnings());
     }
 
     private Response verify(LockMachine machine, Request.Verify verify) {
@@ -87,9 +87,9 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
 
     private static Response holders(LockMachine machine, Request.FindHolders find) {
         List<ClaimView> grants = machine.holders(find.name(), EngineLimits.MAX_HOLDERS_REPORTED).stream()
-                .map(Questions::withoutKey)
+                .map(QueryHandler::withoutKey)
                 .toList();
-        return new Response.Holders(find.sequence(), fitting(grants, Questions::length));
+        return new Response.Holders(find.sequence(), fitting(grants, QueryHandler::length));
     }
 
     private static Response record(LockMachine machine, Request.ReadRecord read) {
@@ -99,16 +99,16 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
         return new Response.Records(read.sequence(), found, false);
     }
 
-    private Answering records(Request.ListRecords list) {
-        return new Listing<>(
+    private IncrementalQuery records(Request.ListRecords list) {
+        return new PagedQuery<>(
                 machine -> machine.searchRecords(list.prefix(), list.after(), caller.visibleRecords(), list.limit()),
                 RecordView::bytes,
                 RECORDS_BYTES,
                 page -> new Response.Records(list.sequence(), page.elements(), page.more() && list.limit() > 0));
     }
 
-    private Answering locks(Request.ListLocks list) {
-        return new Listing<LockView>(
+    private IncrementalQuery locks(Request.ListLocks list) {
+        return new PagedQuery<LockView>(
                 machine -> machine.searchLocks(
                         list.prefix(),
                         list.after(),
@@ -116,32 +116,32 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
                         list.limit(),
                         maxHolders(),
                         list.maxWaiters()),
-                Questions::length,
-                ANSWER_BYTES,
+                QueryHandler::length,
+                RESPONSE_BYTES,
                 page -> new Response.Locks(
                         list.sequence(),
-                        page.elements().stream().map(this::shown).toList(),
+                        page.elements().stream().map(this::redacted).toList(),
                         page.more(),
                         List.of()));
     }
 
-    /** Returns how many holders of one lock can fit into an answer. */
+    /** Returns how many holders of one lock can fit into a response. */
     private int maxHolders() {
         return (int) (server.memory().page() / NUMBERS_BYTES) + 1;
     }
 
     private Response lock(LockMachine machine, Request.ReadLock read) {
         List<LockView> found = machine.lock(read.name(), maxHolders(), read.maxWaiters()).stream()
-                .map(this::shown)
+                .map(this::redacted)
                 .toList();
         return new Response.Locks(read.sequence(), found, false, caller.visible(machine.suspectedCycle(read.name())));
     }
 
-    private static Answering sessions(Request.ListSessions list) {
-        return new Listing<SessionView>(
+    private static IncrementalQuery sessions(Request.ListSessions list) {
+        return new PagedQuery<SessionView>(
                 machine -> machine.searchSessions(list.after(), list.limit()),
                 session -> length(session.label()),
-                ANSWER_BYTES,
+                RESPONSE_BYTES,
                 page -> new Response.Sessions(list.sequence(), page.elements(), page.more()));
     }
 
@@ -166,7 +166,7 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
                 machine.sessionCount(),
                 machine.claimCount() - machine.waiterCount(),
                 machine.waiterCount(),
-                server.fronts().stream().map(Questions::port).toList(),
+                server.fronts().stream().map(QueryHandler::port).toList(),
                 runtime.totalMemory() - runtime.freeMemory(),
                 runtime.maxMemory(),
                 server.shortages(machine).stream().map(Shortage::word).toList());
@@ -176,17 +176,17 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
         return new ListeningPort(front.name(), FrontAddress.text(front.address()), front.connections());
     }
 
-    /** Returns the first elements up to the limit of an answer, but at least one. */
+    /** Returns the first elements up to the limit of a response, but at least one. */
     private static <T> List<T> fitting(List<T> all, ToLongFunction<T> length) {
-        return fitting(all, length, ANSWER_BYTES);
+        return fitting(all, length, RESPONSE_BYTES);
     }
 
-    private static <T> List<T> fitting(List<T> all, ToLongFunction<T> length, long mostBytes) {
+    private static <T> List<T> fitting(List<T> all, ToLongFunction<T> length, long maxBytes) {
         List<T> page = new ArrayList<>();
         long bytes = 0;
         for (T each : all) {
             bytes += length.applyAsLong(each);
-            if (bytes > mostBytes && !page.isEmpty()) {
+            if (bytes > maxBytes && !page.isEmpty()) {
                 break;
             }
             page.add(each);
@@ -220,22 +220,22 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
         return bytes;
     }
 
-    private LockView shown(LockView lock) {
+    private LockView redacted(LockView lock) {
         return new LockView(
                 lock.name(),
                 lock.capacity(),
                 lock.available(),
-                shown(fitting(lock.holders(), Questions::length, server.memory().page())),
-                shown(lock.waiters()),
+                redacted(fitting(lock.holders(), QueryHandler::length, server.memory().page())),
+                redacted(lock.waiters()),
                 lock.waiting());
     }
 
-    private List<ClaimView> shown(List<ClaimView> claims) {
+    private List<ClaimView> redacted(List<ClaimView> claims) {
         if (showsKeys || claims.isEmpty()) {
             return claims;
         }
         List<ClaimView> shown = new ArrayList<>(claims);
-        shown.replaceAll(Questions::withoutKey);
+        shown.replaceAll(QueryHandler::withoutKey);
         return shown;
     }
 

@@ -24,32 +24,35 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The native protocol on one connection. Opens or continues a session, submits the client's commands in order, answers
- * its questions, and sends it the notices of its session. This class contains neither sockets nor threads.
+ * Implements the native protocol for one connection. Opens or continues a session, submits the client's commands in
+ * order, serves its queries, and sends it the notices of its session. This class contains neither sockets nor threads.
  *
- * <p><b>Order.</b> Commands are submitted when they arrive, without waiting for the replies to earlier ones. A question
- * waits for the replies to all commands before it, and all requests after the question wait for its answer. Responses
- * are sent in the order in which the engine caused them, at most once per turn of the thread. A ping waits for
- * nothing, so that the client can tell a slow disk from a frozen server (L7).
+ * <p><b>Order.</b> Commands are submitted when they arrive, without waiting for the replies to earlier ones. A query
+ * waits for the replies to all commands before it, and all requests after the query wait for its response. Responses
+ * are sent in the order in which the engine caused them, at most once per iteration of the event loop. A ping waits for
+ * nothing, so that the client can distinguish a slow disk from a frozen server (L7).
  *
- * <p>Confined to the thread of its {@link NativeSessions}. {@link #opened()} must be called first, and
- * {@link #closed()} or {@link #gone()} last.
+ * <p>Confined to the thread of its {@link NativeSessionRegistry}. {@link #opened()} must be called first, and
+ * {@link #inputEnded()} or {@link #connectionLost()} last.
  */
-public final class NativeStream {
+public final class NativeProtocolStream {
     /** How many commands may be pending. Above this, the server stops reading from the client. */
-    private static final int MAX_UNANSWERED = 4_096;
+    private static final int MAX_PENDING_COMMANDS = 4_096;
 
     /** The approximate memory of a decoded frame, and of each of its requests, without their texts. */
     private static final int REQUEST_BYTES = 150;
 
-    /** How much memory waiting frames may take while the server reads on, so that it sees the pings behind them. */
+    /**
+     * How much memory waiting frames may take while the server continues to read, so that it sees the pings behind
+     * them.
+     */
     private static final int READ_AHEAD_BYTES = 16 * 1024;
 
-    private final NativeSessions sessions;
-    private final Outbound out;
-    private final Outbox outbox = new Outbox();
-    private final Runnable flushTask = this::flushInTurn;
-    private final Runnable flushNextTurnTask;
+    private final NativeSessionRegistry sessions;
+    private final NativeFrameTransport transport;
+    private final ResponseFrameQueue responses = new ResponseFrameQueue();
+    private final Runnable flushTask = this::runScheduledFlush;
+    private final Runnable deferFlushTask;
     private State state = State.NEW;
 
     /** The session that this connection has or wants to continue; 0 = none. */
@@ -59,10 +62,10 @@ public final class NativeStream {
     private boolean administers;
 
     /** Null until the client is identified. */
-    private @Nullable NativeClient client;
+    private @Nullable NativeRequestHandler handler;
 
     /** Null until the first watch. */
-    private @Nullable NativeWatches watches;
+    private @Nullable NativeWatchHandler watches;
 
     private boolean connectionBound;
     private boolean attached;
@@ -73,32 +76,32 @@ public final class NativeStream {
 
     private int next;
     private long framesBytes;
-    private boolean asking;
+    private boolean queryPending;
     private boolean reading = true;
 
     /** Whether the client sends pings, which are frames without requests. */
     private boolean pings;
 
-    private boolean pingUnanswered;
+    private boolean pingPending;
 
-    /** The number of submitted commands and the number of answered ones. Replies come in the order of the commands. */
+    /** The number of submitted commands and the number of completed ones. Replies come in the order of the commands. */
     private long submitted;
 
-    private long answered;
+    private long completed;
 
-    /** The memory of the unanswered commands. */
-    private long unansweredBytes;
+    /** The memory of the pending commands. */
+    private long pendingBytes;
 
     /**
-     * Frames whose commands are all submitted, but not all answered. Both queues are linked, so that an idle connection
-     * does not keep the memory of a burst.
+     * Frames whose commands are all submitted, but not all completed. Both queues are linked, so that an idle
+     * connection does not keep the memory of a burst.
      */
     private final Queue<PendingFrame> pending = new ConcurrentLinkedQueue<>();
 
     /** The number of the newest frame that arrived. */
     private long received;
 
-    private final AppliedFrames applied;
+    private final AppliedFrameTracker applied;
     private boolean flushScheduled;
 
     /** The progress of the connection. */
@@ -106,15 +109,15 @@ public final class NativeStream {
         NEW,
         OPENING,
         OPEN,
-        OVER
+        ENDED
     }
 
     /**
      * A frame with pending commands.
      *
      * @param number the number of the frame
-     * @param submitted the total number of commands up to the last one of this frame. The frame counts as answered when
-     *     this many commands are
+     * @param submitted the total number of commands up to the last one of this frame. The frame counts as completed
+     *     when this many commands are
      */
     private record PendingFrame(long number, long submitted) {}
 
@@ -122,11 +125,11 @@ public final class NativeStream {
     private record WaitingFrame(ClientFrame frame, long bytes) {}
 
     /** Creates a stream for a new connection. */
-    public NativeStream(NativeSessions sessions, Outbound out) {
+    public NativeProtocolStream(NativeSessionRegistry sessions, NativeFrameTransport transport) {
         this.sessions = sessions;
-        this.out = out;
-        this.applied = new AppliedFrames(sessions::later);
-        this.flushNextTurnTask = () -> sessions.later(flushTask);
+        this.transport = transport;
+        this.applied = new AppliedFrameTracker(sessions::later);
+        this.deferFlushTask = () -> sessions.later(flushTask);
     }
 
     /** Called when the client has connected. */
@@ -135,8 +138,8 @@ public final class NativeStream {
     }
 
     /** Handles the next frame of the client. The frame comes without its length, and the reader is not kept. */
-    public void frame(ByteReader in) {
-        if (state == State.OVER) {
+    public void handleFrame(ByteReader in) {
+        if (state == State.ENDED) {
             return;
         }
         try {
@@ -147,10 +150,10 @@ public final class NativeStream {
                 begin(frame);
             } else if (frame.requests().isEmpty()) {
                 pings = true;
-                pingUnanswered = true;
+                pingPending = true;
             } else {
                 // All requests of a frame are checked before one of them is submitted.
-                frame.requests().forEach(request -> RequestForms.check(request, administers, session));
+                frame.requests().forEach(request -> NativeRequestValidator.check(request, administers, session));
                 // A byte of UTF-8 may take two bytes in a string.
                 long bytes = 2L * length + REQUEST_BYTES * (frame.requests().size() + 1L);
                 frames.add(new WaitingFrame(frame, bytes));
@@ -167,28 +170,28 @@ public final class NativeStream {
         flushLater();
     }
 
-    /** Continues after the outbound has become ready again. */
+    /** Continues after the transport has become ready again. */
     public void ready() {
-        outbox.sendReady(out);
+        responses.sendReady(transport);
         advance();
         flush();
     }
 
     /** Ends the stream, because the client has closed its sending side. */
-    public void closed() {
-        gone();
-        out.end();
+    public void inputEnded() {
+        connectionLost();
+        transport.end();
     }
 
     /**
      * Ends the stream, because the connection is lost. A session that is bound to the connection ends at once (L3).
      * Other sessions continue until their time to live has passed.
      */
-    public void gone() {
-        if (state != State.OVER) {
-            state = State.OVER;
-            outbox.clear();
-            letGo();
+    public void connectionLost() {
+        if (state != State.ENDED) {
+            state = State.ENDED;
+            responses.clear();
+            releaseResources();
         }
     }
 
@@ -198,13 +201,13 @@ public final class NativeStream {
 
     /** Sends a notice of the session to the client. */
     void notice(Event.Notice notice) {
-        if (state == State.OVER) {
+        if (state == State.ENDED) {
             return;
         }
         sessionEnded |= notice instanceof Event.SessionEnded;
         add(new Response.Told(0, notice));
         if (notice instanceof Event.Dismissed && !connectionBound) {
-            // An older client skips this notice. On its next connection, it repeats the request and gets the refusal.
+            // An older client skips this notice. On its next connection, it repeats the request and gets the denial.
             sessions.later(() -> finish(false, "the roles of this identity have changed"));
         }
         flushLater();
@@ -222,7 +225,7 @@ public final class NativeStream {
     }
 
     private void begin(ClientFrame first) {
-        Request.Opening opening = RequestForms.opening(first);
+        Request.Opening opening = NativeRequestValidator.opening(first);
         applied.begin(first.number());
         state = State.OPENING;
         if (opening instanceof Request.Attach attach) {
@@ -233,20 +236,20 @@ public final class NativeStream {
         // Read nothing more until the password is checked. Otherwise clients without the password could fill the
         // memory.
         reading = false;
-        out.read(false);
-        out.admit(opening.password(), () -> admitted(opening, first.number()));
+        transport.setReading(false);
+        transport.authenticate(opening.password(), () -> admitted(opening, first.number()));
     }
 
     private void admitted(Request.Opening opening, long frame) {
-        if (state == State.OVER) {
+        if (state == State.ENDED) {
             return;
         }
-        client = new NativeClient(sessions, out.caller(), opening, out.isSameUser());
+        handler = new NativeRequestHandler(sessions, transport.caller(), opening, transport.isSameUser());
         Optional<String> outage = sessions.sequencer().outage();
         if (outage.isPresent()) {
             // Administrators are not accepted either, so that they try the other nodes.
             if (administers) {
-                add(client().nodes(outage.get()));
+                add(handler().nodes(outage.get()));
             }
             finish(false, outage.get());
         } else if (opening instanceof Request.Open open) {
@@ -254,7 +257,7 @@ public final class NativeStream {
         } else if (opening instanceof Request.Attach attach) {
             attach(attach, frame);
         } else {
-            begun(new Response.Accepted(Protocol.LEVEL));
+            finishOpening(new Response.Accepted(Protocol.LEVEL));
         }
     }
 
@@ -264,21 +267,21 @@ public final class NativeStream {
         attachment = 1;
         connectionBound = open.ttlNanos() == 0;
         SessionKind kind = connectionBound ? SessionKind.CONNECTION : SessionKind.TIMED;
-        sessions.attach(session, client().pass(), this);
+        sessions.attach(session, handler().pass(), this);
         Command command = new Command.OpenSession(
-                session, kind, open.ttlNanos(), BulkOwnerKeyGenerator.hash(secret), open.label(), out.address());
+                session, kind, open.ttlNanos(), BulkOwnerKeyGenerator.hash(secret), open.label(), transport.address());
         CommandSequencer.deliver(
-                client().submit(command),
+                handler().submit(command),
                 reply -> {
                     if (reply instanceof Event.Rejected rejected) {
                         refused(rejected);
-                    } else if (state == State.OVER) {
+                    } else if (state == State.ENDED) {
                         // The client has not received the secret, so it can never continue this session.
                         endSession();
                     } else {
                         attached = true;
-                        applied.answered(frame);
-                        begun(new Response.Opened(Protocol.LEVEL, session, secret));
+                        applied.completed(frame);
+                        finishOpening(new Response.Opened(Protocol.LEVEL, session, secret));
                     }
                 },
                 this::failed);
@@ -287,44 +290,44 @@ public final class NativeStream {
     private void attach(Request.Attach attach, long frame) {
         Command command = new Command.AttachSession(session, BulkOwnerKeyGenerator.hash(attach.secret()), attachment);
         CommandSequencer.deliver(
-                client().submit(command),
+                handler().submit(command),
                 reply -> {
                     if (reply instanceof Event.Rejected rejected) {
                         refused(rejected);
-                    } else if (state != State.OVER) {
+                    } else if (state != State.ENDED) {
                         attached = true;
-                        NativeStream older = sessions.attach(session, client().pass(), this);
+                        NativeProtocolStream older = sessions.attach(session, handler().pass(), this);
                         if (older != null) {
                             older.superseded();
                         }
-                        applied.answered(frame);
-                        begun(new Response.Accepted(Protocol.LEVEL));
-                        client().pass().resumed(session);
+                        applied.completed(frame);
+                        finishOpening(new Response.Accepted(Protocol.LEVEL));
+                        handler().pass().resumed(session);
                     }
                 },
                 this::failed);
     }
 
-    private void begun(Response answer) {
+    private void finishOpening(Response result) {
         state = State.OPEN;
-        add(answer);
+        add(result);
         advance();
         flushLater();
     }
 
-    private void refused(Event.Rejected refusal) {
-        if (state != State.OVER) {
-            add(new Response.Told(0, refusal));
+    private void refused(Event.Rejected rejection) {
+        if (state != State.ENDED) {
+            add(new Response.Told(0, rejection));
             finish(
                     false,
-                    refusal.denial().isEmpty() ? "the session was refused: " + refusal.reason() : refusal.denial());
+                    rejection.denial().isEmpty() ? "the session was refused: " + rejection.reason() : rejection.denial());
         }
     }
 
     /** Ends this connection, because another one continues the session (S4). */
     private void superseded() {
-        if (state != State.OVER) {
-            outbox.clear();
+        if (state != State.ENDED) {
+            responses.clear();
             finish(false, "another connection continues the session");
         }
     }
@@ -333,7 +336,7 @@ public final class NativeStream {
 
     /** Submits requests until one of them has to wait. */
     private void advance() {
-        while (state == State.OPEN && !asking && !frames.isEmpty()) {
+        while (state == State.OPEN && !queryPending && !frames.isEmpty()) {
             ClientFrame frame = frames.element().frame();
             if (next == frame.requests().size()) {
                 framesBytes -= frames.remove().bytes();
@@ -351,24 +354,24 @@ public final class NativeStream {
                 submit(apply, bytes, frame.number());
             } else if (request instanceof Request.ReportExit report) {
                 next++;
-                client().commandEnded(report);
+                handler().commandEnded(report);
             } else if (request instanceof Request.OfWatch watch) {
                 next++;
                 watches().handle(watch);
-            } else if (submitted > answered || outbox.hasFullFrame()) {
-                // A question waits while a full frame is unsent. So a client that does not read its answers cannot
+            } else if (submitted > completed || responses.hasFullFrame()) {
+                // A query waits while a full frame is unsent. So a client that does not read its responses cannot
                 // cause more long ones.
                 break;
             } else {
                 next++;
-                ask(request);
+                query(request);
             }
         }
         boolean hasRoom = frames.isEmpty() || (pings && state == State.OPEN && framesBytes < READ_AHEAD_BYTES);
-        boolean goOn = hasRoom && submitted - answered < MAX_UNANSWERED && out.isReady();
-        if (state != State.OVER && goOn != reading) {
-            reading = goOn;
-            out.read(goOn);
+        boolean shouldRead = hasRoom && submitted - completed < MAX_PENDING_COMMANDS && transport.isReady();
+        if (state != State.ENDED && shouldRead != reading) {
+            reading = shouldRead;
+            transport.setReading(shouldRead);
         }
     }
 
@@ -378,8 +381,8 @@ public final class NativeStream {
      * the client repeats the command and acknowledges the earlier replies (S8).
      */
     private boolean mustWait(Command command, int bytes) {
-        if (submitted > answered) {
-            return unansweredBytes + bytes > sessions.sequencer().allowanceBytes()
+        if (submitted > completed) {
+            return pendingBytes + bytes > sessions.sequencer().allowanceBytes()
                     || !sessions.sequencer().hasRoomForReply(command);
         }
         if (sessions.sequencer().hasRoomForReply(command)) {
@@ -393,22 +396,22 @@ public final class NativeStream {
         // The callback must not keep the command, which the sequencer may reject and forget.
         long sequence = apply.sequence();
         submitted++;
-        CompletableFuture<Event.Reply> stage = client().submit(apply.command()).toCompletableFuture();
+        CompletableFuture<Event.Reply> stage = handler().submit(apply.command()).toCompletableFuture();
         if (stage.isDone() && !stage.isCompletedExceptionally()) {
-            answered++;
-            answer(sequence, frame, stage.join());
+            completed++;
+            respond(sequence, frame, stage.join());
             return;
         }
-        unansweredBytes += bytes;
+        pendingBytes += bytes;
         CommandSequencer.deliver(
                 stage,
                 reply -> {
-                    answered++;
-                    unansweredBytes -= bytes;
+                    completed++;
+                    pendingBytes -= bytes;
                     if (state == State.OPEN) {
-                        answer(sequence, frame, reply);
-                        while (!pending.isEmpty() && pending.element().submitted() <= answered) {
-                            applied.answered(pending.remove().number());
+                        respond(sequence, frame, reply);
+                        while (!pending.isEmpty() && pending.element().submitted() <= completed) {
+                            applied.completed(pending.remove().number());
                         }
                         advance();
                         flushLater();
@@ -417,33 +420,33 @@ public final class NativeStream {
                 this::failed);
     }
 
-    private void answer(long sequence, long frame, Event.Reply reply) {
+    private void respond(long sequence, long frame, Event.Reply reply) {
         sessionEnded |= reply instanceof Event.SessionEnded;
         add(
                 reply instanceof Event.SessionRenewed
                         ? new Response.HeartbeatApplied(frame)
-                        : new Response.Told(sequence, client().answered(reply)));
+                        : new Response.Told(sequence, handler().visibleReply(reply)));
     }
 
     private void frameSubmitted(ClientFrame frame) {
         if (frame.requests().stream().noneMatch(Apply.class::isInstance)) {
             return;
         }
-        if (submitted == answered) {
-            applied.answered(frame.number());
+        if (submitted == completed) {
+            applied.completed(frame.number());
         } else {
             pending.add(new PendingFrame(frame.number(), submitted));
         }
     }
 
-    private void ask(Request question) {
-        asking = true;
+    private void query(Request query) {
+        queryPending = true;
         CommandSequencer.deliver(
-                client().ask(question, session),
-                answer -> {
-                    asking = false;
+                handler().query(query, session),
+                result -> {
+                    queryPending = false;
                     if (state == State.OPEN) {
-                        add(answer);
+                        add(result);
                         advance();
                         flushLater();
                     }
@@ -451,22 +454,22 @@ public final class NativeStream {
                 this::failed);
     }
 
-    private NativeWatches watches() {
+    private NativeWatchHandler watches() {
         if (watches == null) {
-            watches = new NativeWatches(sessions, out.caller(), new WatchTarget());
+            watches = new NativeWatchHandler(sessions, transport.caller(), new WatchResponseSink());
         }
         return watches;
     }
 
-    private final class WatchTarget implements NativeWatches.Target {
+    private final class WatchResponseSink implements NativeWatchHandler.ResponseSink {
         @Override
         public boolean hasRoom() {
-            return out.isReady() && !outbox.hasFullFrame();
+            return transport.isReady() && !responses.hasFullFrame();
         }
 
         @Override
-        public void send(Response answer) {
-            add(answer);
+        public void send(Response result) {
+            add(result);
             flushLater();
         }
 
@@ -476,60 +479,60 @@ public final class NativeStream {
         }
     }
 
-    private NativeClient client() {
-        return Objects.requireNonNull(client, "the client is not identified yet");
+    private NativeRequestHandler handler() {
+        return Objects.requireNonNull(handler, "the client is not identified yet");
     }
 
     // ------------------------------------------------------------------------------------------ responses
 
     private void add(Response response) {
-        outbox.add(applied.newest(), response);
-        if (outbox.hasFullFrame()) {
-            outbox.sendReady(out);
+        responses.add(applied.newest(), response);
+        if (responses.hasFullFrame()) {
+            responses.sendReady(transport);
             reportMemory();
         }
-        if (outbox.isOverfull()) {
-            outbox.clear();
-            finish(false, "the client does not read: more than " + Outbox.MAX_WAITING_BYTES + " bytes wait for it");
+        if (responses.isOverfull()) {
+            responses.clear();
+            finish(false, "the client does not read: more than " + ResponseFrameQueue.MAX_WAITING_BYTES + " bytes wait for it");
         }
     }
 
     /**
-     * Sends the responses after the next turn. If several frames arrive together, the notices of the later ones are delivered in that turn.
-     * So everything leaves in one frame.
+     * Sends the responses after the next iteration of the event loop. If several frames arrive together, the notices of
+     * the later ones are delivered in that iteration. So everything leaves in one frame.
      */
     private void flushLater() {
-        if (!flushScheduled && state != State.OVER) {
+        if (!flushScheduled && state != State.ENDED) {
             flushScheduled = true;
-            sessions.later(flushNextTurnTask);
+            sessions.later(deferFlushTask);
         }
     }
 
-    private void flushInTurn() {
+    private void runScheduledFlush() {
         flushScheduled = false;
         flush();
     }
 
     private void flush() {
-        if (state == State.OVER) {
+        if (state == State.ENDED) {
             return;
         }
-        if (pingUnanswered && out.isReady()) {
-            pingUnanswered = false;
-            Outbox.sendEmpty(out);
+        if (pingPending && transport.isReady()) {
+            pingPending = false;
+            ResponseFrameQueue.sendEmpty(transport);
         }
-        outbox.sendReady(out);
+        responses.sendReady(transport);
         reportMemory();
         if (watches != null) {
             watches.flushed();
         }
-        if (sessionEnded && frames.isEmpty() && submitted == answered) {
+        if (sessionEnded && frames.isEmpty() && submitted == completed) {
             finish(false, "the session has ended");
         }
     }
 
     private void reportMemory() {
-        out.unsent(outbox.size() + framesBytes);
+        transport.reportBuffered(responses.size() + framesBytes);
     }
 
     private void failed(Throwable failure) {
@@ -540,21 +543,21 @@ public final class NativeStream {
     /**
      * Ends the connection.
      *
-     * @param refused whether the client should not reconnect, because that would fail again
+     * @param refused whether the client should not reconnect, because a retry would fail too
      * @param reason the message for the client
      */
     void finish(boolean refused, String reason) {
-        if (state == State.OVER) {
+        if (state == State.ENDED) {
             return;
         }
-        state = State.OVER;
-        outbox.add(applied.newest(), new Response.Closed(refused, reason));
-        outbox.sendAll(out);
-        letGo();
-        out.end();
+        state = State.ENDED;
+        responses.add(applied.newest(), new Response.Closed(refused, reason));
+        responses.sendAll(transport);
+        releaseResources();
+        transport.end();
     }
 
-    private void letGo() {
+    private void releaseResources() {
         frames.clear();
         framesBytes = 0;
         pending.clear();
@@ -571,6 +574,6 @@ public final class NativeStream {
     }
 
     private void endSession() {
-        client().submit(new Command.EndSession(new Origin(session, attachment, 0, 0)));
+        handler().submit(new Command.EndSession(new Origin(session, attachment, 0, 0)));
     }
 }

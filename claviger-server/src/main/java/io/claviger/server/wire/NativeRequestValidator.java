@@ -8,8 +8,8 @@ import io.claviger.wire.Request;
 import io.claviger.wire.Request.Apply;
 
 /** Checks that the protocol allows a request on a connection. Each method throws a {@link CorruptDataException} if not. */
-final class RequestForms {
-    private RequestForms() {}
+final class NativeRequestValidator {
+    private NativeRequestValidator() {}
 
     /** Returns the only request of a connection's first frame. */
     static Request.Opening opening(ClientFrame first) {

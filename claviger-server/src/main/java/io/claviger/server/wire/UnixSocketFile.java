@@ -34,11 +34,11 @@ import java.util.Objects;
  * either, because it belongs to the whole process. So the socket is created in a temporary folder that only its owner
  * may enter. There it gets its permissions, and then it is moved to its final path.
  *
- * <p><b>Existing files.</b> If a server was killed, its socket is still there, but no server answers on it. Such a
+ * <p><b>Existing files.</b> If a server was killed, its socket is still there, but no server listens on it. Such a
  * socket is replaced. A socket with a running server is not replaced, and neither are other files, such as symbolic
  * links. A lock file lets only one starting server at a time check and replace the socket.
  */
-final class SocketFile {
+final class UnixSocketFile {
     private static final String PRIVATE_FOLDER = "rwx------";
     private static final String PRIVATE_FILE = "rw-------";
     private static final String PUBLIC_FILE = "rw-rw-rw-";
@@ -51,14 +51,14 @@ final class SocketFile {
     /** How many connections may wait in the kernel until the server accepts them. */
     private static final int BACKLOG = 64;
 
-    /** How often to try again if the name of the temporary folder is taken. */
-    private static final int TRIES = 5;
+    /** The maximum number of attempts if the name of the temporary folder is taken. */
+    private static final int MAX_ATTEMPTS = 5;
 
     private final Path file;
     private final ServerSocketChannel channel;
     private final Object key;
 
-    private SocketFile(Path file, ServerSocketChannel channel, Object key) {
+    private UnixSocketFile(Path file, ServerSocketChannel channel, Object key) {
         this.file = file;
         this.channel = channel;
         this.key = key;
@@ -69,8 +69,8 @@ final class SocketFile {
      *
      * @throws SocketFileException if the socket cannot be created; then nothing of it is left
      */
-    static SocketFile create(Path wanted) throws SocketFileException {
-        Path file = wanted.toAbsolutePath();
+    static UnixSocketFile create(Path requested) throws SocketFileException {
+        Path file = requested.toAbsolutePath();
         if (file.getFileName() == null) {
             throw SocketFileException.unusable(file + " is not a file name");
         }
@@ -115,13 +115,13 @@ final class SocketFile {
             if (key(file).equals(key)) {
                 Files.deleteIfExists(file);
             }
-        } catch (NoSuchFileException gone) {
+        } catch (NoSuchFileException deleted) {
             // The file has already been deleted.
             return;
         }
     }
 
-    private static SocketFile create(Path file, Path folder) throws IOException, SocketFileException {
+    private static UnixSocketFile create(Path file, Path folder) throws IOException, SocketFileException {
         ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
         try {
             Path bound = inside(folder);
@@ -129,7 +129,7 @@ final class SocketFile {
             Files.setPosixFilePermissions(bound, PosixFilePermissions.fromString(PRIVATE_FILE));
             Object key = key(bound);
             publish(bound, file);
-            return new SocketFile(file, channel, key);
+            return new UnixSocketFile(file, channel, key);
         } catch (IOException | SocketFileException | RuntimeException failed) {
             channel.close();
             throw failed;
@@ -144,11 +144,11 @@ final class SocketFile {
                 throw SocketFileException.inUse(file + " is in use: another server is starting, and holds " + lockFile);
             }
             try {
-                requirePlace(file);
+                clearPath(file);
                 Files.move(bound, file);
             } finally {
                 Files.delete(lockFile);
-                // Another server may have opened the deleted file. This byte tells it that its lock is worthless.
+                // Another server may have opened the deleted file. This byte shows it that its lock is worthless.
                 lock.write(ByteBuffer.allocate(1));
             }
         }
@@ -157,9 +157,9 @@ final class SocketFile {
     /**
      * Makes sure that no file exists at the path. Deletes a socket without a server.
      *
-     * @throws SocketFileException if the file is not a socket, or a server answers on it
+     * @throws SocketFileException if the file is not a socket, or a server listens on it
      */
-    private static void requirePlace(Path file) throws IOException, SocketFileException {
+    private static void clearPath(Path file) throws IOException, SocketFileException {
         if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
             return;
         }
@@ -184,7 +184,7 @@ final class SocketFile {
             probe.configureBlocking(false);
             hasRoom(probe, file);
             return true;
-        } catch (ConnectException nobody) {
+        } catch (ConnectException noServer) {
             return false;
         }
     }
@@ -192,16 +192,16 @@ final class SocketFile {
     /**
      * Connects a channel that does not block. Returns false if too many clients are waiting to be accepted.
      *
-     * @throws ConnectException if the file exists but no server answers
+     * @throws ConnectException if the file exists but no server listens
      */
     static boolean hasRoom(SocketChannel channel, Path file) throws IOException {
         try {
             return channel.connect(UnixDomainSocketAddress.of(file));
-        } catch (ConnectException nobody) {
-            throw nobody;
+        } catch (ConnectException noServer) {
+            throw noServer;
         } catch (SocketException fullOrForbidden) {
-            // Only the message tells a full queue from a missing permission, and it depends on the system's language.
-            // So check the permission: write access to the file allows a user to connect.
+            // Only the message distinguishes a full queue from a missing permission, and it depends on the system's
+            // language. So check the permission: write access to the file allows a user to connect.
             if (Files.isWritable(file)) {
                 return false;
             }
@@ -219,7 +219,7 @@ final class SocketFile {
                         file.resolveSibling(name),
                         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(PRIVATE_FOLDER)));
             } catch (FileAlreadyExistsException taken) {
-                if (i == TRIES) {
+                if (i == MAX_ATTEMPTS) {
                     throw taken;
                 }
             }

@@ -21,11 +21,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the answers to questions, and the limits of long answers. */
-class QuestionsTest {
+class QueryHandlerTest {
     private static final Origin ORIGIN = Origin.unnumbered(1);
 
     private final LockMachine machine = new LockMachine(1, 42);
-    private final Questions questions = new Questions(
+    private final QueryHandler questions = new QueryHandler(
             new ServerStatus("1", "volatile", 0, List.of(), new LockEventHistory(), ClusterControl.NONE),
             Caller.UNRESTRICTED,
             1,
@@ -40,7 +40,7 @@ class QuestionsTest {
     }
 
     private Response ask(Request question) {
-        Questions.Answering work = questions.read(question);
+        QueryHandler.IncrementalQuery work = questions.prepare(question);
         return Stream.generate(() -> work.step(machine))
                 .flatMap(Optional::stream)
                 .findFirst()

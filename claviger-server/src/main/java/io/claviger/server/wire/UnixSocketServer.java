@@ -32,31 +32,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the native protocol on a Unix domain socket. The kernel tells the server the user of each client, so no
+ * Serves the native protocol on a Unix domain socket. The kernel reports the user of each client, so no
  * password is needed. The server's user and root are administrators. Other users may connect only if the access file
- * names them. With an access file, a password decides before the user does. Thread-safe.
+ * names them. With an access file, a password takes precedence over the user. Thread-safe.
  */
-public final class LocalSocket implements AutoCloseable {
-    private static final Logger log = LoggerFactory.getLogger(LocalSocket.class);
+public final class UnixSocketServer implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(UnixSocketServer.class);
     private static final String ROOT = "root";
     private static final long CLOSE_MILLIS = 2_000;
 
     /** Administration needs few connections. If there are too many, idle ones without a session are closed first. */
-    private final ConnectionLimiter places = new ConnectionLimiter(ConnectionLimiter.MIN_SLOTS_PER_ADDRESS, true);
+    private final ConnectionLimiter adminConnections = new ConnectionLimiter(ConnectionLimiter.MIN_SLOTS_PER_ADDRESS, true);
 
     private final ConnectionSecurityGuard guard;
     private final Consumer<AccessRules> rulesChanged;
 
-    private final SocketFile socket;
+    private final UnixSocketFile socket;
     private final UserPrincipal owner;
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("claviger-socket", true), NioIoHandler.newFactory());
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
-    private LocalSocket(SocketFile socket, ConnectionSecurityGuard guard) throws IOException {
+    private UnixSocketServer(UnixSocketFile socket, ConnectionSecurityGuard guard) throws IOException {
         this.socket = socket;
         this.guard = guard;
-        this.rulesChanged = rules -> guard.access().ifPresent(this::follow);
+        this.rulesChanged = rules -> guard.access().ifPresent(this::applyAccessFile);
         this.owner = Files.getOwner(socket.file());
     }
 
@@ -68,11 +68,11 @@ public final class LocalSocket implements AutoCloseable {
      * @param file the path of the socket; its folder must exist
      * @throws SocketFileException if the socket cannot be created; then nothing has changed
      */
-    public static LocalSocket open(Path file, NativeSessions sessions, StateMachineLoop machine, ConnectionSecurityGuard guard)
+    public static UnixSocketServer open(Path file, NativeSessionRegistry sessions, StateMachineLoop machine, ConnectionSecurityGuard guard)
             throws SocketFileException {
-        SocketFile made = SocketFile.create(file);
+        UnixSocketFile made = UnixSocketFile.create(file);
         try {
-            LocalSocket opened = new LocalSocket(made, guard);
+            UnixSocketServer opened = new UnixSocketServer(made, guard);
             opened.serve(sessions, machine);
             return opened;
         } catch (IOException failed) {
@@ -86,7 +86,7 @@ public final class LocalSocket implements AutoCloseable {
         return socket.file();
     }
 
-    private void serve(NativeSessions sessions, StateMachineLoop machine) {
+    private void serve(NativeSessionRegistry sessions, StateMachineLoop machine) {
         new ServerBootstrap()
                 .group(loop)
                 .channelFactory(() -> new NioServerDomainSocketChannel(socket.channel()))
@@ -100,12 +100,12 @@ public final class LocalSocket implements AutoCloseable {
                 .syncUninterruptibly();
         guard.access().ifPresent(file -> {
             file.addListener(rulesChanged);
-            follow(file);
+            applyAccessFile(file);
         });
         log.atInfo().addKeyValue("socket", socket.file()).log("IPC server started");
     }
 
-    private void accept(Channel channel, NativeSessions sessions, StateMachineLoop machine) {
+    private void accept(Channel channel, NativeSessionRegistry sessions, StateMachineLoop machine) {
         UserPrincipal user = channel.config()
                 .getOption(NioChannelOption.of(ExtendedSocketOptions.SO_PEERCRED))
                 .user();
@@ -114,23 +114,23 @@ public final class LocalSocket implements AutoCloseable {
                 ? Optional.of(Caller.UNRESTRICTED)
                 : guard.access().flatMap(file -> Caller.of(file, rules -> rules.byUser(user.getName())));
         // Other users count as ordinary clients, so that they cannot keep an administrator out.
-        Optional<Slot> place =
-                peer.flatMap(known -> (administrator ? places : guard.connections()).tryAdmit(null, channel::close));
-        if (place.isEmpty()) {
+        Optional<Slot> slot =
+                peer.flatMap(known -> (administrator ? adminConnections : guard.connections()).tryAdmit(null, channel::close));
+        if (slot.isEmpty()) {
             log.warn("A connection of the user {} to {} was refused", user.getName(), socket.file());
             channel.close();
             return;
         }
-        channel.closeFuture().addListener(closed -> place.get().release());
+        channel.closeFuture().addListener(closed -> slot.get().release());
         connections.add(channel);
         Optional<ClientAuthenticator> password = guard.access().flatMap(file -> guard.authenticator());
         channel.pipeline()
                 .addLast(new NativeConnection(
-                        sessions, machine, password, administrator, peer, channel, place.get(), guard.backlog()));
+                        sessions, machine, password, administrator, peer, channel, slot.get(), guard.backlog()));
     }
 
-    private synchronized void follow(ReloadingAccessFile file) {
-        places.closeRemovedCallers();
+    private synchronized void applyAccessFile(ReloadingAccessFile file) {
+        adminConnections.closeRemovedCallers();
         try {
             socket.openToAllUsers(file.rules().hasUsers());
         } catch (IOException failed) {
@@ -151,7 +151,7 @@ public final class LocalSocket implements AutoCloseable {
     /**
      * Deletes the file before the socket is closed. While the socket is open, no other file can have the same inode.
      */
-    private static void remove(SocketFile socket) {
+    private static void remove(UnixSocketFile socket) {
         try {
             socket.remove();
             socket.channel().close();
