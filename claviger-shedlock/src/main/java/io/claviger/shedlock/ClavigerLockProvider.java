@@ -65,13 +65,13 @@ public final class ClavigerLockProvider implements ExtensibleLockProvider {
                 .flatMap(lease -> other == null ? Optional.of(hold(lease, wanted)) : holdBoth(lease, other, wanted));
     }
 
-    /** Claviger's lock comes first, because only it can be given back without its minimum time. */
-    private Optional<SimpleLock> holdBoth(Lease lease, LockProvider previous, LockConfiguration wanted) {
+    /** Claviger's lock comes first, because only it can be released without its minimum time. */
+    private Optional<SimpleLock> holdBoth(Lease lease, LockProvider previous, LockConfiguration config) {
         Optional<SimpleLock> second = Optional.empty();
         Optional<SimpleLock> both = Optional.empty();
         try {
-            second = previous.lock(wanted);
-            both = second.map(lock -> new BothLocks(hold(lease, wanted), lock));
+            second = previous.lock(config);
+            both = second.map(lock -> new DualProviderLock(hold(lease, config), lock));
             return both;
         } finally {
             if (both.isEmpty()) {
@@ -81,10 +81,10 @@ public final class ClavigerLockProvider implements ExtensibleLockProvider {
         }
     }
 
-    private SimpleLock hold(Lease lease, LockConfiguration wanted) {
-        Job job = new Job(wanted.getName());
-        Hold hold = parks ? new ParkedHold(client, lease, wanted.getLockAtMostFor(), job) : new SessionHold(lease, job);
-        return new HeldLock(hold, job, client.backend(), wanted, Duration.ZERO);
+    private SimpleLock hold(Lease lease, LockConfiguration config) {
+        LockedJobMonitor job = new LockedJobMonitor(config.getName());
+        LockHoldStrategy hold = parks ? new HandOffHoldStrategy(client, lease, config.getLockAtMostFor(), job) : new SessionHoldStrategy(lease, job);
+        return new HeldShedLock(hold, job, client.backend(), config, Duration.ZERO);
     }
 
     @Override

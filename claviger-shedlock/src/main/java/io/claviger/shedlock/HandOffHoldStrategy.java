@@ -10,15 +10,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A lock that is handed off while its job runs. It belongs to no session, so it ends only after its time. Unlike a
- * minimum time, that time can be extended, or shortened to {@code lockAtLeastFor}.
+ * Holds a lock by handing it off while its job runs. The lock belongs to no session, so it ends only after its time.
+ * Unlike a minimum time, that time can be extended, or shortened to {@code lockAtLeastFor}.
  */
-final class ParkedHold implements Hold {
+final class HandOffHoldStrategy implements LockHoldStrategy {
     /** How long a job waits for the timer's release. That needs the client's executor, which the job may occupy. */
     private static final long TIMER_WAIT_SECONDS = 5;
 
     private final LockClient client;
-    private final Job job;
+    private final LockedJobMonitor job;
     private volatile String ticket;
 
     /** Whether the timer or the job has begun to end the lock. Only one of them can adopt it. */
@@ -31,11 +31,11 @@ final class ParkedHold implements Hold {
      *
      * @throws ClavigerException if that was not confirmed, so that the job must not run
      */
-    ParkedHold(LockClient client, Lease lease, Duration atMost, Job job) {
+    HandOffHoldStrategy(LockClient client, Lease lease, Duration atMost, LockedJobMonitor job) {
         this.client = client;
         this.job = job;
         try {
-            this.ticket = Hold.park(lease, atMost);
+            this.ticket = LockHoldStrategy.park(lease, atMost);
         } catch (RuntimeException failed) {
             lease.closeUnused();
             throw failed;
@@ -45,7 +45,7 @@ final class ParkedHold implements Hold {
     @Override
     public boolean extend(Duration atMost) {
         try {
-            ticket = Hold.park(client.adopt(ticket), atMost);
+            ticket = LockHoldStrategy.park(client.adopt(ticket), atMost);
             return true;
         } catch (ClavigerException failed) {
             job.failed("extend", failed);
@@ -70,7 +70,7 @@ final class ParkedHold implements Hold {
             return;
         }
         try {
-            Hold.end(client.adopt(ticket), rest);
+            LockHoldStrategy.end(client.adopt(ticket), rest);
         } catch (ClavigerException failed) {
             job.failed("release", failed);
         } finally {

@@ -5,13 +5,13 @@ import java.util.Optional;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
 /** Claviger's lock of a job, together with the lock of another provider. */
-final class BothLocks implements SimpleLock {
+final class DualProviderLock implements SimpleLock {
     private final SimpleLock own;
 
     /** Empty after a failed extension, because ShedLock's locks then refuse all calls. */
     private volatile Optional<SimpleLock> other;
 
-    BothLocks(SimpleLock own, SimpleLock other) {
+    DualProviderLock(SimpleLock own, SimpleLock other) {
         this.own = own;
         this.other = Optional.of(other);
     }
@@ -30,7 +30,7 @@ final class BothLocks implements SimpleLock {
     public Optional<SimpleLock> extend(Duration atMost, Duration atLeast) {
         Optional<SimpleLock> second = other.flatMap(lock -> lock.extend(atMost, atLeast));
         Optional<SimpleLock> both =
-                second.flatMap(lock -> own.extend(atMost, atLeast).map(first -> new BothLocks(first, lock)));
+                second.flatMap(lock -> own.extend(atMost, atLeast).map(first -> new DualProviderLock(first, lock)));
         if (both.isEmpty()) {
             other = second;
         }

@@ -14,37 +14,37 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  * would keep a lock on DynamoDB for the whole time. The job is not interrupted, as ShedLock's provider tests require.
  *
  * <p>Unlike ShedLock's {@code AbstractSimpleLock}, it can be unlocked after an extension has failed. ShedLock calls
- * {@code unlock} then, and only that call tells that the job has ended.
+ * {@code unlock} then, and only that call shows that the job has ended.
  */
-final class HeldLock implements SimpleLock {
-    private final Hold hold;
-    private final Job job;
+final class HeldShedLock implements SimpleLock {
+    private final LockHoldStrategy hold;
+    private final LockedJobMonitor job;
     private final LockBackend backend;
     private final LockConfiguration config;
     private final long startNanos;
-    private final Duration keep;
-    private final TimeSource.Timer end;
+    private final Duration minHoldTime;
+    private final TimeSource.Timer expiryTimer;
     private volatile boolean usable = true;
 
     /**
      * Starts the timer.
      *
-     * @param keep how long the lock stays taken from now on, even if it is unlocked earlier. The minimum time of the
+     * @param minHoldTime how long the lock stays taken from now on, even if it is unlocked earlier. The minimum time of the
      *     first configuration does not count here, because it is part of the grant
      */
-    HeldLock(Hold hold, Job job, LockBackend backend, LockConfiguration config, Duration keep) {
+    HeldShedLock(LockHoldStrategy hold, LockedJobMonitor job, LockBackend backend, LockConfiguration config, Duration minHoldTime) {
         this.hold = hold;
         this.job = job;
         this.backend = backend;
         this.config = config;
         this.startNanos = backend.time().nanoTime();
-        this.keep = keep;
+        this.minHoldTime = minHoldTime;
         Duration atMost = config.getLockAtMostFor();
         Runnable expire = () -> {
             hold.expire();
             UserCallbacks.run(backend.executor(), () -> job.overran(atMost));
         };
-        this.end = backend.time().schedule(expire, atMost.toNanos());
+        this.expiryTimer = backend.time().schedule(expire, atMost.toNanos());
     }
 
     @Override
@@ -53,7 +53,7 @@ final class HeldLock implements SimpleLock {
         usable = false;
         job.end();
         stopTimer();
-        hold.release(keep.minus(elapsed()));
+        hold.release(minHoldTime.minus(elapsed()));
     }
 
     @Override
@@ -69,12 +69,12 @@ final class HeldLock implements SimpleLock {
             return Optional.empty();
         }
         usable = false;
-        return Optional.of(new HeldLock(hold, job, backend, longer, lockAtLeastFor));
+        return Optional.of(new HeldShedLock(hold, job, backend, longer, lockAtLeastFor));
     }
 
     /** Returns whether {@code lockAtMostFor} has not passed. The timer may be late, so the clock decides. */
     private boolean stopTimer() {
-        end.cancel();
+        expiryTimer.cancel();
         boolean inTime = elapsed().compareTo(config.getLockAtMostFor()) < 0;
         if (!inTime) {
             job.overran(config.getLockAtMostFor());

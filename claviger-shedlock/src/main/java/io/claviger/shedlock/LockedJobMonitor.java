@@ -8,14 +8,17 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import net.javacrumbs.shedlock.core.LockingTaskExecutor;
 
-/** The work under one lock, from the grant to the unlock. Learns of the loss of the lock, and reports it once. */
-final class Job {
+/**
+ * Monitors the job under one lock, from the grant to the unlock. If the lock is lost, it interrupts the job and warns
+ * once.
+ */
+final class LockedJobMonitor {
     private static final System.Logger LOG = System.getLogger("io.claviger.shedlock");
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
-    private static final ThreadLocal<Worker> WORKERS = ThreadLocal.withInitial(Worker::new);
+    private static final ThreadLocal<JobThread> WORKERS = ThreadLocal.withInitial(JobThread::new);
 
     /** A thread that runs jobs, perhaps one inside another. */
-    private static final class Worker {
+    private static final class JobThread {
         private final Thread thread = Thread.currentThread();
 
         /** The number of jobs that were interrupted and have not ended. Guarded by this. */
@@ -23,7 +26,7 @@ final class Job {
     }
 
     private final String name;
-    private final Worker worker = WORKERS.get();
+    private final JobThread worker = WORKERS.get();
     private final boolean hasExecutor = STACK.walk(
             calls -> calls.anyMatch(call -> LockingTaskExecutor.class.isAssignableFrom(call.getDeclaringClass())));
     private final AtomicBoolean warned = new AtomicBoolean();
@@ -35,7 +38,7 @@ final class Job {
     private boolean interrupted;
 
     /** Begins a job in this thread. */
-    Job(String name) {
+    LockedJobMonitor(String name) {
         this.name = name;
         synchronized (worker) {
             this.interruptedBefore = worker.interrupted;
@@ -65,7 +68,7 @@ final class Job {
 
     private void warn(String message) {
         if (!warned.getAndSet(true)) {
-            // A name can come from the arguments of a job, and must not begin a line of its own.
+            // A name can come from the arguments of a job, and must not be able to start a new line in the log.
             LOG.log(System.Logger.Level.WARNING, message.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", "?"));
         }
     }

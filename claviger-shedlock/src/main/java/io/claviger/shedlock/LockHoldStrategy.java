@@ -4,15 +4,15 @@ import io.claviger.Lease;
 import io.claviger.LockOptions;
 import java.time.Duration;
 
-/** Keeps the lock of a {@link Job} taken. Failures go to the job, because ShedLock expects no exceptions. */
-interface Hold {
+/** Keeps the lock of a {@link LockedJobMonitor} taken. Failures go to the job, because ShedLock expects no exceptions. */
+interface LockHoldStrategy {
     /** The shortest time for which every backend can park a lock. It is the limit of DynamoDB. */
-    Duration SHORTEST = Duration.ofMillis(200);
+    Duration MIN_PARK_TIME = Duration.ofMillis(200);
 
     /** Keeps the lock for a time from now on, and returns whether that was possible. */
     boolean extend(Duration atMost);
 
-    /** Gives the lock up without blocking, because {@code lockAtMostFor} has passed. */
+    /** Releases the lock without blocking, because {@code lockAtMostFor} has passed. */
     void expire();
 
     /** Releases the lock. If {@code rest} is positive, the lock stays taken for that time. */
@@ -30,6 +30,6 @@ interface Hold {
     /** Keeps a lock taken without a holder, for at least the given time. Returns the text that adopts it. */
     static String park(Lease lease, Duration time) {
         Duration allowed = time.compareTo(LockOptions.MAX_LEASE) > 0 ? LockOptions.MAX_LEASE : time;
-        return lease.handOff(allowed.compareTo(SHORTEST) < 0 ? SHORTEST : allowed);
+        return lease.handOff(allowed.compareTo(MIN_PARK_TIME) < 0 ? MIN_PARK_TIME : allowed);
     }
 }

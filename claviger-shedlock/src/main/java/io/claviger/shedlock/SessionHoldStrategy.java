@@ -5,12 +5,12 @@ import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import java.time.Duration;
 
-/** A lock that ends with the session of its client. */
-final class SessionHold implements Hold {
+/** Holds a lock in the session of its client, so that the lock ends with that session. */
+final class SessionHoldStrategy implements LockHoldStrategy {
     private final Lease lease;
-    private final Job job;
+    private final LockedJobMonitor job;
 
-    SessionHold(Lease lease, Job job) {
+    SessionHoldStrategy(Lease lease, LockedJobMonitor job) {
         this.lease = lease;
         this.job = job;
         lease.onLost(job::lost);
@@ -37,7 +37,7 @@ final class SessionHold implements Hold {
     @Override
     public void release(Duration rest) {
         try {
-            Hold.end(lease, rest);
+            LockHoldStrategy.end(lease, rest);
         } catch (LeaseLostException lost) {
             job.lost(lost.reason());
             // A server waits for the release of a revoked lock.
