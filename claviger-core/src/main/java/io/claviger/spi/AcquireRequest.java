@@ -18,12 +18,12 @@ import java.util.Optional;
  * @param capacity the number of permits that the name has: 1 for a mutex, {@link Integer#MAX_VALUE} for a reader-writer
  *     lock
  * @param options how the lock is held
- * @param waitLimit the timeout of the wait: empty for none, zero to ask once without queueing
+ * @param waitLimit the timeout of the wait: empty for none, zero to try once without queueing
  */
 public record AcquireRequest(
         String name, int permits, int capacity, LockOptions options, Optional<Duration> waitLimit) {
 
-    /** Returns whether the request is answered at once, without queueing. */
+    /** Returns whether the request gets its response at once, without queueing. */
     public boolean isTry() {
         return waitLimit.map(Duration::isZero).orElse(false);
     }

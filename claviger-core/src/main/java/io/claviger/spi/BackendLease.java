@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> The state changes under this object's monitor. The grant and the listeners are called outside it.
  */
 public final class BackendLease implements Lease {
-    private enum State {
+    private enum LeaseState {
         HELD,
         LOST,
         /** Released or handed off by its holder. */
@@ -30,7 +30,7 @@ public final class BackendLease implements Lease {
     }
 
     /** A renewal that its callers wait for. */
-    private record Renewal(long leaseNanos, CompletableFuture<Void> done) {}
+    private record PendingRenewal(long leaseNanos, CompletableFuture<Void> done) {}
 
     private final LockBackend backend;
     private final Grant grant;
@@ -40,13 +40,13 @@ public final class BackendLease implements Lease {
     private final LeaseLossListeners listeners;
 
     /** All fields below are guarded by this. */
-    private State state = State.HELD;
+    private LeaseState state = LeaseState.HELD;
 
     private @Nullable LossReason lossReason;
     private Optional<String> lossDetail = Optional.empty();
     private TimeSource.@Nullable Timer deadline;
     private boolean renewing;
-    private @Nullable Renewal nextRenewal;
+    private @Nullable PendingRenewal nextRenewal;
     private @Nullable CompletableFuture<Void> releasing;
 
     /**
@@ -70,7 +70,7 @@ public final class BackendLease implements Lease {
      */
     public void watch() {
         if (grant.leaseNanos() != 0 && isValid()) {
-            watchAfter(grant.leftNanos());
+            scheduleExpiryCheck(grant.leftNanos());
         }
     }
 
@@ -79,14 +79,14 @@ public final class BackendLease implements Lease {
         return grant;
     }
 
-    /** Returns whether the lease has not ended. Unlike {@link #isValid()}, this does not look at the clock. */
+    /** Returns whether the lease has not ended. Unlike {@link #isValid()}, this does not check the clock. */
     public synchronized boolean isHeld() {
-        return state == State.HELD;
+        return state == LeaseState.HELD;
     }
 
     // ------------------------------------------------------------------------------------------ losses
 
-    /** Ends the lease and informs its holder. Does nothing if the lease has already ended. */
+    /** Ends the lease and notifies its holder. Does nothing if the lease has already ended. */
     public void lose(LossReason reason) {
         lose(reason, false);
     }
@@ -94,27 +94,27 @@ public final class BackendLease implements Lease {
     private void lose(LossReason reason, boolean overdue) {
         Optional<String> detail = grant.renewalFailure();
         synchronized (this) {
-            if (state != State.HELD) {
+            if (state != LeaseState.HELD) {
                 return;
             }
-            state = State.LOST;
+            state = LeaseState.LOST;
             lossReason = reason;
             lossDetail = detail;
-            stopWatch();
+            cancelExpiryCheck();
         }
         grant.ended(overdue);
         listeners.lost(reason);
     }
 
-    private synchronized void watchAfter(long nanos) {
-        stopWatch();
-        if (state == State.HELD) {
+    private synchronized void scheduleExpiryCheck(long nanos) {
+        cancelExpiryCheck();
+        if (state == LeaseState.HELD) {
             // A renewal does not move this timer. When it runs, it is set again for the rest of the validity.
             deadline = backend.time().schedule(this::watch, Math.max(0, nanos));
         }
     }
 
-    private void stopWatch() {
+    private void cancelExpiryCheck() {
         if (deadline != null) {
             deadline.cancel();
             deadline = null;
@@ -182,7 +182,7 @@ public final class BackendLease implements Lease {
     public Optional<String> renewalFailure() {
         Optional<String> current = grant.renewalFailure();
         synchronized (this) {
-            return state == State.HELD ? current : lossDetail;
+            return state == LeaseState.HELD ? current : lossDetail;
         }
     }
 
@@ -205,15 +205,15 @@ public final class BackendLease implements Lease {
 
     @Override
     public void renew(Duration length) {
-        UserCallbacks.join(startRenewal(checked(length)));
+        UserCallbacks.join(startRenewal(checkLength(length)));
     }
 
     @Override
     public CompletableFuture<Void> renewAsync(Duration length) {
-        return UserCallbacks.onExecutor(backend.executor(), startRenewal(checked(length)));
+        return UserCallbacks.onExecutor(backend.executor(), startRenewal(checkLength(length)));
     }
 
-    private long checked(Duration length) {
+    private long checkLength(Duration length) {
         grant.checkLease(length);
         if (grant.leaseNanos() == 0) {
             throw new UnsupportedOperationException("the grant of '" + name
@@ -234,19 +234,19 @@ public final class BackendLease implements Lease {
         }
         synchronized (this) {
             if (renewing) {
-                Renewal next = nextRenewal == null ? new Renewal(leaseNanos, done) : nextRenewal;
-                nextRenewal = leaseNanos == 0 ? next : new Renewal(leaseNanos, next.done());
+                PendingRenewal next = nextRenewal == null ? new PendingRenewal(leaseNanos, done) : nextRenewal;
+                nextRenewal = leaseNanos == 0 ? next : new PendingRenewal(leaseNanos, next.done());
                 return next.done();
             }
             renewing = true;
         }
-        renew(new Renewal(leaseNanos, done));
+        renew(new PendingRenewal(leaseNanos, done));
         return done;
     }
 
-    private void renew(Renewal renewal) {
+    private void renew(PendingRenewal renewal) {
         grant.renew(renewal.leaseNanos()).whenComplete((held, failure) -> {
-            Renewal next;
+            PendingRenewal next;
             synchronized (this) {
                 next = nextRenewal;
                 nextRenewal = null;
@@ -308,11 +308,11 @@ public final class BackendLease implements Lease {
             }
             releasing = done;
             // The clock does not matter: if the backend still has the grant, no other client got it.
-            wasHeld = state == State.HELD;
+            wasHeld = state == LeaseState.HELD;
             lost = Optional.ofNullable(lossReason);
             if (wasHeld) {
-                state = State.RELEASED;
-                stopWatch();
+                state = LeaseState.RELEASED;
+                cancelExpiryCheck();
             }
         }
         if (wasHeld) {
@@ -345,13 +345,13 @@ public final class BackendLease implements Lease {
         CompletableFuture<String> done = grant.newFuture();
         boolean valid = isValid();
         synchronized (this) {
-            if (!valid || state != State.HELD) {
+            if (!valid || state != LeaseState.HELD) {
                 done.completeExceptionally(whyNotHeld());
                 return done;
             }
-            state = State.RELEASED;
+            state = LeaseState.RELEASED;
             releasing = CompletableFuture.completedFuture(null);
-            stopWatch();
+            cancelExpiryCheck();
         }
         grant.ended(false);
         grant.handOff(adoptable).whenComplete((text, failure) -> {
@@ -376,13 +376,13 @@ public final class BackendLease implements Lease {
     }
 
     private synchronized RuntimeException whyNotHeld() {
-        return state == State.RELEASED
+        return state == LeaseState.RELEASED
                 ? new IllegalStateException("the lease on '" + name + "' was released")
                 : lostException();
     }
 
     /** Returns the exception for a request without a response. A loss that is known by now explains more. */
     private synchronized Throwable unconfirmed(Throwable failure) {
-        return state == State.LOST ? lostException() : UserCallbacks.cause(failure);
+        return state == LeaseState.LOST ? lostException() : UserCallbacks.cause(failure);
     }
 }

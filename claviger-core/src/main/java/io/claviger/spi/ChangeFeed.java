@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The source of a watch's events. The client asks again only when its listener has handled the previous ones, so a feed needs no
- * queue. Thread-safe.
+ * The source of a watch's events. The client requests more events only when its listener has handled the previous ones,
+ * so a feed needs no queue. Thread-safe.
  *
  * @param <C> the type of the events
  */
 public interface ChangeFeed<C> extends AutoCloseable {
     /**
-     * Asks for the next events, and returns at once. The first event is a snapshot, and so is the one after a gap.
+     * Requests the next events, and returns at once. The first event is a snapshot, and so is the one after a gap.
      *
      * <p>The future completes when there are events, perhaps on a thread of the backend. It fails only if the watch cannot continue.
      */

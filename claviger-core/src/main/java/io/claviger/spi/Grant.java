@@ -32,7 +32,9 @@ public interface Grant {
     /** Returns the reason for a loss that only {@link #leftNanos()} shows. */
     LossReason overdueReason();
 
-    /** Returns why the last renewal failed, in words for people; empty if it succeeded, or if the reason is unknown. */
+    /**
+     * Returns why the last renewal failed, as human-readable text; empty if it succeeded, or if the reason is unknown.
+     */
     default Optional<String> renewalFailure() {
         return Optional.empty();
     }
@@ -47,7 +49,7 @@ public interface Grant {
     }
 
     /**
-     * Restarts the lease. The next renewal begins only after this one is answered.
+     * Restarts the lease. The next renewal begins only after this one has completed.
      *
      * <p>A longer lease counts only when the backend has confirmed it. A shorter one counts from the sending, because
      * it may take effect even if its response is lost (S7). Then the grant calls {@link BackendLease#watch()}.
@@ -60,7 +62,7 @@ public interface Grant {
     /**
      * Releases the permits, or confirms that the holder of a lost grant has stopped.
      *
-     * @param unused whether no work was done under the grant, so that its minimum time does not count
+     * @param unused whether no work was done under the grant, so that its minimum hold time does not count
      * @param lost the reason if the lease was lost before
      * @return whether the grant was held until now
      */

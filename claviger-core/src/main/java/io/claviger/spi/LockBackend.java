@@ -51,7 +51,7 @@ public interface LockBackend extends AutoCloseable {
     CompletableFuture<Lease> adopt(String text);
 
     /**
-     * Asks for the holders of a name. Returns at once.
+     * Queries the holders of a name. Returns at once.
      *
      * <p><b>Effect.</b> None. The future completes with the result of {@link io.claviger.LockClient#holders}. It fails
      * with a {@link io.claviger.RejectedException} if a retry would fail too, for example because the client is closed.
@@ -63,7 +63,8 @@ public interface LockBackend extends AutoCloseable {
     CompletableFuture<List<Holder>> holders(String name);
 
     /**
-     * Asks for the holders of all names with a prefix, like {@link #holders}. Only the default of {@link #watchLocks} needs it.
+     * Queries the holders of all names with a prefix, like {@link #holders}. Only the default of {@link #watchLocks}
+     * needs it.
      *
      * @param enough the number of holders after which the backend may stop reading
      * @throws UnsupportedOperationException if the backend cannot list its locks

@@ -13,7 +13,7 @@ public interface LockBackendProvider {
      * Creates a backend for one client.
      *
      * @param rest the part of the URI after the first colon
-     * @throws IllegalArgumentException if the rest is malformed. The message says how to correct it
+     * @throws IllegalArgumentException if the rest is malformed. The message explains how to correct it
      */
     LockBackend open(String rest);
 }

@@ -6,7 +6,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
 
 /**
- * Translates the refusals of Claviger's engine into exceptions and messages.
+ * Translates the rejections of Claviger's engine into exceptions and messages.
  *
  * @deprecated The engine is internal. Throw a {@link io.claviger.RejectedException} or a {@link io.claviger.DeadlockException}.
  */

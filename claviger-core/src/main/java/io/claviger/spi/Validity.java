@@ -10,16 +10,16 @@ package io.claviger.spi;
 public record Validity(SendTime since, long lengthNanos) {
     /**
      * The margin is 2 % of the length, but at least 20 ms. Below 100 ms it is a fifth of the length. It allows for clocks
-     * with different speeds, and leaves time to inform the holder first.
+     * with different speeds, and leaves time to notify the holder first.
      */
-    private static final long MARGIN_PART = 50;
+    private static final long MARGIN_DIVISOR = 50;
 
     private static final long MIN_MARGIN_NANOS = 20_000_000;
-    private static final long MIN_MARGIN_PART = 5;
+    private static final long MIN_MARGIN_DIVISOR = 5;
 
     /** Returns the safety margin for a time to live. */
     public static long marginNanos(long lengthNanos) {
-        return Math.max(lengthNanos / MARGIN_PART, Math.min(MIN_MARGIN_NANOS, lengthNanos / MIN_MARGIN_PART));
+        return Math.max(lengthNanos / MARGIN_DIVISOR, Math.min(MIN_MARGIN_NANOS, lengthNanos / MIN_MARGIN_DIVISOR));
     }
 
     /** Returns how long the holder may still act. The result is not positive if the validity has ended. */

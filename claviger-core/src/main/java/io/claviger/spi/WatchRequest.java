@@ -7,13 +7,13 @@ import java.time.Duration;
  *
  * @param name the name of a lock, the key of a record, or a prefix
  * @param isPrefix whether all names that start with {@code name} are meant
- * @param pollEvery the pause between two queries, if the backend is polled
+ * @param pollEvery the interval between two queries, if the backend is polled
  */
 public record WatchRequest(String name, boolean isPrefix, Duration pollEvery) {
-    /** The default pause between two queries: 500 ms. */
+    /** The default interval between two queries: 500 ms. */
     public static final Duration DEFAULT_POLL_EVERY = Duration.ofMillis(500);
 
-    /** Creates a request with the default pause. */
+    /** Creates a request with the default interval. */
     public WatchRequest(String name, boolean isPrefix) {
         this(name, isPrefix, DEFAULT_POLL_EVERY);
     }
