@@ -10,7 +10,10 @@ import org.springframework.aop.aspectj.AspectJPrecedenceInformation;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.Ordered;
 
-/** The kinds of advice that {@link AdviceOrder} tells apart. It knows them by name, because their libraries are optional. */
+/**
+ * The kinds of advice that {@link AdviceOrderPostProcessor} distinguishes. It knows them by name, because their
+ * libraries are optional.
+ */
 enum AdviceKind {
     /** Spring's own helper for aspects. */
     EXPOSED_INVOCATION,
@@ -64,7 +67,9 @@ enum AdviceKind {
         return this != CONCURRENCY_LIMIT && this != TRANSACTION_OR_CACHE && this != OTHER;
     }
 
-    /** Returns whether the lock overtakes such advice if its post-processor has put it in front. */
+    /**
+     * Returns whether the lock must move in front of such advice, even if the advice's post-processor has put it first.
+     */
     boolean staysBehindLock() {
         return this == RETRY || this == CONCURRENCY_LIMIT;
     }

@@ -47,8 +47,8 @@ class ClavigerAutoConfiguration {
     static final String CLIENT = "lockClient";
 
     @Bean
-    static FenceProperty clavigerFenceProperty(Environment environment) {
-        return new FenceProperty(environment);
+    static FencePropertyBinder clavigerFenceProperty(Environment environment) {
+        return new FencePropertyBinder(environment);
     }
 
     @Bean
@@ -58,17 +58,17 @@ class ClavigerAutoConfiguration {
     }
 
     @Bean
-    static AdviceOrder clavigerAdviceOrder(LockedPostProcessor locks, ConfigurableListableBeanFactory beans) {
-        return new AdviceOrder(locks, beans);
+    static AdviceOrderPostProcessor clavigerAdviceOrder(LockedPostProcessor locks, ConfigurableListableBeanFactory beans) {
+        return new AdviceOrderPostProcessor(locks, beans);
     }
 
     @Bean
-    static StandBys clavigerStandBys(ConfigurableApplicationContext context) {
-        return new StandBys(context);
+    static StandByRegistry clavigerStandBys(ConfigurableApplicationContext context) {
+        return new StandByRegistry(context);
     }
 
     @Bean
-    static SchedulingConfigurer clavigerSchedulingConfigurer(StandBys standBys, LockedPostProcessor locks) {
+    static SchedulingConfigurer clavigerSchedulingConfigurer(StandByRegistry standBys, LockedPostProcessor locks) {
         return standBys.configurer(locks);
     }
 
@@ -77,16 +77,16 @@ class ClavigerAutoConfiguration {
         return locks::declareJobs;
     }
 
-    @Bean(ShutdownOrder.BEAN)
-    static ShutdownOrder clavigerShutdownOrder(ConfigurableApplicationContext context) {
+    @Bean(ShutdownOrderPostProcessor.BEAN)
+    static ShutdownOrderPostProcessor clavigerShutdownOrder(ConfigurableApplicationContext context) {
         checkBoot(SpringBootVersion.getVersion());
-        return new ShutdownOrder(context, (DefaultListableBeanFactory) context.getBeanFactory());
+        return new ShutdownOrderPostProcessor(context, (DefaultListableBeanFactory) context.getBeanFactory());
     }
 
     /** Refuses old versions of Spring Boot, which would fail later with an error that names no version. */
     static void checkBoot(String version) {
         if (version.matches("(2|3\\.[0-4])\\..*")) {
-            throw new SettingException(
+            throw new InvalidSettingException(
                     "Claviger's starter needs Spring Boot 3.5 or newer, but this is " + version + ".",
                     "Upgrade Spring Boot, or use claviger-client without the starter.");
         }
@@ -97,43 +97,43 @@ class ClavigerAutoConfiguration {
     @ConditionalOnMissingBean(LockClient.class)
     static class Client {
         @Bean
-        OwnLocks clavigerOwnLocks() {
-            return new OwnLocks();
+        ProcessLockTracker clavigerOwnLocks() {
+            return new ProcessLockTracker();
         }
 
         @Bean
-        ClientListener clavigerOwnLocksListener(OwnLocks locks) {
-            return new ClientListener(locks);
+        LockListenerRegistration clavigerOwnLocksListener(ProcessLockTracker locks) {
+            return new LockListenerRegistration(locks);
         }
 
         /** Opens the client after the migrations, which may install its schema. */
         @Bean(CLIENT)
         @Lazy(false)
-        @Conditional(DatabaseMode.On.class)
+        @Conditional(DatabaseBackendDetector.OnDatabaseCondition.class)
         @DependsOnDatabaseInitialization
         LockClient lockClientOfDatabase(
-                ClavigerProperties settings, ConfigurableApplicationContext context, List<ClientListener> listeners) {
+                ClavigerProperties settings, ConfigurableApplicationContext context, List<LockListenerRegistration> listeners) {
             Environment environment = context.getEnvironment();
-            String url = DatabaseMode.url(environment, context.getClassLoader()).orElseThrow();
-            return ClientListener.addAll(
-                    DatabaseClient.open(url, settings, program(environment), context.getBeanFactory()), listeners);
+            String url = DatabaseBackendDetector.url(environment, context.getClassLoader()).orElseThrow();
+            return LockListenerRegistration.addAll(
+                    PostgresClientFactory.open(url, settings, program(environment), context.getBeanFactory()), listeners);
         }
 
         /** Never lazy: the first lock may be needed at shutdown, when Spring creates no beans. */
         @Bean(CLIENT)
         @Lazy(false)
-        @Conditional(DatabaseMode.Off.class)
-        LockClient lockClient(ClavigerProperties settings, Environment environment, List<ClientListener> listeners) {
+        @Conditional(DatabaseBackendDetector.OnNoDatabaseCondition.class)
+        LockClient lockClient(ClavigerProperties settings, Environment environment, List<LockListenerRegistration> listeners) {
             // Tests may replace only the URL of a database, by local:.
             if (settings.username() != null && !isLocal(settings)) {
-                throw new SettingException(
+                throw new InvalidSettingException(
                         "'claviger.username' is only for the URL of a database.",
                         "Remove it, or correct 'claviger.url'.");
             }
             try {
-                return ClientListener.addAll(open(settings, program(environment)), listeners);
+                return LockListenerRegistration.addAll(open(settings, program(environment)), listeners);
             } catch (IllegalArgumentException wrong) {
-                throw new SettingException(
+                throw new InvalidSettingException(
                         problem(settings.url(), wrong), "Correct 'claviger.url' or 'claviger.password'.");
             }
         }
@@ -180,15 +180,15 @@ class ClavigerAutoConfiguration {
         @ConditionalOnClass({LockMetrics.class, MeterRegistry.class})
         static class Metrics {
             @Bean
-            ClientMetrics clavigerClientMetrics() {
-                return new ClientMetrics();
+            LockMeterBinder clavigerClientMetrics() {
+                return new LockMeterBinder();
             }
 
             /** An application has a bean of its own to select the names of locks that become tags. */
             @Bean
-            ClientListener clavigerMetricsListener(ObjectProvider<LockMetrics> own, ClientMetrics metrics) {
+            LockListenerRegistration clavigerMetricsListener(ObjectProvider<LockMetrics> own, LockMeterBinder metrics) {
                 LockMetrics unique = own.getIfUnique();
-                return new ClientListener(unique == null ? metrics.listener() : unique);
+                return new LockListenerRegistration(unique == null ? metrics.listener() : unique);
             }
         }
 
@@ -197,8 +197,8 @@ class ClavigerAutoConfiguration {
         static class Actuator {
             @Bean
             @ConditionalOnAvailableEndpoint
-            ClavigerEndpoint clavigerEndpoint(OwnLocks locks) {
-                return new ClavigerEndpoint(locks);
+            ClavigerActuatorEndpoint clavigerEndpoint(ProcessLockTracker locks) {
+                return new ClavigerActuatorEndpoint(locks);
             }
         }
     }
@@ -207,8 +207,8 @@ class ClavigerAutoConfiguration {
     @ConditionalOnClass(ConfigurableTransactionManager.class)
     static class Transactions {
         @Bean
-        static LockedTransaction.Guard clavigerTransactionGuard() {
-            return new LockedTransaction.Guard();
+        static LockTransactionBridge.LostLockCommitGuard clavigerTransactionGuard() {
+            return new LockTransactionBridge.LostLockCommitGuard();
         }
     }
 
@@ -220,18 +220,18 @@ class ClavigerAutoConfiguration {
         static final class IsOn implements Condition {
             @Override
             public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-                return FenceProperty.read(context.getEnvironment());
+                return FencePropertyBinder.read(context.getEnvironment());
             }
         }
 
         @Bean
         static BeanPostProcessor clavigerFence(ResourceLoader application) {
             if (!ClassUtils.isPresent("io.claviger.fence.FencedDataSource", application.getClassLoader())) {
-                throw new SettingException(
+                throw new InvalidSettingException(
                         "'claviger.fence=true' has no effect, because the artifact claviger-fence is missing.",
                         "Add io.claviger:claviger-fence to the dependencies of the application.");
             }
-            return new FencedDataSources();
+            return new DataSourceFencePostProcessor();
         }
     }
 
@@ -259,8 +259,8 @@ class ClavigerAutoConfiguration {
 
         @Bean
         @Lazy(false)
-        OtherLockProviders clavigerOtherLockProviders(ConfigurableListableBeanFactory beans) {
-            return new OtherLockProviders(beans);
+        ShedLockProviderChecker clavigerOtherLockProviders(ConfigurableListableBeanFactory beans) {
+            return new ShedLockProviderChecker(beans);
         }
     }
 

@@ -7,9 +7,9 @@ import io.claviger.internal.Reasons;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 
-/** Reports whether the locks can be reached. It asks for the holders of an unused lock. */
+/** Reports whether the locks can be reached. It queries the holders of an unused lock. */
 final class ClavigerHealthIndicator extends AbstractHealthIndicator {
-    private static final String UNUSED = "health";
+    private static final String PROBE_LOCK_NAME = "health";
 
     private final LockClient client;
 
@@ -21,7 +21,7 @@ final class ClavigerHealthIndicator extends AbstractHealthIndicator {
     @Override
     protected void doHealthCheck(Health.Builder health) {
         try {
-            client.holders(UNUSED);
+            client.holders(PROBE_LOCK_NAME);
         } catch (RejectedException refused) {
             // A server that names a missing role has been reached.
             if (!Reasons.has(refused, AccessDenialReason.ROLE)) {

@@ -118,7 +118,7 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
         }
 
         private void campaignOnce() throws Exception {
-            // The actor of a candidate tells the server that the waiting instances stand by.
+            // The actor of a candidate indicates to the server that the waiting instances stand by.
             String actor = CandidateActorNames.newActor(ClientLabel.TABLE.ofThisProcess(ClientLabel.program()));
             CompletableFuture<Lease> request = client.lock(role.name(), LockOptions.DEFAULT.withActor(actor))
                     .acquireAsync();
@@ -141,13 +141,13 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
             if (stopping.isDone()) {
                 return;
             }
-            Term term = new Term(lease, new CompletableFuture<>());
+            LeadershipContext leadership = new LeadershipContext(lease, new CompletableFuture<>());
             // The warning does not wait for the listeners, which may ignore the interrupt or fail because of it.
             lease.onLost(reason -> LOG.warn("lost the leadership of '" + role.name() + "': " + reason));
             try {
                 LockedTaskRunner.run(lease, held -> {
-                    events.publishEvent(new OnGrantedEvent(ClavigerLeaderInitiator.this, term, role.name()));
-                    CompletableFuture.anyOf(stopping, term.end).get();
+                    events.publishEvent(new OnGrantedEvent(ClavigerLeaderInitiator.this, leadership, role.name()));
+                    CompletableFuture.anyOf(stopping, leadership.end).get();
                 });
             } catch (LeaseLostException lost) {
                 if (lease.isValid()) {
@@ -155,8 +155,8 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
                     throw lost;
                 }
             } finally {
-                term.yield();
-                events.publishEvent(new OnRevokedEvent(ClavigerLeaderInitiator.this, term, role.name()));
+                leadership.yield();
+                events.publishEvent(new OnRevokedEvent(ClavigerLeaderInitiator.this, leadership, role.name()));
             }
         }
 
@@ -168,7 +168,7 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
     }
 
     /** One leadership, for the listeners of its events. */
-    private record Term(Lease lease, CompletableFuture<Void> end) implements Context {
+    private record LeadershipContext(Lease lease, CompletableFuture<Void> end) implements Context {
         @Override
         public boolean isLeader() {
             return !end.isDone() && lease.isValid();

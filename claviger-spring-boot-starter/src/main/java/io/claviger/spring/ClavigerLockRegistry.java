@@ -34,7 +34,7 @@ import org.springframework.integration.support.locks.RenewableLockRegistry;
  */
 public final class ClavigerLockRegistry implements RenewableLockRegistry<DistributedLock> {
     /** The number of expired locks that a thread remembers, so that a late {@code unlock} can name the loss. */
-    private static final int REMEMBERED = 100;
+    private static final int MAX_REMEMBERED_EXPIRED = 100;
 
     private final LockClient client;
 
@@ -50,7 +50,7 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
      */
     @Override
     public DistributedLock obtain(Object key) {
-        return new ReentrantView(NameText.of(key));
+        return new ReentrantRegistryLock(LockNameFormatter.of(key));
     }
 
     /**
@@ -60,7 +60,7 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
      */
     @Override
     public void renewLock(Object key) {
-        renew(NameText.of(key), Optional.empty());
+        renew(LockNameFormatter.of(key), Optional.empty());
     }
 
     /**
@@ -70,89 +70,89 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
      */
     @Override
     public void renewLock(Object key, Duration timeToLive) {
-        renew(NameText.of(key), Optional.of(timeToLive));
+        renew(LockNameFormatter.of(key), Optional.of(timeToLive));
     }
 
     private void renew(String name, Optional<Duration> timeToLive) {
-        RegistryHold newest = find(name);
+        RegistryLockHold newest = find(name);
         newest.renew(timeToLive);
-        ThreadHolds.find(RegistryHold.class, hold -> hold.encloses(newest)).forEach(outer -> outer.renew(timeToLive));
+        ThreadHolds.find(RegistryLockHold.class, hold -> hold.encloses(newest)).forEach(outer -> outer.renew(timeToLive));
     }
 
     /** Returns the newest hold of this thread. An expired one counts only if there is no other. */
-    private RegistryHold find(String name) {
-        RegistryHold.Key key = new RegistryHold.Key(this, name);
-        return ThreadHolds.find(RegistryHold.class, hold -> hold.key().equals(key)).stream()
+    private RegistryLockHold find(String name) {
+        RegistryLockHold.RegistryLockKey key = new RegistryLockHold.RegistryLockKey(this, name);
+        return ThreadHolds.find(RegistryLockHold.class, hold -> hold.key().equals(key)).stream()
                 .reduce((older, newer) -> newer.hasExpired() && !older.hasExpired() ? older : newer)
                 .orElseThrow(
                         () -> new IllegalMonitorStateException("this thread does not own the lock '" + name + "'"));
     }
 
-    /** Gives up the expired locks of this thread, whose holders may never unlock them, and forgets the older ones. */
-    private static void leaveExpired() {
-        List<RegistryHold> expired = ThreadHolds.find(RegistryHold.class, RegistryHold::hasExpired);
-        Set<RegistryHold.Key> remembered = new HashSet<>();
+    /** Releases the expired locks of this thread, whose holders may never unlock them, and forgets the older ones. */
+    private static void releaseExpired() {
+        List<RegistryLockHold> expired = ThreadHolds.find(RegistryLockHold.class, RegistryLockHold::hasExpired);
+        Set<RegistryLockHold.RegistryLockKey> remembered = new HashSet<>();
         for (int i = expired.size() - 1; i >= 0; i--) {
-            RegistryHold hold = expired.get(i);
-            hold.leave();
-            if (remembered.size() == REMEMBERED || !remembered.add(hold.key())) {
+            RegistryLockHold hold = expired.get(i);
+            hold.releaseShare();
+            if (remembered.size() == MAX_REMEMBERED_EXPIRED || !remembered.add(hold.key())) {
                 hold.remove();
             }
         }
     }
 
     /** Sends a request for a lock. The result is empty if the lock was not granted in time. */
-    private interface Request<E extends Exception> {
+    private interface AcquireCall<E extends Exception> {
         Optional<Lease> send(io.claviger.DistributedLock lock) throws E;
     }
 
-    private final class ReentrantView implements DistributedLock {
+    private final class ReentrantRegistryLock implements DistributedLock {
         private final String name;
 
-        ReentrantView(String name) {
+        ReentrantRegistryLock(String name) {
             this.name = name;
         }
 
-        private <E extends Exception> boolean take(Optional<Duration> timeToLive, Request<E> request) throws E {
-            leaveExpired();
-            RegistryHold.Key key = new RegistryHold.Key(ClavigerLockRegistry.this, name);
-            LockTarget wanted = part(client.lock(name, LockOptions.DEFAULT), LockOptions.DEFAULT);
-            List<RegistryHold> own = ThreadHolds.find(
-                    RegistryHold.class, hold -> hold.key().equals(key) && hold.isOf(wanted) && !hold.hasExpired());
-            RegistryHold newest = own.isEmpty() ? null : own.get(own.size() - 1);
-            // A call without a time to live must not end with that of an earlier call.
+        private <E extends Exception> boolean take(Optional<Duration> timeToLive, AcquireCall<E> request) throws E {
+            releaseExpired();
+            RegistryLockHold.RegistryLockKey key = new RegistryLockHold.RegistryLockKey(ClavigerLockRegistry.this, name);
+            LockTarget requested = targetOf(client.lock(name, LockOptions.DEFAULT), LockOptions.DEFAULT);
+            List<RegistryLockHold> own = ThreadHolds.find(
+                    RegistryLockHold.class, hold -> hold.key().equals(key) && hold.isOf(requested) && !hold.hasExpired());
+            RegistryLockHold newest = own.isEmpty() ? null : own.get(own.size() - 1);
+            // A call without a time to live must not expire with the time to live of an earlier call.
             if (newest != null && (timeToLive.isPresent() || !newest.hasTimeToLive())) {
                 newest.enter(timeToLive);
                 return true;
             }
-            Optional<SharedLease> ofThread = MethodHold.share(wanted);
-            Optional<SharedLease> held = ofThread.isPresent() ? ofThread : acquire(timeToLive, request);
+            Optional<SharedLease> threadLease = LockedMethodHold.share(requested);
+            Optional<SharedLease> held = threadLease.isPresent() ? threadLease : acquire(timeToLive, request);
             held.ifPresent(shared ->
-                    new RegistryHold(key, wanted, shared, timeToLive, client.backend()).begin(ofThread.isPresent()));
+                    new RegistryLockHold(key, requested, shared, timeToLive, client.backend()).begin(threadLease.isPresent()));
             return held.isPresent();
         }
 
-        private <E extends Exception> Optional<SharedLease> acquire(Optional<Duration> timeToLive, Request<E> request)
+        private <E extends Exception> Optional<SharedLease> acquire(Optional<Duration> timeToLive, AcquireCall<E> request)
                 throws E {
             LockOptions options = timeToLive.map(LockOptions::manualLease).orElse(LockOptions.DEFAULT);
             io.claviger.DistributedLock lock = client.lock(name, options);
-            LockTarget part = part(lock, options);
-            return request.send(lock).map(lease -> new SharedLease(lease, part));
+            LockTarget target = targetOf(lock, options);
+            return request.send(lock).map(lease -> new SharedLease(lease, target));
         }
 
-        private LockTarget part(io.claviger.DistributedLock lock, LockOptions options) {
+        private LockTarget targetOf(io.claviger.DistributedLock lock, LockOptions options) {
             return LockTargets.of(lock)
-                    .orElseGet(() -> new LockTarget(new ClientNamespace(client), lock.name(), 1, 1, options));
+                    .orElseGet(() -> new LockTarget(new CustomClientNamespace(client), lock.name(), 1, 1, options));
         }
 
         @Override
         public void lock() {
-            take(Optional.empty(), ReentrantView::acquireUninterruptibly);
+            take(Optional.empty(), ReentrantRegistryLock::acquireUninterruptibly);
         }
 
         @Override
         public void lock(Duration timeToLive) {
-            take(Optional.of(timeToLive), ReentrantView::acquireUninterruptibly);
+            take(Optional.of(timeToLive), ReentrantRegistryLock::acquireUninterruptibly);
         }
 
         private static Optional<Lease> acquireUninterruptibly(io.claviger.DistributedLock lock) {
@@ -194,7 +194,7 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
 
         @Override
         public void unlock() {
-            RegistryHold hold = find(name);
+            RegistryLockHold hold = find(name);
             if (hold.exit()) {
                 hold.release();
             }

@@ -55,7 +55,7 @@ public @interface Locked {
     String UNSET = "<unset>";
 
     /**
-     * The place of the lock among an application's aspects: 1,000. An aspect with a lower {@code @Order} runs before
+     * The position of the lock among an application's aspects: 1,000. An aspect with a lower {@code @Order} runs before
      * the lock, unless its order puts it inside the method's transaction or cache.
      */
     int ORDER = 1_000;
@@ -70,7 +70,7 @@ public @interface Locked {
     boolean skip() default false;
 
     /**
-     * The timeout of the wait, such as {@code 5s}, or {@code 0s} to ask only once. After it, the caller gets a
+     * The timeout of the wait, such as {@code 5s}, or {@code 0s} to try only once. After it, the caller gets a
      * {@link LockBusyException}. By default there is no limit, or {@code 0s} with {@link #skip}.
      */
     String maxWait() default "";

@@ -36,20 +36,20 @@ final class LockedInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
         ProxyMethodInvocation repeatable = (ProxyMethodInvocation) call;
-        LockRequest requested = methods.apply(call).call(client.get(), call.getArguments());
-        Optional<StandBy> scheduled = ScheduledStart.attachedTo(repeatable).map(start -> start.standBy(requested));
-        LockRequest request = scheduled.map(StandBy::request).orElse(requested);
+        MethodLockRequest requested = methods.apply(call).call(client.get(), call.getArguments());
+        Optional<StandByJob> scheduled = ScheduledTaskRun.attachedTo(repeatable).map(start -> start.standBy(requested));
+        MethodLockRequest request = scheduled.map(StandByJob::request).orElse(requested);
         // A call can proceed only once, so each subscription needs a copy.
         return switch (request.method().kind()) {
             case DIRECT -> direct(request, scheduled, repeatable);
             case MONO ->
-                ReactiveLock.mono(
+                ReactiveLockOperator.mono(
                         request, repeatable, work -> repeatable.invocableClone().proceed());
             case FLUX ->
-                ReactiveLock.flux(
+                ReactiveLockOperator.flux(
                         request, repeatable, work -> repeatable.invocableClone().proceed());
-            case SUSPENDING -> KotlinLock.suspending(request, repeatable);
-            case FLOW -> KotlinLock.flow(request, repeatable);
+            case SUSPENDING -> CoroutineLockAdapter.suspending(request, repeatable);
+            case FLOW -> CoroutineLockAdapter.flow(request, repeatable);
         };
     }
 
@@ -57,55 +57,55 @@ final class LockedInterceptor implements MethodInterceptor {
         return ClassUtils.isPresent(type, LockedInterceptor.class.getClassLoader());
     }
 
-    private static @Nullable Object direct(LockRequest request, Optional<StandBy> scheduled, ProxyMethodInvocation call)
+    private static @Nullable Object direct(MethodLockRequest request, Optional<StandByJob> scheduled, ProxyMethodInvocation call)
             throws Exception {
-        Optional<JobCall> job = request.newJob();
+        Optional<RunOnceJobCall> job = request.newJob();
         job.ifPresent(started -> started.announce(scheduled.isPresent()));
-        Optional<SharedLease> ofThread = MethodHold.share(request.part());
-        Optional<SharedLease> held = ofThread.or(() -> scheduled
-                .map(StandBy::acquire)
+        Optional<SharedLease> threadLease = LockedMethodHold.share(request.target());
+        Optional<SharedLease> held = threadLease.or(() -> scheduled
+                .map(StandByJob::acquire)
                 .orElseGet(() -> acquire(request.lock(), request.method().maxWait(job)))
-                .map(lease -> new SharedLease(lease, request.part())));
+                .map(lease -> new SharedLease(lease, request.target())));
         if (held.isEmpty()) {
             boolean standsBy = scheduled.filter(wait -> !wait.hasTimedOut()).isPresent();
             return standsBy ? skipped(job.orElseThrow(), call) : notGranted(request, job, call);
         }
         SharedLease shared = held.get();
         try {
-            if (job.isPresent() && !begin(job.get(), shared, ofThread.isPresent())) {
+            if (job.isPresent() && !begin(job.get(), shared, threadLease.isPresent())) {
                 return job.get().earlierResult();
             }
         } catch (ClavigerException failure) {
-            if (scheduled.filter(wait -> wait.outlasts(failure)).isEmpty()) {
+            if (scheduled.filter(wait -> wait.retriesAfter(failure)).isEmpty()) {
                 throw failure;
             }
             return skipped(job.orElseThrow(), call);
         }
-        if (scheduled.filter(StandBy::isWithdrawn).isPresent()) {
+        if (scheduled.filter(StandByJob::isWithdrawn).isPresent()) {
             UserCallbacks.join(job.orElseThrow().notStarted());
             shared.closeUnused();
             return skipped(job.orElseThrow(), call);
         }
         CompletableFuture<Void> transaction = HAS_TRANSACTIONS
-                ? LeaseWork.of(shared).keepFor(LockedTransaction::whenEnded)
+                ? LeaseUsageTracker.of(shared).keepFor(LockTransactionBridge::whenEnded)
                 : CompletableFuture.completedFuture(null);
-        MethodHold hold = new MethodHold(shared, ofThread.isPresent());
+        LockedMethodHold hold = new LockedMethodHold(shared, threadLease.isPresent());
         hold.add();
-        Runnable leave = shared::close;
+        Runnable release = shared::close;
         try {
             Callable<@Nullable Object> work = () -> hold.run(() -> run(call, shared, job));
             Object result = job.isPresent() ? attempt(job.get(), call, work) : work.call();
             // A generic method can return a publisher, whose work begins only with a subscription.
             Optional<Object> publisher = HAS_REACTOR && transaction.isDone() && shared.isAlone()
-                    ? ReactiveLock.ofResult(request, call, result)
+                    ? ReactiveLockOperator.ofResult(request, call, result)
                     : Optional.empty();
             if (publisher.isPresent()) {
-                leave = shared::closeUnused;
+                release = shared::closeUnused;
                 return publisher.get();
             }
             return result;
         } finally {
-            Runnable end = leave;
+            Runnable end = release;
             transaction.thenRun(() -> {
                 hold.remove();
                 end.run();
@@ -113,38 +113,38 @@ final class LockedInterceptor implements MethodInterceptor {
         }
     }
 
-    private static @Nullable Object notGranted(LockRequest request, Optional<JobCall> job, ProxyMethodInvocation call) {
+    private static @Nullable Object notGranted(MethodLockRequest request, Optional<RunOnceJobCall> job, ProxyMethodInvocation call) {
         if (UserCallbacks.join(request.method().isDoneWithoutLock(job))) {
             return job.orElseThrow().earlierResult();
         }
         Object placeholder = request.method().notGranted(request.lock().name());
-        return job.isPresent() ? skipped(job.get(), call) : CheckBeforeLock.skip(call, placeholder);
+        return job.isPresent() ? skipped(job.get(), call) : PreLockCheckInterceptor.skip(call, placeholder);
     }
 
-    private static @Nullable Object skipped(JobCall job, ProxyMethodInvocation call) {
-        return CheckBeforeLock.skip(call, job.earlierResult());
+    private static @Nullable Object skipped(RunOnceJobCall job, ProxyMethodInvocation call) {
+        return PreLockCheckInterceptor.skip(call, job.earlierResult());
     }
 
-    /** Returns whether the method must run. If not, or if this throws, the caller's share is given up. */
-    private static boolean begin(JobCall job, SharedLease shared, boolean isNested) {
+    /** Returns whether the method must run. If not, or if this throws, the caller's share is released. */
+    private static boolean begin(RunOnceJobCall job, SharedLease shared, boolean isNested) {
         try {
             UserCallbacks.join(job.begin(shared));
             return job.isAttempt();
         } finally {
             if (!job.isAttempt()) {
-                Runnable leave = isNested ? shared::close : shared::closeUnused;
-                leave.run();
+                Runnable release = isNested ? shared::close : shared::closeUnused;
+                release.run();
             }
         }
     }
 
     /** Runs the work of an attempt, and reports its end. A future reports its own. */
-    private static @Nullable Object attempt(JobCall job, ProxyMethodInvocation call, Callable<@Nullable Object> work)
+    private static @Nullable Object attempt(RunOnceJobCall job, ProxyMethodInvocation call, Callable<@Nullable Object> work)
             throws Exception {
         Object result;
         try {
             if (HAS_TRANSACTIONS) {
-                JobTransactions.prepare(job, call);
+                JobTransactionInterceptor.prepare(job, call);
             }
             result = work.call();
         } catch (Exception | Error failure) {
@@ -167,11 +167,11 @@ final class LockedInterceptor implements MethodInterceptor {
     }
 
     /** Runs the method. If it returns a future, that gets a share of the lease. */
-    private static @Nullable Object run(MethodInvocation call, SharedLease shared, Optional<JobCall> job)
+    private static @Nullable Object run(MethodInvocation call, SharedLease shared, Optional<RunOnceJobCall> job)
             throws Exception {
         Object result = proceed(call);
         return result instanceof CompletionStage<?> work && shared.share()
-                ? LockedFuture.follow(work, shared, job, call.getMethod().getReturnType())
+                ? LockedFutureWrapper.follow(work, shared, job, call.getMethod().getReturnType())
                 : result;
     }
 

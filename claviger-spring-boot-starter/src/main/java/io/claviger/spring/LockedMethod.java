@@ -29,68 +29,68 @@ import org.springframework.util.ClassUtils;
 /** A method with {@link Locked}, checked when the application starts. */
 final class LockedMethod {
     private final Method method;
-    private final ResultKind kind;
+    private final ReturnTypeKind kind;
     private final Locked settings;
     private final UnaryOperator<String> placeholders;
-    private final LockName name;
+    private final LockNameTemplate name;
     private final LockOptions options;
     private final Optional<Duration> maxWait;
-    private final Optional<JobSettings> job;
+    private final Optional<RunOnceJobSettings> job;
 
     /**
      * Reads the settings of a method.
      *
      * @param placeholders replaces the placeholders in a text
      * @param beans the beans that the name can refer to
-     * @throws SettingException if the method cannot be locked, or if a setting is not allowed
+     * @throws InvalidSettingException if the method cannot be locked, or if a setting is not allowed
      */
     LockedMethod(Method method, Locked settings, UnaryOperator<String> placeholders, BeanFactory beans) {
         this.method = method;
-        this.kind = ResultKind.of(method);
+        this.kind = ReturnTypeKind.of(method);
         this.settings = settings;
         this.placeholders = placeholders;
         checkMethod();
         try {
             checkPermits();
-            this.name = new LockName(placeholders.apply(settings.value()), "lock", method, beans);
+            this.name = new LockNameTemplate(placeholders.apply(settings.value()), "lock", method, beans);
             this.options = options();
             Optional<Duration> limit = duration(settings.maxWait());
             this.maxWait = settings.skip() && limit.isEmpty() ? Optional.of(Duration.ZERO) : limit;
-            this.job = JobSettings.of(method, settings, duration(settings.tolerance()), placeholders, beans);
-        } catch (IllegalArgumentException wrong) {
-            throw new SettingException(place() + ": " + wrong.getMessage(), "Correct the annotation.");
+            this.job = RunOnceJobSettings.of(method, settings, duration(settings.tolerance()), placeholders, beans);
+        } catch (IllegalArgumentException invalid) {
+            throw new InvalidSettingException(location() + ": " + invalid.getMessage(), "Correct the annotation.");
         }
-        if (kind != ResultKind.DIRECT) {
-            WorkTracking.install();
+        if (kind != ReturnTypeKind.DIRECT) {
+            ReactorTrackingHooks.install();
         }
     }
 
     private void checkMethod() {
         int modifiers = method.getModifiers() | (method.getDeclaringClass().getModifiers() & Modifier.FINAL);
         if (Modifier.isPrivate(modifiers) || Modifier.isFinal(modifiers) || Modifier.isStatic(modifiers)) {
-            throw new SettingException(
-                    place() + " would not be locked: Spring cannot intercept a private, final or static method,"
+            throw new InvalidSettingException(
+                    location() + " would not be locked: Spring cannot intercept a private, final or static method,"
                             + " or a final class.",
                     "Make the method public and not final (in Kotlin: open), or call LockClient.runLocked in it.");
         }
         Class<?> result = method.getReturnType();
         if (Future.class.isAssignableFrom(result) && !CompletionStage.class.isAssignableFrom(result)) {
-            throw new SettingException(
-                    place() + " returns a " + result.getSimpleName() + ", which does not tell when it is complete.",
+            throw new InvalidSettingException(
+                    location() + " returns a " + result.getSimpleName() + ", which does not tell when it is complete.",
                     "Return a CompletableFuture. The lock is then held until the result is complete.");
         }
-        if (kind == ResultKind.DIRECT && !CompletionStage.class.isAssignableFrom(result) && isAsynchronous(result)) {
-            throw new SettingException(
-                    place() + " returns a " + result.getSimpleName()
+        if (kind == ReturnTypeKind.DIRECT && !CompletionStage.class.isAssignableFrom(result) && isAsynchronous(result)) {
+            throw new InvalidSettingException(
+                    location() + " returns a " + result.getSimpleName()
                             + ", an asynchronous result of a kind that cannot be locked.",
                     "Return a Mono, a Flux, a Flow or a CompletableFuture, or make it a suspend function.");
         }
-        if (kind == ResultKind.SUSPENDING || kind == ResultKind.FLOW) {
+        if (kind == ReturnTypeKind.SUSPENDING || kind == ReturnTypeKind.FLOW) {
             checkKotlin();
         }
         if (settings.skip() && result.isPrimitive() && result != void.class) {
-            throw new SettingException(
-                    place() + " has nothing to return when it is skipped.",
+            throw new InvalidSettingException(
+                    location() + " has nothing to return when it is skipped.",
                     "Return an object instead of " + result + ", or remove 'skip'.");
         }
     }
@@ -98,24 +98,24 @@ final class LockedMethod {
     private void checkKotlin() {
         if (!LockedInterceptor.isPresent("kotlinx.coroutines.reactor.MonoKt")
                 || !LockedInterceptor.isPresent("kotlin.reflect.full.KClasses")) {
-            throw new SettingException(
-                    place() + (kind == ResultKind.FLOW ? " returns a Flow" : " is a suspend function")
+            throw new InvalidSettingException(
+                    location() + (kind == ReturnTypeKind.FLOW ? " returns a Flow" : " is a suspend function")
                             + ", which Spring cannot intercept without two of Kotlin's libraries.",
                     "Add kotlinx-coroutines-reactor and kotlin-reflect to the dependencies of the application.");
         }
-        if (kind == ResultKind.FLOW) {
+        if (kind == ReturnTypeKind.FLOW) {
             return;
         }
         Class<?> result = new MethodParameter(method, -1).getParameterType();
         if (isAsynchronous(result)) {
-            throw new SettingException(
-                    place() + " is a suspend function that returns a " + result.getSimpleName()
+            throw new InvalidSettingException(
+                    location() + " is a suspend function that returns a " + result.getSimpleName()
                             + ", whose work would outlast the lock.",
                     "Remove 'suspend', or await the result in the function.");
         }
-        if (settings.skip() && !KotlinLock.acceptsNull(method)) {
-            throw new SettingException(
-                    place() + " is a suspend function that has nothing to return when it is skipped.",
+        if (settings.skip() && !CoroutineLockAdapter.acceptsNull(method)) {
+            throw new InvalidSettingException(
+                    location() + " is a suspend function that has nothing to return when it is skipped.",
                     "Make its result nullable, or remove 'skip'.");
         }
     }
@@ -149,17 +149,17 @@ final class LockedMethod {
     }
 
     /** Returns the method for messages, such as {@code @Locked on Orders.pay}. */
-    private String place() {
+    private String location() {
         return "@Locked on " + ClassUtils.getShortName(method.getDeclaringClass()) + "." + method.getName();
     }
 
-    ResultKind kind() {
+    ReturnTypeKind kind() {
         return kind;
     }
 
     /** Returns how long a call waits; empty if there is no limit. */
-    Optional<Duration> maxWait(Optional<JobCall> call) {
-        return Stream.concat(maxWait.stream(), call.flatMap(JobCall::waitLimit).stream())
+    Optional<Duration> maxWait(Optional<RunOnceJobCall> call) {
+        return Stream.concat(maxWait.stream(), call.flatMap(RunOnceJobCall::waitLimit).stream())
                 .min(Comparator.naturalOrder());
     }
 
@@ -168,12 +168,14 @@ final class LockedMethod {
         return duration(settings.maxWait()).isPresent();
     }
 
-    /** Tells the check the schedule of a periodic job, so that it notices a scheduler that never fires. */
+    /**
+     * Declares the schedule of a periodic job, so that the check for overdue jobs notices a scheduler that never fires.
+     */
     void declare(Supplier<LockClient> client) {
-        if (name.isConstant() && method.getParameterCount() <= (kind == ResultKind.SUSPENDING ? 1 : 0)) {
+        if (name.isConstant() && method.getParameterCount() <= (kind == ReturnTypeKind.SUSPENDING ? 1 : 0)) {
             @Nullable Object[] arguments = new Object[method.getParameterCount()];
-            job.filter(JobSettings::isExpected)
-                    .ifPresent(once -> call(client.get(), arguments).newJob().ifPresent(JobCall::declare));
+            job.filter(RunOnceJobSettings::isExpected)
+                    .ifPresent(once -> call(client.get(), arguments).newJob().ifPresent(RunOnceJobCall::declare));
         }
     }
 
@@ -187,7 +189,7 @@ final class LockedMethod {
     }
 
     boolean isScheduledJob() {
-        return isJob() && MethodSchedule.isScheduled(method);
+        return isJob() && MethodCronSchedule.isScheduled(method);
     }
 
     /**
@@ -195,40 +197,40 @@ final class LockedMethod {
      *
      * @throws IllegalArgumentException if an expression fails, or if the name or the key is not allowed
      */
-    LockRequest call(LockClient client, @Nullable Object[] arguments) {
+    MethodLockRequest call(LockClient client, @Nullable Object[] arguments) {
         try {
-            DistributedLock lock = lock(client, name.of(arguments));
-            return new LockRequest(
+            DistributedLock lock = lock(client, name.evaluate(arguments));
+            return new MethodLockRequest(
                     this,
                     client,
                     lock,
-                    part(client, lock),
+                    targetOf(client, lock),
                     job.map(once -> once.calls(client, lock.name(), name.isConstant(), arguments)));
         } catch (IllegalArgumentException failed) {
-            throw new IllegalArgumentException(place() + ": " + failed.getMessage(), failed);
+            throw new IllegalArgumentException(location() + ": " + failed.getMessage(), failed);
         }
     }
 
-    private LockTarget part(LockClient client, DistributedLock lock) {
+    private LockTarget targetOf(LockClient client, DistributedLock lock) {
         int capacity = settings.mode() == Locked.Mode.EXCLUSIVE ? settings.capacity() : EngineLimits.READ_WRITE_CAPACITY;
         int permits = settings.mode() == Locked.Mode.WRITE ? capacity : settings.permits();
         return LockTargets.of(lock)
-                .orElseGet(() -> new LockTarget(new ClientNamespace(client), lock.name(), permits, capacity, options));
+                .orElseGet(() -> new LockTarget(new CustomClientNamespace(client), lock.name(), permits, capacity, options));
     }
 
-    private DistributedLock lock(LockClient client, String called) {
+    private DistributedLock lock(LockClient client, String lockName) {
         return switch (settings.mode()) {
-            case READ -> client.readWriteLock(called, options).readLock();
-            case WRITE -> client.readWriteLock(called, options).writeLock();
+            case READ -> client.readWriteLock(lockName, options).readLock();
+            case WRITE -> client.readWriteLock(lockName, options).writeLock();
             case EXCLUSIVE ->
                 settings.capacity() == 1
-                        ? client.lock(called, options)
-                        : client.semaphore(called, settings.capacity(), options).permits(settings.permits());
+                        ? client.lock(lockName, options)
+                        : client.semaphore(lockName, settings.capacity(), options).permits(settings.permits());
         };
     }
 
-    /** Returns whether a call whose lock was not granted is spared its failure, because its job has succeeded. */
-    CompletableFuture<Boolean> isDoneWithoutLock(Optional<JobCall> call) {
+    /** Returns whether a call whose lock was not granted returns normally, because its job has succeeded. */
+    CompletableFuture<Boolean> isDoneWithoutLock(Optional<RunOnceJobCall> call) {
         return call.isEmpty() || settings.skip()
                 ? CompletableFuture.completedFuture(false)
                 : call.get().hasSucceeded();
@@ -240,9 +242,9 @@ final class LockedMethod {
      * @throws LockBusyException unless such a call is skipped
      */
     @Nullable
-    Object notGranted(String called) {
+    Object notGranted(String lockName) {
         if (!settings.skip()) {
-            throw new LockBusyException("the lock '" + called
+            throw new LockBusyException("the lock '" + lockName
                     + (maxWait.isPresent() ? "' is taken" : "' is still taken at its next scheduled time"));
         }
         Class<?> result = method.getReturnType();

@@ -26,7 +26,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ClassUtils;
 
-/** Finds the methods with {@link Locked}, and puts their locks around the other advice. {@link AdviceOrder} makes the exceptions. */
+/** Finds the methods with {@link Locked}, and puts their locks around the other advice. {@link AdviceOrderPostProcessor} makes the exceptions. */
 final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor {
     private final ObjectProvider<LockClient> client;
     private final Map<Class<?>, Map<Method, LockedMethod>> methods = new ConcurrentHashMap<>();
@@ -42,10 +42,10 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
         this.client = client;
         this.beans = beans;
         this.advisor = new DefaultPointcutAdvisor(
-                new LockedMethods(method -> true), new LockedInterceptor(this::methodOf, client::getObject));
+                new LockedMethodPointcut(method -> true), new LockedInterceptor(this::methodOf, client::getObject));
         this.innermost = LockedInterceptor.HAS_TRANSACTIONS
                 ? Optional.of(new DefaultPointcutAdvisor(
-                        new LockedMethods(LockedMethod::isJob), new JobTransactions(this::methodOf)))
+                        new LockedMethodPointcut(LockedMethod::isJob), new JobTransactionInterceptor(this::methodOf)))
                 : Optional.empty();
         // The lock comes before the transaction, so it is released after the commit.
         setBeforeExistingAdvisors(true);
@@ -70,11 +70,11 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
                 .filter(entry -> entry.getValue().isScheduledJob())
                 .map(Map.Entry::getKey)
                 .flatMap(method -> Stream.of(method, ClassUtils.getInterfaceMethodIfPossible(method, type)))
-                .flatMap(method -> ScheduledStart.taskNames(method, proxy.getClass()))
+                .flatMap(method -> ScheduledTaskRun.taskNames(method, proxy.getClass()))
                 .forEach(jobTasks::add);
     }
 
-    /** Tells the check the schedules of all periodic jobs. It does not wait for the writes. */
+    /** Declares the schedules of all periodic jobs, for the check for overdue jobs. It does not wait for the writes. */
     void declareJobs() {
         methods.values().stream().flatMap(ofType -> ofType.values().stream()).forEach(method -> {
             try {
@@ -101,8 +101,8 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
         return Objects.requireNonNull(advisor);
     }
 
-    Pointcut pointcut(Predicate<LockedMethod> wanted) {
-        return new LockedMethods(wanted);
+    Pointcut pointcut(Predicate<LockedMethod> filter) {
+        return new LockedMethodPointcut(filter);
     }
 
     boolean isLocked(Method method, Class<?> type) {
@@ -123,7 +123,7 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
         return type != null
                 && Stream.of(type.getMethods())
                         .anyMatch(method -> AnnotatedElementUtils.hasAnnotation(method, Locked.class)
-                                && MethodSchedule.isScheduled(method));
+                                && MethodCronSchedule.isScheduled(method));
     }
 
     private Map<Method, LockedMethod> methodsOf(Class<?> type) {
@@ -132,7 +132,7 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
 
     private Map<Method, LockedMethod> find(Class<?> type) {
         if (AnnotatedElementUtils.hasAnnotation(type, Locked.class)) {
-            throw new SettingException(
+            throw new InvalidSettingException(
                     "The class " + ClassUtils.getShortName(type)
                             + " has an annotation that contains @Locked, which locks nothing there.",
                     "Put that annotation on the methods.");
@@ -143,21 +143,21 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
                 return null;
             }
             checkSingle(method);
-            return new LockedMethod(method, settings, this::withoutPlaceholders, beans);
+            return new LockedMethod(method, settings, this::resolvePlaceholders, beans);
         });
     }
 
     /** Spring would use the nearest annotation, and the other lock would be missing. */
     private static void checkSingle(Method method) {
         if (AnnotatedElementUtils.getAllMergedAnnotations(method, Locked.class).size() > 1) {
-            throw new SettingException(
+            throw new InvalidSettingException(
                     ClassUtils.getShortName(method.getDeclaringClass()) + "." + method.getName()
                             + " has more than one @Locked, directly or in composed annotations.",
                     "Keep one of them. For a second lock, call a locked method of another bean.");
         }
     }
 
-    private String withoutPlaceholders(String text) {
+    private String resolvePlaceholders(String text) {
         return String.valueOf(beans.resolveEmbeddedValue(text));
     }
 
@@ -175,17 +175,17 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
         return specific == null ? locked.get(method) : specific;
     }
 
-    private final class LockedMethods extends StaticMethodMatcherPointcut {
-        private final Predicate<LockedMethod> wanted;
+    private final class LockedMethodPointcut extends StaticMethodMatcherPointcut {
+        private final Predicate<LockedMethod> filter;
 
-        LockedMethods(Predicate<LockedMethod> wanted) {
-            this.wanted = wanted;
+        LockedMethodPointcut(Predicate<LockedMethod> filter) {
+            this.filter = filter;
         }
 
         @Override
         public boolean matches(Method method, Class<?> type) {
             LockedMethod locked = find(method, type);
-            return locked != null && wanted.test(locked);
+            return locked != null && filter.test(locked);
         }
     }
 }

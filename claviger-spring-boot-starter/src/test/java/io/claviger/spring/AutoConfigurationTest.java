@@ -70,15 +70,15 @@ class AutoConfigurationTest {
     void theEndpointShowsWhatThisProcessHoldsAndAwaits() {
         runner.withPropertyValues("claviger.url=local:endpoint", ENDPOINT).run(context -> {
             LockClient client = context.getBean(LockClient.class);
-            ClavigerEndpoint endpoint = context.getBean(ClavigerEndpoint.class);
+            ClavigerActuatorEndpoint endpoint = context.getBean(ClavigerActuatorEndpoint.class);
             try (Lease lease = client.lock("a").acquire()) {
                 CompletableFuture<Lease> waiting = client.lock("a").acquireAsync();
-                ClavigerEndpoint.Locks locks = endpoint.locks();
+                ClavigerActuatorEndpoint.LockReport locks = endpoint.locks();
                 assertThat(locks.held()).singleElement().satisfies(held -> {
                     assertThat(held.name()).isEqualTo("a");
                     assertThat(held.token()).isEqualTo(lease.token().value());
                 });
-                assertThat(locks.waiting()).extracting(OwnLocks.Waiting::name).containsExactly("a");
+                assertThat(locks.waiting()).extracting(ProcessLockTracker.WaitingRequest::name).containsExactly("a");
                 waiting.cancel(true);
             }
             assertThat(endpoint.locks().held()).isEmpty();
@@ -218,7 +218,7 @@ class AutoConfigurationTest {
     @Test
     void anApplicationCanBringItsOwnClient() {
         runner.withBean(LockClient.class, () -> LockClient.connect("local:own")).run(context -> {
-            assertThat(context).hasSingleBean(LockClient.class).doesNotHaveBean(OwnLocks.class);
+            assertThat(context).hasSingleBean(LockClient.class).doesNotHaveBean(ProcessLockTracker.class);
             assertThat(Objects.requireNonNull(
                                     context.getBean(HealthIndicator.class).health())
                             .getStatus())

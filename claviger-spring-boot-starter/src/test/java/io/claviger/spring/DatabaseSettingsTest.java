@@ -40,7 +40,7 @@ class DatabaseSettingsTest {
     static void assertRefused(ApplicationContextRunner application, String message) {
         application.run(context -> {
             assertThat(NestedExceptionUtils.getMostSpecificCause(Objects.requireNonNull(context.getStartupFailure())))
-                    .isInstanceOf(SettingException.class)
+                    .isInstanceOf(InvalidSettingException.class)
                     .hasMessageContaining(message);
             for (Throwable each = context.getStartupFailure(); each != null; each = each.getCause()) {
                 assertThat(each).hasMessageNotContaining("s3cret");

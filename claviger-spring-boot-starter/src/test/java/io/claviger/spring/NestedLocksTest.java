@@ -388,15 +388,15 @@ class NestedLocksTest {
     @Test
     void R5_aNestedCallDoesNotProlongATimeToLive_whoseEndStillFailsTransactions() throws Exception {
         registry.obtain("a").lock(LIFE);
-        OpenTransactions.begin(this);
+        OpenTransactionTracker.begin(this);
         locks.advance(LIFE.minusMinutes(20));
         view.around(() -> {});
         locks.advance(Duration.ofMinutes(19));
-        OpenTransactions.throwIfLost(this);
+        OpenTransactionTracker.throwIfLost(this);
         locks.advance(Duration.ofMinutes(1));
         lock.acquire().close();
-        assertThatThrownBy(() -> OpenTransactions.throwIfLost(this)).isInstanceOf(LeaseLostException.class);
-        OpenTransactions.end(this);
+        assertThatThrownBy(() -> OpenTransactionTracker.throwIfLost(this)).isInstanceOf(LeaseLostException.class);
+        OpenTransactionTracker.end(this);
     }
 
     @Test

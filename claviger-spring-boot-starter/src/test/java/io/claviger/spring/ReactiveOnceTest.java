@@ -159,11 +159,11 @@ class ReactiveOnceTest {
 
     @Test
     void O4_theSuccessWaitsForTheCommit() {
-        database.answer = new CompletableFuture<>();
+        database.response = new CompletableFuture<>();
         CompletableFuture<?> result = jobs.pay(counting).toFuture();
         database.ending.join();
         assertThat(state()).isEqualTo(RUNNING);
-        database.answer.complete(null);
+        database.response.complete(null);
         result.join();
         assertThat(state()).isEqualTo(SUCCEEDED);
     }

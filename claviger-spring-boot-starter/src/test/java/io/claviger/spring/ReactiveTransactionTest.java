@@ -157,13 +157,13 @@ class ReactiveTransactionTest {
     }
 
     private void assertCancelledWithLock(Mono<String> call, CompletableFuture<Void> moment, String end) {
-        database.answer = new CompletableFuture<>();
+        database.response = new CompletableFuture<>();
         Disposable subscription = call.subscribe();
         moment.join();
         subscription.dispose();
         database.ending.join();
         assertThat(isHeld()).isTrue();
-        database.answer.complete(null);
+        database.response.complete(null);
         locks.client().lock(NAME).acquireAsync().join().release();
         assertThat(database.ends).containsExactly(end);
     }

@@ -18,7 +18,7 @@ class RecordedTransactions extends AbstractReactiveTransactionManager {
     final CompletableFuture<Void> ending = new CompletableFuture<>();
 
     /** A commit or a rollback lasts until this is complete. */
-    volatile CompletableFuture<Void> answer = CompletableFuture.completedFuture(null);
+    volatile CompletableFuture<Void> response = CompletableFuture.completedFuture(null);
 
     private final LockClient client;
 
@@ -61,7 +61,7 @@ class RecordedTransactions extends AbstractReactiveTransactionManager {
     private Mono<Void> end(String how) {
         return Mono.create(sink -> {
             ending.complete(null);
-            answer.thenRun(() -> {
+            response.thenRun(() -> {
                 ends.add(how + (client.holders(NAME).isEmpty() ? " without lock" : " with lock"));
                 sink.success();
             });

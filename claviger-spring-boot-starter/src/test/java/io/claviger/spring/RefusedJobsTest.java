@@ -134,7 +134,7 @@ class RefusedJobsTest {
                         method.getAnnotation(Locked.class),
                         new MockEnvironment()::resolveRequiredPlaceholders,
                         new StaticListableBeanFactory()))
-                .isInstanceOf(SettingException.class)
+                .isInstanceOf(InvalidSettingException.class)
                 .hasMessageContaining("Mistakes." + method.getName())
                 .hasMessageContaining(method.getAnnotation(Says.class).value());
     }

@@ -85,7 +85,7 @@ class RefusedMethodsTest {
                                 RefusedMethodsTest::placeholders,
                                 new StaticListableBeanFactory()))
                         .isInstanceOfSatisfying(
-                                SettingException.class,
+                                InvalidSettingException.class,
                                 mistake -> messages.put(
                                         method.getName(),
                                         String.valueOf(mistake.getMessage())
@@ -125,6 +125,6 @@ class RefusedMethodsTest {
                 .withConfiguration(AutoConfigurations.of(ClavigerAutoConfiguration.class))
                 .withPropertyValues("claviger.url=local:")
                 .withBean(Mistakes.class)
-                .run(context -> assertThat(context.getStartupFailure()).hasRootCauseInstanceOf(SettingException.class));
+                .run(context -> assertThat(context.getStartupFailure()).hasRootCauseInstanceOf(InvalidSettingException.class));
     }
 }

@@ -202,7 +202,7 @@ class ScheduledStartsTest {
     void O17_aShutdownEndsTheWaitForAnOutage() {
         outage = Optional.of(new UnavailableException("refused"));
         start("nightly");
-        context.getBean(StandBys.class).stop();
+        context.getBean(StandByRegistry.class).stop();
         outage = Optional.empty();
         pass(Duration.ofMinutes(1));
         assertThat(runs.last("", 9)).isEmpty();

@@ -38,7 +38,7 @@ class MessagesArchitectureTest {
             "BindFailure.java",
             "TlsFailure.java",
             "PeerTlsErrorFormatter.java",
-            "MixedVersionsAnalyzer.java",
+            "ShedLockVersionAnalyzer.java",
             "JsonErrorPosition.java",
             "_background.py",
             // AWS

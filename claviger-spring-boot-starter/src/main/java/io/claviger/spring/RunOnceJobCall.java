@@ -1,0 +1,295 @@
+package io.claviger.spring;
+
+import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.SharedLease;
+import io.claviger.kv.Value;
+import io.claviger.once.Attempt;
+import io.claviger.once.JobRun;
+import io.claviger.once.JobStartRecorder;
+import io.claviger.once.Once;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of a run-once method, or one subscription to its result. Thread-safe.
+ *
+ * <p>An attempt succeeds when its work has succeeded and its transaction has committed, in either order. It has a share
+ * of the lease until its end is recorded.
+ */
+final class RunOnceJobCall {
+    private static final Log LOG = LogFactory.getLog(Locked.class);
+    private static final Duration MAX_LEAD = Duration.ofSeconds(1);
+
+    /** Receives the end of the transaction of a call. */
+    interface TransactionEndListener {
+        /** Returns a future that completes when everything that depended on this end is recorded. It never fails. */
+        CompletableFuture<Void> ended(boolean committed);
+    }
+
+    private record RunningAttempt(Attempt attempt, SharedLease shared) {}
+
+    private enum WorkState {
+        OPEN,
+        SUCCEEDED,
+        FAILED
+    }
+
+    private final Once job;
+    private final JobResultCodec result;
+    private final JobStartRecorder start;
+    private final boolean hasSchedule;
+    private volatile boolean byScheduler;
+
+    /** Completes when the record has its last state, and the share is released. It never fails. */
+    private final CompletableFuture<Void> settled = new CompletableFuture<>();
+
+    private volatile @Nullable RunningAttempt running;
+    private volatile Optional<Value> storedResult = Optional.empty();
+
+    /** Guarded by this, like the field below. */
+    private WorkState work = WorkState.OPEN;
+
+    private CompletableFuture<Boolean> commit = CompletableFuture.completedFuture(true);
+
+    /**
+     * Creates a call of a job whose key is fixed.
+     *
+     * @param hasSchedule whether the job is periodic and has {@code @Scheduled}
+     */
+    RunOnceJobCall(Once job, JobResultCodec result, boolean hasSchedule) {
+        this.job = job;
+        this.result = result;
+        this.start = JobStartRecorder.of(job);
+        this.hasSchedule = hasSchedule;
+    }
+
+    /** Announces the job's schedule without a call. It does not wait for the write. */
+    void declare() {
+        start.declared();
+    }
+
+    /** Makes the job known before it requests its lock. It does not wait for the write. */
+    void announce(boolean isScheduled) {
+        byScheduler = isScheduled;
+        start.begun();
+    }
+
+    /** Returns the time from the start until the job's next one; empty if it is not periodic. */
+    Optional<Duration> untilNext() {
+        return waitLimit().or(start::untilNext);
+    }
+
+    String key() {
+        return job.key();
+    }
+
+    @Override
+    public String toString() {
+        return "'" + job.name() + "' with the key '" + job.key() + "'";
+    }
+
+    /** Forwards a message of a job to Spring's logging. */
+    static void log(System.Logger.Level level, String text) {
+        if (level == System.Logger.Level.WARNING) {
+            LOG.warn(text);
+        } else {
+            LOG.debug(text);
+        }
+    }
+
+    /**
+     * Returns the time until shortly before the next scheduled run; empty without a schedule. Spring plans a call when the
+     * previous one has ended, so a caller that blocks a scheduled task for longer would skip that run.
+     */
+    Optional<Duration> waitLimit() {
+        return job.waitLimit().map(left -> left.minus(Collections.min(List.of(MAX_LEAD, left.dividedBy(4)))));
+    }
+
+    /**
+     * Records an attempt, unless the job has succeeded. The caller keeps its share until the future is done. The future
+     * fails like that of {@link Once#begin}, or with an {@link IllegalStateException} if the job calls itself.
+     */
+    CompletableFuture<Void> begin(SharedLease shared) {
+        RunOnceJobCall earlier = LeaseUsageTracker.of(shared).jobs().putIfAbsent(job.key(), this);
+        if (earlier != null) {
+            return earlier.beginNext(this, shared);
+        }
+        return CompletableFuture.completedFuture(shared.lease())
+                .thenCompose(job::begin)
+                .thenCompose(decision -> {
+                    if (decision instanceof Attempt attempt) {
+                        shared.share();
+                        running = new RunningAttempt(attempt, shared);
+                        return CompletableFuture.<Void>completedFuture(null);
+                    }
+                    JobRun success = ((Once.Done) decision).run();
+                    storedResult = success.result();
+                    return explainManualCall(success)
+                            ? CompletableFuture.<Void>completedFuture(null)
+                            : start.found(success, shared.lease());
+                })
+                .whenComplete((begun, failure) -> {
+                    if (running == null) {
+                        LeaseUsageTracker.of(shared).jobs().remove(job.key());
+                    }
+                });
+    }
+
+    /** A direct call of a scheduled method is like a start at a terminal: it always logs why it does nothing. */
+    private boolean explainManualCall(JobRun success) {
+        boolean isManual = hasSchedule && !byScheduler;
+        if (isManual) {
+            LOG.warn("a call does nothing: the job " + start.whyIdle(success).replaceAll("\\p{Cc}", "?")
+                    + ". For an extra run, call the same work from a method with a plain @Locked of that name");
+        }
+        return isManual;
+    }
+
+    /**
+     * Begins a call with the same lease and key. The record still has the state "running", which would permit a new
+     * attempt.
+     */
+    private CompletableFuture<Void> beginNext(RunOnceJobCall next, SharedLease shared) {
+        synchronized (this) {
+            if (work == WorkState.OPEN) {
+                return CompletableFuture.failedFuture(new IllegalStateException("the job " + this
+                        + " is still running under the same lock, so this call would"
+                        + " wait for itself. Use another key, or wait for the result of the first call"));
+            }
+            if (work == WorkState.SUCCEEDED && !commit.isDone()) {
+                next.storedResult = storedResult;
+                return CompletableFuture.completedFuture(null);
+            }
+        }
+        return settled.thenCompose(recorded -> next.begin(shared));
+    }
+
+    /** Returns whether the job has succeeded, for a call without the lock. If so, {@link #earlierResult} has its result. */
+    CompletableFuture<Boolean> hasSucceeded() {
+        return job.findSuccess().thenApply(success -> {
+            storedResult = success.flatMap(done -> done.run().result());
+            success.ifPresent(done -> explainManualCall(done.run()));
+            return success.isPresent();
+        });
+    }
+
+    /** Returns whether {@link #begin} has recorded an attempt, so that the method must run. */
+    boolean isAttempt() {
+        return running != null;
+    }
+
+    /** Returns the result of a call that makes no attempt; see {@link JobResultCodec#decode}. */
+    @Nullable
+    Object earlierResult() {
+        return result.decode(storedResult);
+    }
+
+    /** Makes the success depend on a transaction, instead of the previous one. */
+    synchronized TransactionEndListener join() {
+        CompletableFuture<Boolean> joined = new CompletableFuture<>();
+        commit = joined;
+        return committed -> {
+            joined.complete(committed);
+            return waitsFor(joined) ? settled : CompletableFuture.completedFuture(null);
+        };
+    }
+
+    private synchronized boolean waitsFor(CompletableFuture<Boolean> transaction) {
+        return work != WorkState.OPEN && commit == transaction;
+    }
+
+    /** Keeps the value of the method for later calls, if it is a text. */
+    private void storeResult(@Nullable Object value) {
+        try {
+            storedResult = result.encode(value).map(Value::text).map(RunOnceJobCall::checkSize);
+        } catch (IllegalArgumentException refused) {
+            LOG.warn("the result of " + attempt() + " is not kept: " + refused.getMessage());
+        }
+    }
+
+    private static Value checkSize(Value text) {
+        if (text.length() > Once.MAX_RESULT_BYTES) {
+            throw new IllegalArgumentException("it has more than " + Once.MAX_RESULT_BYTES + " bytes");
+        }
+        return text;
+    }
+
+    /**
+     * Ends the work with a success. Only the first end counts.
+     *
+     * @param value the value of the method, its future or its {@code Mono}
+     * @return completes when the end is recorded, and fails if a success is not. It does not wait for an open
+     *     transaction, because the caller may commit only after it has the result
+     */
+    CompletableFuture<Void> succeeded(@Nullable Object value) {
+        CompletableFuture<Boolean> transaction;
+        synchronized (this) {
+            if (!end(WorkState.SUCCEEDED)) {
+                return CompletableFuture.completedFuture(null);
+            }
+            storeResult(value);
+            transaction = commit;
+        }
+        if (transaction.isDone()) {
+            return recordOutcome(transaction.join());
+        }
+        transaction.thenCompose(this::recordOutcome).exceptionally(failure -> {
+            LOG.warn(
+                    "the success of " + attempt() + " is not recorded, so the job may run again",
+                    UserCallbacks.cause(failure));
+            return null;
+        });
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Ends the work with a failure. The future completes when that is recorded, and never fails. */
+    CompletableFuture<Void> failed() {
+        return end(WorkState.FAILED) ? recordOutcome(false) : CompletableFuture.completedFuture(null);
+    }
+
+    /** Like {@link #failed}, for a method that was not called. The attempt does not count. */
+    CompletableFuture<Void> notStarted() {
+        return end(WorkState.FAILED)
+                ? record(Attempt::notStarted).exceptionally(unrecorded -> null)
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private synchronized boolean end(WorkState state) {
+        boolean isFirst = isAttempt() && work == WorkState.OPEN;
+        if (isFirst) {
+            work = state;
+        }
+        return isFirst;
+    }
+
+    private CompletableFuture<Void> recordOutcome(boolean success) {
+        // The next caller treats an unrecorded failure like a recorded one.
+        return success
+                ? record(attempt -> storedResult.map(attempt::succeeded).orElseGet(attempt::succeeded))
+                : record(Attempt::failed).exceptionally(unrecorded -> null);
+    }
+
+    private CompletableFuture<Void> record(Function<Attempt, CompletableFuture<Void>> write) {
+        SharedLease shared = Objects.requireNonNull(running).shared();
+        CompletableFuture<Void> written = write.apply(attempt());
+        written.exceptionally(unrecorded -> null)
+                .thenCompose(ended -> {
+                    LeaseUsageTracker.of(shared).jobs().remove(job.key());
+                    return shared.closeAsync();
+                })
+                .whenComplete((released, failure) -> settled.complete(null));
+        return settled.thenCompose(released -> written);
+    }
+
+    private Attempt attempt() {
+        return Objects.requireNonNull(running).attempt();
+    }
+}
