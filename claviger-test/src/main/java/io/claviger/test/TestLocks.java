@@ -33,10 +33,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * }</pre>
  */
 public final class TestLocks implements BeforeEachCallback, AfterEachCallback {
-    private static final Copies<TestLocks> COPIES = new Copies<>();
+    private static final ExtensionCopyRegistry<TestLocks> COPIES = new ExtensionCopyRegistry<>();
 
-    private final String origin = Copies.callerOf(TestLocks.class);
-    private final AdvancingTime time = new AdvancingTime();
+    private final String origin = ExtensionCopyRegistry.callerOf(TestLocks.class);
+    private final AdvanceableTimeSource time = new AdvanceableTimeSource();
     private final LocalLockSpace space = new LocalLockSpace(time, 0, 0);
     private volatile LocalBackend backend;
     private volatile LockClient client;
@@ -107,7 +107,7 @@ public final class TestLocks implements BeforeEachCallback, AfterEachCallback {
         }
     }
 
-    /** Notes that JUnit knows this object. */
+    /** Records that JUnit knows this object. */
     @Override
     public void beforeEach(ExtensionContext context) {
         COPIES.remove(this);
@@ -125,7 +125,7 @@ public final class TestLocks implements BeforeEachCallback, AfterEachCallback {
             assertReleased();
             return;
         }
-        context.getStore(ExtensionContext.Namespace.create(this)).put(FinalCheck.class, new FinalCheck(() -> {
+        context.getStore(ExtensionContext.Namespace.create(this)).put(LeakedLockCheck.class, new LeakedLockCheck(() -> {
             assertReleased();
             if (!used) {
                 COPIES.of(origin).forEach(TestLocks::assertReleased);
@@ -147,7 +147,7 @@ public final class TestLocks implements BeforeEachCallback, AfterEachCallback {
 
     /** JUnit closes the values of a test's store last. Before 5.13, it knows only the deprecated interface. */
     @SuppressWarnings("deprecation")
-    private record FinalCheck(Runnable check) implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+    private record LeakedLockCheck(Runnable check) implements AutoCloseable, ExtensionContext.Store.CloseableResource {
         @Override
         public void close() {
             check.run();

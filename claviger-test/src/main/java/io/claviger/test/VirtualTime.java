@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe, but only one thread at a time may advance the clock.
  */
 public final class VirtualTime implements TimeSource {
-    private static final Comparator<Entry> ORDER =
-            Comparator.comparingLong(Entry::dueNanos).thenComparingLong(Entry::number);
+    private static final Comparator<ScheduledTask> ORDER =
+            Comparator.comparingLong(ScheduledTask::dueNanos).thenComparingLong(ScheduledTask::number);
 
-    private final PriorityQueue<Entry> timers = new PriorityQueue<>(ORDER);
+    private final PriorityQueue<ScheduledTask> timers = new PriorityQueue<>(ORDER);
     private long nowNanos;
     private long scheduled;
     private long wallAheadMillis;
 
-    private record Entry(long dueNanos, long number, Runnable task) {}
+    private record ScheduledTask(long dueNanos, long number, Runnable task) {}
 
     /** Creates a clock that shows 0. */
     public VirtualTime() {}
@@ -43,12 +43,12 @@ public final class VirtualTime implements TimeSource {
     }
 
     /**
-     * Schedules a task, as the interface says. A task with a delay of zero or less waits for the next {@link #advance}, which may be by
-     * zero.
+     * Schedules a task, as the interface specifies. A task with a delay of zero or less waits for the next
+     * {@link #advance}, which may be by zero.
      */
     @Override
     public synchronized Timer schedule(Runnable task, long delayNanos) {
-        Entry entry = new Entry(saturatedSum(nowNanos, Math.max(0, delayNanos)), scheduled++, task);
+        ScheduledTask entry = new ScheduledTask(saturatedSum(nowNanos, Math.max(0, delayNanos)), scheduled++, task);
         timers.add(entry);
         return () -> cancel(entry);
     }
@@ -63,7 +63,7 @@ public final class VirtualTime implements TimeSource {
             throw new IllegalArgumentException("time goes forward only, but this is " + by);
         }
         long until = saturatedSum(nanoTime(), by.toNanos());
-        for (Entry next = nextDue(until); next != null; next = nextDue(until)) {
+        for (ScheduledTask next = nextDue(until); next != null; next = nextDue(until)) {
             next.task().run();
         }
     }
@@ -74,8 +74,8 @@ public final class VirtualTime implements TimeSource {
     }
 
     /** Removes the next due timer and sets the clock to its time. Without a due timer, sets the clock to {@code until} and returns null. */
-    private synchronized @Nullable Entry nextDue(long until) {
-        Entry head = timers.peek();
+    private synchronized @Nullable ScheduledTask nextDue(long until) {
+        ScheduledTask head = timers.peek();
         if (head == null || head.dueNanos() > until) {
             nowNanos = Math.max(nowNanos, until);
             return null;
@@ -85,7 +85,7 @@ public final class VirtualTime implements TimeSource {
         return head;
     }
 
-    private synchronized void cancel(Entry entry) {
+    private synchronized void cancel(ScheduledTask entry) {
         timers.remove(entry);
     }
 

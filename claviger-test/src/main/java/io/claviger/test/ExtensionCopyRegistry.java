@@ -5,13 +5,14 @@ import java.util.Map;
 import java.util.WeakHashMap;
 
 /**
- * The extensions that JUnit does not know, by the code that created them. Quarkus gives JUnit one instance of a test class, and runs the test
- * on another. So the extension that JUnit calls is not the one that the test uses, but the same initializer has created both. Thread-safe.
+ * Tracks the copies of an extension that JUnit does not know, by the code location that created them. Quarkus gives
+ * JUnit one instance of a test class, and runs the test on another. So the extension that JUnit calls is not the one
+ * that the test uses, but the same initializer has created both. Thread-safe.
  */
-final class Copies<T> {
+final class ExtensionCopyRegistry<T> {
     private final Map<T, String> origins = new WeakHashMap<>();
 
-    /** Returns the place in the code that has called a class. */
+    /** Returns the location in the code that has called a class. */
     static String callerOf(Class<?> called) {
         return StackWalker.getInstance()
                 .walk(frames -> frames.skip(1)

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * The clock of the JVM, which a test can advance. A request with a timeout therefore ends even if the test never
  * advances the clock.
  */
-final class AdvancingTime implements TimeSource {
+final class AdvanceableTimeSource implements TimeSource {
     private final VirtualTime advanced = new VirtualTime();
 
     void advance(Duration by) {
