@@ -52,7 +52,7 @@ abstract class ApiContract extends QueueContract {
     @Test
     final void blockingAcquireReturnsWithTheGrant() {
         Lease holder = take(a.lock(name()));
-        Blocking<Lease> waiting = blocked(() -> b.lock(name()).acquire());
+        BlockingCall<Lease> waiting = blocked(() -> b.lock(name()).acquire());
         holder.close();
         assertThat(await(waiting.result).isValid()).isTrue();
     }
@@ -60,9 +60,9 @@ abstract class ApiContract extends QueueContract {
     @Test
     final void aHolderOfAllPermitsIsExclusive() {
         assertThat(take(a.lock(name())).isExclusive()).isTrue();
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         assertThat(take(a.semaphore(name("semaphore"), 2)).isExclusive()).isFalse();
-        need(Capability.READ_WRITE_LOCKS);
+        assumeCapability(Capability.READ_WRITE_LOCKS);
         assertThat(take(a.readWriteLock(name("read")).readLock()).isExclusive()).isFalse();
         assertThat(take(a.readWriteLock(name("write")).writeLock()).isExclusive())
                 .isTrue();
@@ -102,7 +102,7 @@ abstract class ApiContract extends QueueContract {
 
     @Test
     final void invalidCapacitiesAreRefusedWithWhatIsRight() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         for (int invalid : new int[] {0, -1, Integer.MIN_VALUE}) {
             assertThatThrownBy(() -> a.semaphore(name(), invalid))
                     .isInstanceOf(IllegalArgumentException.class)
@@ -151,9 +151,9 @@ abstract class ApiContract extends QueueContract {
         for (int i = 0; i < RACES; i++) {
             Lease lease = take(a.lock(name()));
             CyclicBarrier start = new CyclicBarrier(2);
-            List<Blocking<Boolean>> releases = new ArrayList<>();
+            List<BlockingCall<Boolean>> releases = new ArrayList<>();
             for (int thread = 0; thread < 2; thread++) {
-                releases.add(new Blocking<>(() -> {
+                releases.add(new BlockingCall<>(() -> {
                     start.await();
                     lease.release();
                     return true;
@@ -166,7 +166,7 @@ abstract class ApiContract extends QueueContract {
     @Test
     final void releaseAfterLossThrows() {
         Lease lost = take(a.lock(name(), manual()));
-        pass(120);
+        advance(120);
         assertThatThrownBy(lost::release)
                 .isInstanceOfSatisfying(
                         LeaseLostException.class, e -> assertThat(e.reason()).isEqualTo(LossReason.EXPIRED));
@@ -207,9 +207,9 @@ abstract class ApiContract extends QueueContract {
     final void checkpointPassesWhileItIsSafe() {
         Lease lease = take(a.lock(name(), manual()));
         lease.checkpoint();
-        pass(50);
+        advance(50);
         lease.checkpoint();
-        pass(70);
+        advance(70);
         assertThatThrownBy(lease::checkpoint)
                 .isInstanceOfSatisfying(
                         LeaseLostException.class, e -> assertThat(e.reason()).isEqualTo(LossReason.EXPIRED));
@@ -232,13 +232,13 @@ abstract class ApiContract extends QueueContract {
 
     @Test
     final void onLostIsNotToldOfARelease() {
-        List<LossReason> told = new CopyOnWriteArrayList<>();
+        List<LossReason> losses = new CopyOnWriteArrayList<>();
         Lease lease = take(a.lock(name()));
-        lease.onLost(told::add);
+        lease.onLost(losses::add);
         lease.release();
         a.close();
         backend.settle();
-        assertThat(told).isEmpty();
+        assertThat(losses).isEmpty();
     }
 
     @Test
@@ -265,7 +265,7 @@ abstract class ApiContract extends QueueContract {
     @Test
     final void interruptWithdrawsALimitedWait() {
         Lease holder = take(a.lock(name()));
-        Blocking<Optional<Lease>> waiting = blocked(() -> b.lock(name()).acquire(lease()));
+        BlockingCall<Optional<Lease>> waiting = blocked(() -> b.lock(name()).acquire(lease()));
         interrupt(waiting);
         assertThat(failure(waiting.result)).isInstanceOf(InterruptedException.class);
         holder.close();
@@ -306,13 +306,13 @@ abstract class ApiContract extends QueueContract {
     final void javaLockWaitsThroughInterruptsUnlessToldOtherwise() {
         Lease holder = take(a.lock(name()));
         Lock lock = b.lock(name()).asJavaLock();
-        Blocking<Boolean> stubborn = blocked(() -> {
+        BlockingCall<Boolean> stubborn = blocked(() -> {
             lock.lock();
             return Thread.interrupted();
         });
         stubborn.thread.interrupt();
         assertWaiting(stubborn.result);
-        Blocking<Boolean> obedient = blocked(() -> {
+        BlockingCall<Boolean> obedient = blocked(() -> {
             lock.lockInterruptibly();
             return true;
         });
@@ -327,7 +327,7 @@ abstract class ApiContract extends QueueContract {
     @Test
     final void javaLockRefusesAnInterruptedThread() {
         Lock lock = a.lock(name()).asJavaLock();
-        Blocking<Boolean> interrupted = new Blocking<>(() -> {
+        BlockingCall<Boolean> interrupted = new BlockingCall<>(() -> {
             Thread.currentThread().interrupt();
             lock.lockInterruptibly();
             return true;

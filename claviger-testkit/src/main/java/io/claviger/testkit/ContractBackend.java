@@ -40,11 +40,12 @@ public interface ContractBackend extends AutoCloseable {
 
     /**
      * Waits until all effects of earlier calls have arrived, and their effects in turn. These are requests, withdrawals and releases at the
-     * server; answers, grants and losses at the clients; and calls of listeners. The suite settles before each step that depends on them: a
-     * place in the queue, a try, or the passing of time. If all effects happen within the call, there is nothing to do.
+     * server; responses, grants and losses at the clients; and calls of listeners. The suite settles before each step
+     * that depends on them: a position in the queue, a try, or the passing of time. If all effects happen within the
+     * call, there is nothing to do.
      *
-     * <p>If a remote backend's clients send in order, it can ask each open client for three round trips. That is enough for grants that
-     * crossed a withdrawal to be given back.
+     * <p>If a remote backend's clients send in order, it can make three round trips on each open client. That is enough
+     * for grants that crossed a withdrawal to be released.
      */
     default void settle() {}
 

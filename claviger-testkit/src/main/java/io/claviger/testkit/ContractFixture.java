@@ -42,7 +42,7 @@ abstract class ContractFixture {
 
     /**
      * Creates an empty space of locks. Only {@link LockClientContract} declares this abstract. After a new class in the
-     * chain of contracts, japicmp would take an abstract method here for a new one.
+     * chain of contracts, japicmp would report an abstract method here as newly added.
      */
     protected ContractBackend openBackend() {
         throw new UnsupportedOperationException("extend LockClientContract");
@@ -80,15 +80,15 @@ abstract class ContractFixture {
         return name("lock");
     }
 
-    final void need(Capability capability) {
+    final void assumeCapability(Capability capability) {
         if (!backend.capabilities().contains(capability)) {
             throw new TestAbortedException("skipped: this backend has no " + capability);
         }
     }
 
     /** Skips a test if the backend cannot let time pass, before the test leaves a lock that stays taken. */
-    final void needTime() {
-        pass(0);
+    final void assumeTimeControl() {
+        advance(0);
     }
 
     /** Returns options for a lease that is not renewed automatically. */
@@ -101,7 +101,7 @@ abstract class ContractFixture {
     }
 
     /** Lets a percentage of the lease pass. */
-    final void pass(int percent) {
+    final void advance(int percent) {
         backend.settle();
         backend.advance(lease().multipliedBy(percent).dividedBy(100));
         backend.settle();
@@ -145,7 +145,7 @@ abstract class ContractFixture {
      * Returns the result of a future that must complete without time passing. If the backend does not push grants, a little time may pass.
      */
     final <T> T await(Future<T> future) {
-        passUntilDone(future);
+        advanceUntilDone(future);
         try {
             return future.get(backend.patience().toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException tooLate) {
@@ -158,22 +158,22 @@ abstract class ContractFixture {
     }
 
     /** Lets a little time pass until a future is done, if the backend does not push grants. */
-    final void passUntilDone(Future<?> future) {
+    final void advanceUntilDone(Future<?> future) {
         for (int i = 0; i < POLLS && !backend.capabilities().contains(Capability.PUSHED_GRANTS); i++) {
             if (future instanceof BlockingTask<?> task) {
                 // Time must not pass before the thread of the call has started to run.
                 eventually("the call returns or waits", () -> task.isDone() || task.isWaiting());
             }
-            if (future.isDone() || !passes(5)) {
+            if (future.isDone() || !tryAdvance(5)) {
                 return;
             }
         }
     }
 
     /** Lets time pass and returns true. Returns false if the backend uses real time, which passes by itself. */
-    final boolean passes(int percent) {
+    final boolean tryAdvance(int percent) {
         try {
-            pass(percent);
+            advance(percent);
             return true;
         } catch (TestAbortedException realTime) {
             return false;
@@ -238,12 +238,12 @@ abstract class ContractFixture {
     }
 
     /** A call that may block, on its own thread. */
-    static final class Blocking<T> {
+    static final class BlockingCall<T> {
         final FutureTask<T> result;
         final Thread thread;
         private final BlockingTask<T> task;
 
-        Blocking(Callable<T> call) {
+        BlockingCall(Callable<T> call) {
             task = new BlockingTask<>(call);
             result = task;
             thread = new Thread(result, "contract-caller");
@@ -260,14 +260,14 @@ abstract class ContractFixture {
      * Interrupts a call, and returns when the call has noticed. With a virtual clock, it would otherwise depend on the scheduler whether
      * the interrupt or the timeout comes first.
      */
-    final void interrupt(Blocking<?> call) {
+    final void interrupt(BlockingCall<?> call) {
         call.thread.interrupt();
         eventually("the interrupt is noticed", () -> !call.thread.isAlive() || !call.thread.isInterrupted());
     }
 
     /** Starts a call that must block, and returns when it is waiting. */
-    final <T> Blocking<T> blocked(Callable<T> call) {
-        Blocking<T> blocking = new Blocking<>(call);
+    final <T> BlockingCall<T> blocked(Callable<T> call) {
+        BlockingCall<T> blocking = new BlockingCall<>(call);
         eventually("the call waits", blocking::isWaiting);
         assertWaiting(blocking.result);
         return blocking;
@@ -275,6 +275,6 @@ abstract class ContractFixture {
 
     /** Returns the result of a call that may block. */
     final <T> T call(Callable<T> call) {
-        return await(new Blocking<>(call).result);
+        return await(new BlockingCall<>(call).result);
     }
 }

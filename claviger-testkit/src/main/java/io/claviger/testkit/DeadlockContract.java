@@ -18,7 +18,7 @@ abstract class DeadlockContract extends HandOffContract {
 
     @Test
     final void actorThatWouldWaitForEverIsToldTheCycle() {
-        need(Capability.DEADLOCK_DETECTION);
+        assumeCapability(Capability.DEADLOCK_DETECTION);
         Lease first = take(lock(a, "1", "A"));
         Lease second = take(lock(b, "2", "B"));
         CompletableFuture<Lease> waiting = queue(lock(a, "2", "A"));
@@ -38,7 +38,7 @@ abstract class DeadlockContract extends HandOffContract {
 
     @Test
     final void blockingAndLimitedCallsAreToldToo() {
-        need(Capability.DEADLOCK_DETECTION);
+        assumeCapability(Capability.DEADLOCK_DETECTION);
         Lease held = take(lock(a, "1", "A"));
         assertThatThrownBy(() -> lock(b, "1", "A").acquire()).isInstanceOf(DeadlockException.class);
         assertThatThrownBy(() -> lock(b, "1", "A").acquire(lease())).isInstanceOf(DeadlockException.class);
@@ -49,7 +49,7 @@ abstract class DeadlockContract extends HandOffContract {
 
     @Test
     final void circleOfThreeIsNamedInItsOrder() {
-        need(Capability.DEADLOCK_DETECTION);
+        assumeCapability(Capability.DEADLOCK_DETECTION);
         take(lock(a, "1", "A"));
         take(lock(b, "2", "B"));
         take(lock(c, "3", "C"));
@@ -64,7 +64,7 @@ abstract class DeadlockContract extends HandOffContract {
 
     @Test
     final void actorThatGivesUpBreaksTheCircle() {
-        need(Capability.DEADLOCK_DETECTION);
+        assumeCapability(Capability.DEADLOCK_DETECTION);
         Lease first = take(lock(a, "1", "A"));
         take(lock(b, "2", "B"));
         CompletableFuture<Lease> given = queue(lock(a, "2", "A"));
@@ -77,7 +77,7 @@ abstract class DeadlockContract extends HandOffContract {
 
     @Test
     final void requestsWithoutActorsNeverFail() {
-        need(Capability.DEADLOCK_DETECTION);
+        assumeCapability(Capability.DEADLOCK_DETECTION);
         Lease first = take(a.lock(name("1")));
         Lease second = take(lock(b, "2", "B"));
         CompletableFuture<Lease> waitOfA = queue(a.lock(name("2")));
@@ -91,8 +91,8 @@ abstract class DeadlockContract extends HandOffContract {
 
     @Test
     final void permitsThatSomebodyElseCanReleaseAreWorthWaitingFor() {
-        need(Capability.DEADLOCK_DETECTION);
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.DEADLOCK_DETECTION);
+        assumeCapability(Capability.SEMAPHORES);
         take(a.semaphore(name(), 2, actor("A")));
         Lease outside = take(c.semaphore(name(), 2, actor("C")));
         take(lock(b, "2", "B"));

@@ -93,7 +93,7 @@ public final class DynamoEmulator {
     private static String target(Path link) {
         try {
             return Files.readSymbolicLink(link).toString();
-        } catch (IOException gone) {
+        } catch (IOException closed) {
             return "";
         }
     }

@@ -28,7 +28,7 @@ import org.opentest4j.TestAbortedException;
 /** Tests for the list of a lock's holders, and for leader elections. */
 @SuppressWarnings("MemberName")
 abstract class ElectionContract extends DeadlockContract {
-    private static final Duration LOOK = Duration.ofMillis(50);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     @Test
     final void S2_holdersAreSeenByEveryone() {
@@ -58,7 +58,7 @@ abstract class ElectionContract extends DeadlockContract {
 
     @Test
     final void holdersOfASemaphoreAreListedOldestFirst() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         Lease first = take(b.semaphore(name(), 5).permits(2));
         Lease second = take(a.semaphore(name(), 5));
         Lease third = take(b.semaphore(name(), 5));
@@ -113,10 +113,10 @@ abstract class ElectionContract extends DeadlockContract {
     final void L3_deadLeaderIsFollowedWhenItsLeaseEnds() {
         Lease dead = take(a.lock(name(), manual().withActor("A")));
         CompletableFuture<Leadership> campaign = campaign(b, "B");
-        pass(80);
+        advance(80);
         assertWaiting(campaign);
         assertThat(election(c, "C").leader()).contains(new Leader("A", dead.token()));
-        pass(40);
+        advance(40);
         Leadership next = await(campaign);
         assertThat(next.token()).isGreaterThan(dead.token());
         assertThat(election(c, "C").leader()).contains(new Leader("B", next.token()));
@@ -129,7 +129,7 @@ abstract class ElectionContract extends DeadlockContract {
                 call(() -> LeaderElection.of(a, name(), "A", options).campaign());
         CompletableFuture<Leadership> campaign = campaign(b, "B");
         for (int i = 0; i < 6; i++) {
-            pass(25);
+            advance(25);
         }
         assertWaiting(campaign);
         leadership.checkpoint();
@@ -166,7 +166,7 @@ abstract class ElectionContract extends DeadlockContract {
     @Test
     final void S9_interruptedCampaignLeavesNothing() {
         Leadership leadership = elect(a, "A");
-        Blocking<Leadership> campaign = blocked(() -> election(b, "B").campaign());
+        BlockingCall<Leadership> campaign = blocked(() -> election(b, "B").campaign());
         interrupt(campaign);
         assertThat(failure(campaign.result)).isInstanceOf(InterruptedException.class);
         leadership.resign();
@@ -220,7 +220,7 @@ abstract class ElectionContract extends DeadlockContract {
         observation.close();
         observation.close();
         elect(a, "A");
-        letObserversLook();
+        letObserversPoll();
         assertThat(seen).containsExactly("nobody");
     }
 
@@ -231,8 +231,8 @@ abstract class ElectionContract extends DeadlockContract {
         try (LeaderObservation observation = observe(b, seen)) {
             assertThat(observation).isNotNull();
             eventually("the leader is told", () -> seen.equals(List.of("A " + leadership.token())));
-            letObserversLook();
-            letObserversLook();
+            letObserversPoll();
+            letObserversPoll();
             assertThat(seen).containsExactly("A " + leadership.token());
         }
     }
@@ -245,7 +245,7 @@ abstract class ElectionContract extends DeadlockContract {
     }
 
     private LeaderElection election(LockClient client, String candidate) {
-        return LeaderElection.of(client, name(), candidate, ElectionOptions.DEFAULT.withObserveEvery(LOOK));
+        return LeaderElection.of(client, name(), candidate, ElectionOptions.DEFAULT.withObserveEvery(POLL_INTERVAL));
     }
 
     /** Runs a campaign that must win at once. */
@@ -268,7 +268,7 @@ abstract class ElectionContract extends DeadlockContract {
     }
 
     private void assertSees(List<String> seen, String... expected) {
-        letObserversLook();
+        letObserversPoll();
         eventually(
                 "observers see " + List.of(expected) + ", not " + seen,
                 () -> withoutGaps(seen).equals(List.of(expected)));
@@ -277,22 +277,22 @@ abstract class ElectionContract extends DeadlockContract {
 
     /** Removes vacancies between two leaders. Observers may see them if the backend does not push grants. */
     private List<String> withoutGaps(List<String> seen) {
-        List<String> told = new ArrayList<>(seen);
+        List<String> observed = new ArrayList<>(seen);
         if (!backend.capabilities().contains(Capability.PUSHED_GRANTS)) {
-            for (int i = told.size() - 2; i > 0; i--) {
-                if (told.get(i).equals("nobody")) {
-                    told.remove(i);
+            for (int i = observed.size() - 2; i > 0; i--) {
+                if (observed.get(i).equals("nobody")) {
+                    observed.remove(i);
                 }
             }
         }
-        return told;
+        return observed;
     }
 
     /** Lets enough time pass for an observer's next check. With real time, it passes by itself. */
-    private void letObserversLook() {
+    private void letObserversPoll() {
         backend.settle();
         try {
-            backend.advance(LOOK.multipliedBy(2));
+            backend.advance(POLL_INTERVAL.multipliedBy(2));
         } catch (TestAbortedException realTime) {
             return;
         }

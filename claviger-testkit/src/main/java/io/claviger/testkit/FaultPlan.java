@@ -32,15 +32,15 @@ public final class FaultPlan {
      */
     public record Step(Duration pause, Fault fault) {}
 
-    private FaultPlan(String kind, long seed, int faults, Duration longest, Gen<Fault> kinds) {
-        if (faults < 0 || longest.isNegative() || longest.isZero()) {
+    private FaultPlan(String kind, long seed, int faults, Duration maxDuration, Gen<Fault> kinds) {
+        if (faults < 0 || maxDuration.isNegative() || maxDuration.isZero()) {
             throw new IllegalArgumentException(
                     "a plan has 0 or more faults, and each lasts longer than nothing, but these" + " are " + faults
-                            + " and " + longest);
+                            + " and " + maxDuration);
         }
-        expression = "FaultPlan." + kind + "(" + seed + "L, " + faults + ", Duration.parse(\"" + longest + "\"))";
+        expression = "FaultPlan." + kind + "(" + seed + "L, " + faults + ", Duration.parse(\"" + maxDuration + "\"))";
         SplittableRandom random = new SplittableRandom(seed);
-        Gen<Duration> pauses = Gen.longs(0, longest.toNanos()).map(Duration::ofNanos);
+        Gen<Duration> pauses = Gen.longs(0, maxDuration.toNanos()).map(Duration::ofNanos);
         List<Step> made = new ArrayList<>(2 * faults);
         for (int i = 0; i < faults; i++) {
             made.add(new Step(pauses.next(random), kinds.next(random)));
@@ -74,8 +74,8 @@ public final class FaultPlan {
         return new FaultPlan("rough", seed, faults, longest, Gen.oneOf(slowness(longest), losses));
     }
 
-    private static Gen<Fault> slowness(Duration longest) {
-        Gen<Duration> delays = Gen.longs(0, longest.toNanos()).map(Duration::ofNanos);
+    private static Gen<Fault> slowness(Duration maxDuration) {
+        Gen<Duration> delays = Gen.longs(0, maxDuration.toNanos()).map(Duration::ofNanos);
         Gen<Fault> delay = random -> new Fault.Delay(DIRECTIONS.next(random), delays.next(random));
         return Gen.oneOf(delay, delay, DIRECTIONS.map(Fault.Hold::new));
     }

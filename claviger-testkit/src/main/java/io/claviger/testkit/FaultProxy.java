@@ -1,6 +1,6 @@
 package io.claviger.testkit;
 
-import io.claviger.testkit.FlowFaults.Passage;
+import io.claviger.testkit.ProxyFaultState.ForwardingMode;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -73,13 +73,15 @@ public final class FaultProxy implements AutoCloseable {
 
     /** The way in which a connection is cut. */
     public enum Ending {
-        /** Closes the connection in order. Both sides read the end of the stream after the last byte that was passed on. */
+        /**
+         * Closes the connection in order. Both sides read the end of the stream after the last byte that was forwarded.
+         */
         FIN,
         /** Resets the connection. Both sides get "connection reset". Bytes that did not fit into the receiver's system buffers are lost. */
         RST
     }
 
-    private enum Door {
+    private enum AcceptMode {
         OPEN,
         REFUSING,
         DEAD_END
@@ -94,17 +96,17 @@ public final class FaultProxy implements AutoCloseable {
     private final CountDownLatch closing = new CountDownLatch(1);
 
     /** All fields below are used by the loop's thread only. */
-    private final Map<Direction, FlowFaults> faults = new EnumMap<>(Direction.class);
+    private final Map<Direction, ProxyFaultState> faults = new EnumMap<>(Direction.class);
 
     private final Set<ProxiedConnection> connections = new HashSet<>();
     private final List<SocketChannel> waiting = new ArrayList<>();
     private @Nullable Channel listener;
-    private Door door = Door.REFUSING;
+    private AcceptMode acceptMode = AcceptMode.REFUSING;
 
     private FaultProxy(InetSocketAddress server) {
         this.server = server;
         for (Direction direction : Direction.values()) {
-            faults.put(direction, new FlowFaults());
+            faults.put(direction, new ProxyFaultState());
         }
     }
 
@@ -117,7 +119,7 @@ public final class FaultProxy implements AutoCloseable {
     public static FaultProxy to(InetSocketAddress server) {
         FaultProxy proxy = new FaultProxy(server);
         try {
-            proxy.open(Door.OPEN);
+            proxy.setAcceptMode(AcceptMode.OPEN);
             return proxy;
         } catch (IllegalStateException failed) {
             proxy.close();
@@ -149,7 +151,7 @@ public final class FaultProxy implements AutoCloseable {
      * short network failure that TCP bridges.
      */
     public void hold(Direction direction) {
-        setPassage(direction, Passage.HELD);
+        setForwarding(direction, ForwardingMode.HELD);
     }
 
     /**
@@ -157,7 +159,7 @@ public final class FaultProxy implements AutoCloseable {
      * resets each connection that lost bytes, because TCP never continues after a gap.
      */
     public void blackHole(Direction direction) {
-        setPassage(direction, Passage.BLACK_HOLE);
+        setForwarding(direction, ForwardingMode.BLACK_HOLE);
     }
 
     /**
@@ -182,8 +184,9 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     /**
-     * Cuts a connection after exactly this many more bytes of a direction have been passed on, counted over all connections. The connection
-     * that carries the last of these bytes is cut, and passes on nothing more. This happens once. A later call replaces the cut.
+     * Cuts a connection after exactly this many more bytes of a direction have been forwarded, counted over all
+     * connections. The connection that carries the last of these bytes is cut, and forwards nothing more. This happens
+     * once. A later call replaces the cut.
      *
      * @param bytes 0 = cut the connection that receives the next byte, before that byte
      * @throws IllegalArgumentException if the number is negative
@@ -197,12 +200,12 @@ public final class FaultProxy implements AutoCloseable {
 
     /** Refuses new connections, as if no server were listening. Open connections continue. */
     public void refuse() {
-        open(Door.REFUSING);
+        setAcceptMode(AcceptMode.REFUSING);
     }
 
     /** Accepts new connections, but reads nothing from them. The proxy connects them to the server only after {@link #heal()}. */
     public void deadEnd() {
-        open(Door.DEAD_END);
+        setAcceptMode(AcceptMode.DEAD_END);
     }
 
     /**
@@ -210,9 +213,9 @@ public final class FaultProxy implements AutoCloseable {
      * planned time.
      */
     public void heal() {
-        open(Door.OPEN);
+        setAcceptMode(AcceptMode.OPEN);
         onLoop(() -> {
-            faults.values().forEach(FlowFaults::heal);
+            faults.values().forEach(ProxyFaultState::heal);
             List.copyOf(connections).forEach(ProxiedConnection::resetIfIncomplete);
             pumpAll();
         });
@@ -259,9 +262,9 @@ public final class FaultProxy implements AutoCloseable {
         return onLoop(() -> connections.size() + waiting.size());
     }
 
-    /** Returns how many bytes of a direction were passed on so far. */
+    /** Returns how many bytes of a direction were forwarded so far. */
     public long passedOn(Direction direction) {
-        return onLoop(() -> faults(direction).passedOn());
+        return onLoop(() -> faults(direction).forwarded());
     }
 
     /** Returns how many bytes of a direction wait in the proxy, because they are delayed or about to be written. */
@@ -294,17 +297,17 @@ public final class FaultProxy implements AutoCloseable {
         }
     }
 
-    private FlowFaults faults(Direction direction) {
-        FlowFaults found = faults.get(direction);
+    private ProxyFaultState faults(Direction direction) {
+        ProxyFaultState found = faults.get(direction);
         if (found == null) {
             throw new IllegalStateException("no faults for " + direction);
         }
         return found;
     }
 
-    private void setPassage(Direction direction, Passage passage) {
+    private void setForwarding(Direction direction, ForwardingMode mode) {
         onLoop(() -> {
-            faults(direction).passage = passage;
+            faults(direction).mode = mode;
             pumpAll();
         });
     }
@@ -314,24 +317,27 @@ public final class FaultProxy implements AutoCloseable {
         List.copyOf(connections).forEach(ProxiedConnection::pump);
     }
 
-    /** Changes how new connections are treated. Must not run on the loop, because a port is free only after the loop's next turn. */
-    private synchronized void open(Door next) {
+    /**
+     * Changes how new connections are treated. Must not run on the loop, because a port is free only after the loop's
+     * next iteration.
+     */
+    private synchronized void setAcceptMode(AcceptMode next) {
         boolean listening = onLoop(() -> {
-            door = next;
+            acceptMode = next;
             return listener != null;
         });
-        if (next == Door.REFUSING && listening) {
+        if (next == AcceptMode.REFUSING && listening) {
             onLoop(this::closeListener);
             port.reserve();
-        } else if (next != Door.REFUSING && !listening) {
+        } else if (next != AcceptMode.REFUSING && !listening) {
             port.free();
             listen();
         }
-        if (next == Door.OPEN) {
+        if (next == AcceptMode.OPEN) {
             onLoop(() -> {
-                List<SocketChannel> patient = List.copyOf(waiting);
+                List<SocketChannel> parked = List.copyOf(waiting);
                 waiting.clear();
-                patient.forEach(this::connectOnwards);
+                parked.forEach(this::connectToServer);
             });
         }
     }
@@ -365,15 +371,15 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     private void accepted(SocketChannel client) {
-        if (door == Door.DEAD_END) {
+        if (acceptMode == AcceptMode.DEAD_END) {
             waiting.add(client);
             client.closeFuture().addListener(closed -> waiting.remove(client));
         } else {
-            connectOnwards(client);
+            connectToServer(client);
         }
     }
 
-    private void connectOnwards(SocketChannel client) {
+    private void connectToServer(SocketChannel client) {
         ChannelFuture connecting = new Bootstrap()
                 .group(group)
                 .channel(NioSocketChannel.class)

@@ -65,9 +65,9 @@ abstract class GuardedWriteContract extends KeyValueContract {
     final void K3_guardedWriteIsRefusedAfterALossOfTime() {
         Lease lease = take(a.lock(name(), manual()));
         KeyValueStore guarded = store(a).ifHolding(lease);
-        pass(80);
+        advance(80);
         guarded.put(name("key"), text("x"));
-        pass(40);
+        advance(40);
         assertThatThrownBy(() -> guarded.put(name("key"), text("y"))).isInstanceOf(NotHoldingException.class);
         assertThat(store(b).get(name("key")).orElseThrow().value()).isEqualTo(text("x"));
     }
@@ -87,7 +87,7 @@ abstract class GuardedWriteContract extends KeyValueContract {
 
     @Test
     final void K3_guardedWriteIsRefusedOnceTheLeaseIsHandedOff() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         Lease lease = take(a.lock(name()));
         KeyValueStore guarded = store(a).ifHolding(name(), lease.token());
         guarded.put(name("key"), text("x"));
@@ -124,7 +124,7 @@ abstract class GuardedWriteContract extends KeyValueContract {
 
     @Test
     final void K3_everyHolderOfASemaphoreMayWrite() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         Lease first = take(a.semaphore(name(), 3));
         Lease second = take(b.semaphore(name(), 3).permits(2));
         store(a).ifHolding(first).put(name("key"), text("first"));

@@ -23,7 +23,7 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void S3_adoptedLeaseHasAGreaterToken() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         Lease given = take(a.lock(name()));
         Lease adopted = b.adopt(given.handOff());
         assertThat(adopted.token()).isGreaterThan(given.token());
@@ -37,7 +37,7 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void S1_nobodyGetsInBetweenHandOffAndAdoption() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         Lease given = take(a.lock(name()));
         CompletableFuture<Lease> waiting = queue(c.lock(name()));
         String text = given.handOff();
@@ -51,7 +51,7 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void S4_handleThatWasHandedOffHoldsNothing() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         Lease given = take(a.lock(name()));
         List<LossReason> losses = new CopyOnWriteArrayList<>();
         given.onLost(losses::add);
@@ -70,7 +70,7 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void S4_textIsGoodForOneAdoption() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         String text = take(a.lock(name())).handOff();
         Lease adopted = b.adopt(text);
         assertThatThrownBy(() -> c.adopt(text))
@@ -86,7 +86,7 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void S5_leaseOutlivesTheClientThatHandedItOff() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         String text = take(a.lock(name())).handOff();
         a.close();
         assertTaken(c.lock(name()));
@@ -97,7 +97,7 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void S5_closedClientAdoptsNothing() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         String text = take(a.lock(name())).handOff();
         b.close();
         assertThatThrownBy(() -> b.adopt(text)).isInstanceOf(RejectedException.class);
@@ -106,13 +106,13 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void L3_leaseThatNobodyAdoptsExpires() {
-        need(Capability.HAND_OFF);
-        needTime();
+        assumeCapability(Capability.HAND_OFF);
+        assumeTimeControl();
         String text = take(a.lock(name())).handOff(lease());
         CompletableFuture<Lease> waiting = queue(c.lock(name()));
-        pass(80);
+        advance(80);
         assertWaiting(waiting);
-        pass(40);
+        advance(40);
         await(waiting);
         assertThatThrownBy(() -> b.adopt(text))
                 .isInstanceOf(RejectedException.class)
@@ -123,7 +123,7 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void S7_parkedLeaseThatIsRevokedIsFreeAtOnce() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         String text = take(a.lock(name())).handOff();
         backend.revoke(name());
         assertFree(c.lock(name()));
@@ -132,13 +132,13 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void S6_adoptedLeaseIsRenewedAsItWas() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         Lease automatic = b.adopt(
                 take(a.lock(name("automatic"), LockOptions.lease(lease()))).handOff());
         Lease manual = b.adopt(take(a.lock(name("manual"), manual())).handOff());
         assertThat(manual.validity()).isPositive().isLessThanOrEqualTo(lease());
         for (int i = 0; i < 6; i++) {
-            pass(25);
+            advance(25);
         }
         assertTaken(c.lock(name("automatic")));
         assertThat(automatic.isValid()).isTrue();
@@ -148,7 +148,7 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void adoptedLeaseCanBeHandedOffAgain() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         Lease first = take(a.lock(name()));
         Lease second = b.adopt(first.handOff());
         Lease third = await(c.adoptAsync(await(second.handOffAsync(Duration.ofSeconds(30)))));
@@ -160,12 +160,12 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void lostOrReleasedLeaseIsNotHandedOff() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         Lease released = take(a.lock(name("released")));
         released.release();
         assertThatThrownBy(released::handOff).isInstanceOf(IllegalStateException.class);
         Lease expired = take(a.lock(name("expired"), manual()));
-        pass(120);
+        advance(120);
         assertThatThrownBy(expired::handOff).isInstanceOf(LeaseLostException.class);
         assertThat(failure(expired.handOffAsync(lease()))).isInstanceOf(LeaseLostException.class);
         assertFree(b.lock(name("expired")));
@@ -173,7 +173,7 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void handOffForTooShortATimeIsRefusedAndChangesNothing() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         Lease lease = take(a.lock(name()));
         assertThatThrownBy(() -> lease.handOff(Duration.ofMillis(1)))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -184,7 +184,7 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void textThatIsNoneIsNamed() {
-        need(Capability.HAND_OFF);
+        assumeCapability(Capability.HAND_OFF);
         String text = take(a.lock(name())).handOff();
         String changed = text.substring(0, text.length() / 2) + "#" + text.substring(text.length() / 2 + 1);
         String cut = text.substring(0, text.length() - 3);
@@ -198,8 +198,8 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void permitsOfASemaphoreGoOverTogether() {
-        need(Capability.HAND_OFF);
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.HAND_OFF);
+        assumeCapability(Capability.SEMAPHORES);
         DistributedSemaphore semaphore = c.semaphore(name(), 3);
         Lease adopted = b.adopt(take(a.semaphore(name(), 3).permits(2)).handOff());
         assertTaken(semaphore.permits(2));
@@ -210,8 +210,8 @@ abstract class HandOffContract extends MultiLockContract {
 
     @Test
     final void S11_readersAndWritersAreHandedOff() {
-        need(Capability.HAND_OFF);
-        need(Capability.READ_WRITE_LOCKS);
+        assumeCapability(Capability.HAND_OFF);
+        assumeCapability(Capability.READ_WRITE_LOCKS);
         DistributedReadWriteLock lock = c.readWriteLock(name());
         Lease reader = b.adopt(take(a.readWriteLock(name()).readLock()).handOff());
         assertFree(lock.readLock());

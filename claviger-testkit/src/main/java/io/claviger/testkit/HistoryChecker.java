@@ -9,8 +9,9 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Checks the grants that concurrent clients received, without knowledge of the server's internals. Each client records when it asked for,
- * received and ended each grant, on one monotonic clock. Then {@link #violations} looks for results that no correct lock can produce:
+ * Checks the grants that concurrent clients received, without knowledge of the server's internals. Each client records
+ * when it requested, received and ended each grant, on one monotonic clock. Then {@link #violations} searches for
+ * results that no correct lock can produce:
  * <ul>
  * <li>S1: at some moment, clients certainly held more permits than the capacity;
  * <li>S3: two grants of a name have the same token, or a grant has a smaller token than a grant that was complete before it was requested;
@@ -59,7 +60,7 @@ public final class HistoryChecker {
         }
     }
 
-    private record Change(long nanos, long permits, Grant grant) {}
+    private record PermitChange(long nanos, long permits, Grant grant) {}
 
     /** Creates an empty history. */
     public HistoryChecker() {}
@@ -104,17 +105,17 @@ public final class HistoryChecker {
 
     /** Goes through the times at which clients certainly started and stopped holding, and adds up the permits. */
     private static void findTooManyPermits(List<Grant> history, List<String> found) {
-        List<Change> changes = new ArrayList<>();
+        List<PermitChange> changes = new ArrayList<>();
         for (Grant grant : history) {
             if (grant.grantedNanos() < grant.endedNanos()) {
-                changes.add(new Change(grant.grantedNanos(), grant.permits(), grant));
-                changes.add(new Change(grant.endedNanos(), -grant.permits(), grant));
+                changes.add(new PermitChange(grant.grantedNanos(), grant.permits(), grant));
+                changes.add(new PermitChange(grant.endedNanos(), -grant.permits(), grant));
             }
         }
-        // At equal times, ends come first, because the clock cannot tell which was earlier.
-        changes.sort(Comparator.comparingLong(Change::nanos).thenComparingLong(Change::permits));
+        // At equal times, ends come first, because the clock cannot show which was earlier.
+        changes.sort(Comparator.comparingLong(PermitChange::nanos).thenComparingLong(PermitChange::permits));
         long held = 0;
-        for (Change change : changes) {
+        for (PermitChange change : changes) {
             held += change.permits();
             if (change.permits() > 0 && held > change.grant().capacity()) {
                 found.add("S1: " + held + " permits held with " + change.grant());
@@ -136,15 +137,15 @@ public final class HistoryChecker {
      * were queued before.
      */
     private static void findTokensOutOfOrder(List<Grant> history, List<String> found) {
-        List<Grant> asked = new ArrayList<>(history);
-        asked.sort(Comparator.comparingLong(Grant::askedNanos));
-        List<Grant> placed = new ArrayList<>(history);
-        placed.sort(Comparator.comparingLong(Grant::placedNanos));
+        List<Grant> byRequestTime = new ArrayList<>(history);
+        byRequestTime.sort(Comparator.comparingLong(Grant::askedNanos));
+        List<Grant> byQueueTime = new ArrayList<>(history);
+        byQueueTime.sort(Comparator.comparingLong(Grant::placedNanos));
         int next = 0;
         long newest = Long.MIN_VALUE;
-        for (Grant grant : asked) {
-            for (; next < placed.size() && placed.get(next).placedNanos() < grant.askedNanos(); next++) {
-                newest = Math.max(newest, placed.get(next).token());
+        for (Grant grant : byRequestTime) {
+            for (; next < byQueueTime.size() && byQueueTime.get(next).placedNanos() < grant.askedNanos(); next++) {
+                newest = Math.max(newest, byQueueTime.get(next).token());
             }
             if (newest > grant.token()) {
                 found.add(rule(history, grant, newest) + ": token " + newest + " came before " + grant);

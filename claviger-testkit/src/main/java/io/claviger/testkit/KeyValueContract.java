@@ -45,7 +45,7 @@ abstract class KeyValueContract extends ElectionContract {
     };
 
     final KeyValueStore store(LockClient client) {
-        need(Capability.KEY_VALUE);
+        assumeCapability(Capability.KEY_VALUE);
         return client.keyValues();
     }
 
@@ -83,7 +83,7 @@ abstract class KeyValueContract extends ElectionContract {
     @Test
     final void K1_versionsGrowOverTheEndOfARecord() {
         Entry first = store(a).put(name(), text("x"), PutOptions.timeToLive(lease()));
-        pass(120);
+        advance(120);
         assertThat(store(b).get(name())).isEmpty();
         Entry second = store(b).put(name(), text("y"));
         assertThat(second.version()).isGreaterThan(first.version());
@@ -145,7 +145,7 @@ abstract class KeyValueContract extends ElectionContract {
         List<Future<Integer>> workers = new ArrayList<>();
         for (LockClient client : List.of(a, b, c)) {
             KeyValueStore store = store(client);
-            workers.add(new Blocking<>(() -> increment(store)).result);
+            workers.add(new BlockingCall<>(() -> increment(store)).result);
         }
         workers.forEach(worker -> assertThat(await(worker)).isEqualTo(INCREMENTS));
         assertThat(store(a).get(name()).orElseThrow().value()).isEqualTo(text("" + 3 * INCREMENTS));
@@ -185,12 +185,12 @@ abstract class KeyValueContract extends ElectionContract {
         Entry written = store(a).put(name(), text("x"), PutOptions.timeToLive(lease()));
         assertThat(written.timeLeft()).contains(lease());
         store(a).put(name("beside"), text("y"));
-        pass(90);
+        advance(90);
         Entry seen = store(b).get(name()).orElseThrow();
         assertThat(seen.version()).isEqualTo(written.version());
         assertThat(seen.timeLeft().orElseThrow()).isPositive().isLessThan(lease().dividedBy(2));
         assertThat(store(b).exists(name())).isTrue();
-        pass(30);
+        advance(30);
         assertThat(store(b).get(name())).isEmpty();
         assertThat(store(b).exists(name())).isFalse();
         assertThat(store(b).list(name()).entries()).isEmpty();
@@ -204,12 +204,12 @@ abstract class KeyValueContract extends ElectionContract {
         store(a).put(name("restarted"), text("x"), PutOptions.timeToLive(lease()));
         store(a).put(name("for ever"), text("x"), PutOptions.timeToLive(lease()));
         store(a).put(name("for ever too"), text("x"));
-        pass(60);
+        advance(60);
         store(a).put(name("restarted"), text("y"), PutOptions.timeToLive(lease()));
         store(a).put(name("for ever"), text("y"));
-        pass(60);
+        advance(60);
         assertThat(store(b).get(name("restarted")).orElseThrow().value()).isEqualTo(text("y"));
-        pass(300);
+        advance(300);
         assertThat(store(b).exists(name("restarted"))).isFalse();
         assertThat(store(b).get(name("for ever")).orElseThrow().timeLeft()).isEmpty();
         assertThat(store(b).exists(name("for ever too"))).isTrue();

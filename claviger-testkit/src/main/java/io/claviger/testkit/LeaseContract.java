@@ -21,11 +21,11 @@ abstract class LeaseContract extends SafetyContract {
     @Test
     final void S3_tokenGrowsOverExpiry() {
         FencingToken first = take(a.lock(name(), manual())).token();
-        pass(120);
+        advance(120);
         FencingToken second = take(b.lock(name(), manual())).token();
         assertThat(second).isGreaterThan(first);
         CompletableFuture<Lease> waiting = queue(c.lock(name()));
-        pass(120);
+        advance(120);
         assertThat(await(waiting).token()).isGreaterThan(second);
     }
 
@@ -33,7 +33,7 @@ abstract class LeaseContract extends SafetyContract {
     final void S3_tokenStaysOverRenewal() {
         Lease lease = take(a.lock(name(), manual()));
         FencingToken token = lease.token();
-        pass(50);
+        advance(50);
         lease.renew();
         assertThat(lease.token()).isEqualTo(token);
     }
@@ -41,7 +41,7 @@ abstract class LeaseContract extends SafetyContract {
     @Test
     final void S4_staleLeaseReleasesNothing() {
         Lease stale = take(a.lock(name(), manual()));
-        pass(120);
+        advance(120);
         Lease holder = take(b.lock(name()));
         assertThatThrownBy(stale::release).isInstanceOf(LeaseLostException.class);
         stale.close();
@@ -52,12 +52,12 @@ abstract class LeaseContract extends SafetyContract {
     @Test
     final void S4_staleLeaseRenewsNothing() {
         Lease stale = take(a.lock(name(), manual()));
-        pass(120);
+        advance(120);
         take(b.lock(name(), manual()));
-        pass(70);
+        advance(70);
         assertThatThrownBy(stale::renew).isInstanceOf(LeaseLostException.class);
         assertThat(stale.isValid()).isFalse();
-        pass(50);
+        advance(50);
         assertFree(c.lock(name()));
     }
 
@@ -107,10 +107,10 @@ abstract class LeaseContract extends SafetyContract {
     final void S6_noLeaseEndsEarly() {
         take(a.lock(name(), manual()));
         CompletableFuture<Lease> waiting = queue(b.lock(name()));
-        pass(50);
+        advance(50);
         assertWaiting(waiting);
         assertTaken(c.lock(name()));
-        pass(40);
+        advance(40);
         assertWaiting(waiting);
         assertTaken(c.lock(name()));
     }
@@ -119,13 +119,13 @@ abstract class LeaseContract extends SafetyContract {
     final void S6_renewalRestartsTheLease() {
         Lease lease = take(a.lock(name(), manual()));
         for (int i = 0; i < 3; i++) {
-            pass(60);
+            advance(60);
             lease.renew();
             lease.checkpoint();
         }
-        pass(90);
+        advance(90);
         assertTaken(b.lock(name()));
-        pass(30);
+        advance(30);
         assertFree(b.lock(name()));
     }
 
@@ -133,7 +133,7 @@ abstract class LeaseContract extends SafetyContract {
     final void S6_automaticRenewalKeepsTheLease() {
         Lease lease = take(a.lock(name(), LockOptions.lease(lease())));
         for (int i = 0; i < 12; i++) {
-            pass(25);
+            advance(25);
             assertTaken(b.lock(name()));
             assertThat(lease.isValid()).isTrue();
         }
@@ -144,13 +144,13 @@ abstract class LeaseContract extends SafetyContract {
     @Test
     final void S6_renewalCanLengthenTheLease() {
         Lease lease = take(a.lock(name(), manual()));
-        pass(50);
+        advance(50);
         lease.renew(lease().multipliedBy(2));
         assertThat(lease.validity()).isBetween(lease(), lease().multipliedBy(2));
-        pass(150);
+        advance(150);
         lease.checkpoint();
         assertTaken(b.lock(name()));
-        pass(60);
+        advance(60);
         assertThat(lease.isValid()).isFalse();
         assertFree(b.lock(name()));
     }
@@ -160,7 +160,7 @@ abstract class LeaseContract extends SafetyContract {
         Lease lease = take(a.lock(name(), LockOptions.lease(lease().multipliedBy(6))));
         lease.renew(lease());
         for (int i = 0; i < 12; i++) {
-            pass(25);
+            advance(25);
             assertTaken(b.lock(name()));
             assertThat(lease.isValid()).isTrue();
         }
@@ -170,22 +170,22 @@ abstract class LeaseContract extends SafetyContract {
     final void S6_leaseOfAWaiterBeginsWithItsGrant() {
         Lease holder = take(a.lock(name()));
         CompletableFuture<Lease> waiting = queue(b.lock(name(), manual()));
-        pass(80);
+        advance(80);
         holder.close();
         Lease lease = await(waiting);
-        pass(50);
+        advance(50);
         assertThat(lease.isValid()).isTrue();
         assertTaken(c.lock(name()));
-        pass(40);
+        advance(40);
         assertTaken(c.lock(name()));
-        pass(30);
+        advance(30);
         assertFree(c.lock(name()));
     }
 
     @Test
     final void S6_grantWithoutLeaseOutlastsTime() {
         Lease lease = take(a.lock(name()));
-        pass(350);
+        advance(350);
         lease.checkpoint();
         assertTaken(b.lock(name()));
     }
@@ -194,11 +194,11 @@ abstract class LeaseContract extends SafetyContract {
     final void S7_validityCountsDownAndNeverOutlivesTheLease() {
         Lease lease = take(a.lock(name(), manual()));
         assertThat(lease.validity()).isPositive().isLessThanOrEqualTo(lease());
-        pass(50);
+        advance(50);
         assertThat(lease.validity()).isPositive().isLessThanOrEqualTo(lease().dividedBy(2));
         lease.renew();
         assertThat(lease.validity()).isGreaterThan(lease().dividedBy(2)).isLessThanOrEqualTo(lease());
-        pass(100);
+        advance(100);
         assertThat(lease.validity()).isZero();
         assertThat(lease.isValid()).isFalse();
         assertThatThrownBy(lease::checkpoint).isInstanceOf(LeaseLostException.class);
@@ -209,7 +209,7 @@ abstract class LeaseContract extends SafetyContract {
         Lease stale = take(a.lock(name(), manual()));
         CompletableFuture<Boolean> overlap = queue(b.lock(name())).thenApply(next -> stale.isValid());
         for (int i = 0; i < 12; i++) {
-            pass(10);
+            advance(10);
         }
         assertThat(await(overlap)).as("valid beside the next holder").isFalse();
     }
@@ -218,12 +218,12 @@ abstract class LeaseContract extends SafetyContract {
     final void S7_validityOfAWaiterEndsBeforeTheNextGrant() {
         Lease holder = take(a.lock(name()));
         CompletableFuture<Lease> waiting = queue(b.lock(name(), manual()));
-        pass(50);
+        advance(50);
         holder.close();
         Lease stale = await(waiting);
         CompletableFuture<Boolean> overlap = queue(c.lock(name())).thenApply(next -> stale.isValid());
         for (int i = 0; i < 12; i++) {
-            pass(10);
+            advance(10);
         }
         assertThat(await(overlap)).as("valid beside the next holder").isFalse();
     }
@@ -237,7 +237,7 @@ abstract class LeaseContract extends SafetyContract {
         stale.renew(lease());
         assertThat(stale.validity()).isPositive().isLessThanOrEqualTo(lease());
         for (int i = 0; i < 12; i++) {
-            pass(10);
+            advance(10);
         }
         await(next);
         assertThat(order).containsExactly("lost EXPIRED", "granted");
@@ -250,7 +250,7 @@ abstract class LeaseContract extends SafetyContract {
         stale.onLost(reason -> order.add("lost " + reason));
         CompletableFuture<?> next = queue(b.lock(name())).thenAccept(lease -> order.add("granted"));
         for (int i = 0; i < 12; i++) {
-            pass(10);
+            advance(10);
         }
         await(next);
         assertThat(order).containsExactly("lost EXPIRED", "granted");
@@ -266,11 +266,11 @@ abstract class LeaseContract extends SafetyContract {
 
     @Test
     final void S7_onLostIsToldWhenTheClientCloses() {
-        CompletableFuture<LossReason> told = new CompletableFuture<>();
+        CompletableFuture<LossReason> loss = new CompletableFuture<>();
         Lease lease = take(a.lock(name()));
-        lease.onLost(told::complete);
+        lease.onLost(loss::complete);
         a.close();
-        assertThat(await(told)).isEqualTo(LossReason.CLIENT_CLOSED);
+        assertThat(await(loss)).isEqualTo(LossReason.CLIENT_CLOSED);
         assertThat(lease.isValid()).isFalse();
         assertThatThrownBy(lease::checkpoint).isInstanceOf(LeaseLostException.class);
     }
@@ -278,11 +278,11 @@ abstract class LeaseContract extends SafetyContract {
     @Test
     final void S7_revokedLockPassesOnWhenItsHolderConfirms() {
         Lease revoked = take(a.lock(name()));
-        CompletableFuture<LossReason> told = new CompletableFuture<>();
-        revoked.onLost(told::complete);
+        CompletableFuture<LossReason> loss = new CompletableFuture<>();
+        revoked.onLost(loss::complete);
         CompletableFuture<Lease> next = queue(b.lock(name()));
         backend.revoke(name());
-        assertThat(await(told)).isEqualTo(LossReason.REVOKED);
+        assertThat(await(loss)).isEqualTo(LossReason.REVOKED);
         assertThat(revoked.isValid()).isFalse();
         assertWaiting(next);
         revoked.close();
@@ -295,7 +295,7 @@ abstract class LeaseContract extends SafetyContract {
         CompletableFuture<Lease> next = queue(b.lock(name()));
         backend.revoke(name());
         assertWaiting(next);
-        pass(120);
+        advance(120);
         await(next).close();
     }
 
@@ -313,7 +313,7 @@ abstract class LeaseContract extends SafetyContract {
     final void L3_expiredLeaseFreesTheLock() {
         take(a.lock(name(), manual()));
         CompletableFuture<Lease> waiting = queue(b.lock(name()));
-        pass(120);
+        advance(120);
         await(waiting).close();
         assertFree(c.lock(name()));
     }
@@ -321,10 +321,10 @@ abstract class LeaseContract extends SafetyContract {
     @Test
     final void L3_renewalEndsWithTheRelease() {
         Lease lease = take(a.lock(name(), LockOptions.lease(lease())));
-        pass(50);
+        advance(50);
         lease.close();
         take(b.lock(name(), manual()));
-        pass(120);
+        advance(120);
         assertFree(c.lock(name()));
     }
 }

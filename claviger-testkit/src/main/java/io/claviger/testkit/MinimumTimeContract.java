@@ -25,15 +25,15 @@ abstract class MinimumTimeContract extends GuardedWriteContract {
 
     /** Checks a lock whose minimum time starts now. */
     private void assertFreeWhenItsTimeHasPassed() {
-        pass(90);
+        advance(90);
         assertTaken(c.lock(name()));
-        pass(30);
+        advance(30);
         assertFree(c.lock(name()));
     }
 
     @Test
     final void S15_releasedLockStaysTakenForTheRestOfItsTime() {
-        needTime();
+        assumeTimeControl();
         take(a.lock(name(), atLeast())).release();
         assertTaken(a.lock(name()));
         assertFreeWhenItsTimeHasPassed();
@@ -41,7 +41,7 @@ abstract class MinimumTimeContract extends GuardedWriteContract {
 
     @Test
     final void S15_lockOfAClosedClientStaysTakenForTheRestOfItsTime() {
-        needTime();
+        assumeTimeControl();
         take(a.lock(name(), atLeast()));
         a.close();
         assertFreeWhenItsTimeHasPassed();
@@ -49,17 +49,17 @@ abstract class MinimumTimeContract extends GuardedWriteContract {
 
     @Test
     final void S15_lostLockStaysTakenForTheRestOfItsTime() {
-        needTime();
+        assumeTimeControl();
         take(a.lock(name(), manual().withAtLeast(lease().multipliedBy(2))));
-        pass(100);
+        advance(100);
         assertFreeWhenItsTimeHasPassed();
     }
 
     @Test
     final void S15_lockThatWasHeldLongerIsFreeAtOnce() {
-        needTime();
+        assumeTimeControl();
         Lease lease = take(a.lock(name(), atLeast()));
-        pass(120);
+        advance(120);
         assertTaken(b.lock(name()));
         lease.release();
         assertFree(b.lock(name()));
@@ -67,24 +67,24 @@ abstract class MinimumTimeContract extends GuardedWriteContract {
 
     @Test
     final void S15_waiterIsGrantedWhenTheTimeHasPassed() {
-        needTime();
+        assumeTimeControl();
         Lease lease = take(a.lock(name(), atLeast()));
         CompletableFuture<Lease> waiting = queue(b.lock(name()));
         CompletableFuture<Lease> neighbour = queue(a.lock(name()));
         lease.release();
-        pass(90);
+        advance(90);
         assertWaiting(waiting);
         assertWaiting(neighbour);
-        pass(30);
+        advance(30);
         await(CompletableFuture.anyOf(waiting, neighbour));
     }
 
     @Test
     final void S15_timeCountsFromTheGrant() {
-        needTime();
+        assumeTimeControl();
         Lease holder = take(a.lock(name()));
         CompletableFuture<Lease> waiting = queue(b.lock(name(), atLeast()));
-        pass(50);
+        advance(50);
         holder.release();
         await(waiting).release();
         assertFreeWhenItsTimeHasPassed();
@@ -98,9 +98,9 @@ abstract class MinimumTimeContract extends GuardedWriteContract {
 
     @Test
     final void S15_unusedLockIsFreeAtOnceAlsoIfItWasLost() {
-        needTime();
+        assumeTimeControl();
         Lease lost = take(a.lock(name(), manual().withAtLeast(lease().multipliedBy(3))));
-        pass(120);
+        advance(120);
         assertThat(lost.isValid()).isFalse();
         assertTaken(b.lock(name()));
         lost.closeUnused();
@@ -117,34 +117,34 @@ abstract class MinimumTimeContract extends GuardedWriteContract {
 
     @Test
     final void S15_permitsOfASemaphoreStayTakenToo() {
-        need(Capability.SEMAPHORES);
-        needTime();
+        assumeCapability(Capability.SEMAPHORES);
+        assumeTimeControl();
         take(a.semaphore(name(), 3, atLeast()).permits(2)).release();
-        pass(90);
+        advance(90);
         assertTaken(b.semaphore(name(), 3).permits(2));
         assertFree(b.semaphore(name(), 3));
-        pass(30);
+        advance(30);
         assertFree(b.semaphore(name(), 3).permits(3));
     }
 
     @Test
     final void S15_writerAndReadersStayToo() {
-        need(Capability.READ_WRITE_LOCKS);
-        needTime();
+        assumeCapability(Capability.READ_WRITE_LOCKS);
+        assumeTimeControl();
         take(a.readWriteLock(name(), atLeast()).writeLock()).release();
         assertTaken(b.readWriteLock(name()).readLock());
-        pass(120);
+        advance(120);
         take(a.readWriteLock(name(), atLeast()).readLock()).release();
         assertTaken(b.readWriteLock(name()).writeLock());
         assertFree(b.readWriteLock(name()).readLock());
-        pass(120);
+        advance(120);
         assertFree(b.readWriteLock(name()).writeLock());
     }
 
     @Test
     final void S15_timeGoesOnThroughAHandOff() {
-        need(Capability.HAND_OFF);
-        needTime();
+        assumeCapability(Capability.HAND_OFF);
+        assumeTimeControl();
         String text = take(a.lock(name(), atLeast())).handOff();
         b.adopt(text).release();
         assertFreeWhenItsTimeHasPassed();
@@ -152,8 +152,8 @@ abstract class MinimumTimeContract extends GuardedWriteContract {
 
     @Test
     final void K3_grantThatHasEndedGuardsNothingWhileItsTimeRunsOn() {
-        need(Capability.KEY_VALUE);
-        needTime();
+        assumeCapability(Capability.KEY_VALUE);
+        assumeTimeControl();
         Lease lease = take(a.lock(name(), atLeast()));
         KeyValueStore guarded = b.keyValues().ifHolding(name(), lease.token());
         guarded.put(name("data"), Value.text("held"));

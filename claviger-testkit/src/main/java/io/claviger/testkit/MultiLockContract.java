@@ -73,7 +73,7 @@ abstract class MultiLockContract extends ApiContract {
     final void multiLockWaitsForWhatIsTaken() {
         Lease holder = take(b.lock(name("2")));
         MultiLock multi = MultiLock.of(locks(a, "1", "2", "3"));
-        Blocking<MultiLease> blocking = blocked(multi::acquire);
+        BlockingCall<MultiLease> blocking = blocked(multi::acquire);
         assertTaken(c.lock(name("1")));
         assertFree(c.lock(name("3")));
         holder.close();
@@ -88,7 +88,7 @@ abstract class MultiLockContract extends ApiContract {
     @Test
     final void multiLockThatIsInterruptedHoldsNothing() {
         Lease holder = take(b.lock(name("2")));
-        Blocking<MultiLease> waiting =
+        BlockingCall<MultiLease> waiting =
                 blocked(() -> MultiLock.of(locks(a, "1", "2")).acquire());
         interrupt(waiting);
         assertThat(failure(waiting.result)).isInstanceOf(InterruptedException.class);
@@ -111,7 +111,7 @@ abstract class MultiLockContract extends ApiContract {
 
     @Test
     final void multiLockThatIsRejectedHoldsNothing() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         take(b.semaphore(name("2"), 2));
         MultiLock multi = MultiLock.of(locks(a, "1", "2"));
         assertThat(failure(multi.acquireAsync())).hasMessageContaining("capacity");
@@ -161,9 +161,9 @@ abstract class MultiLockContract extends ApiContract {
         MultiLock multi = MultiLock.of(a.lock(name("1"), twice), a.lock(name("2"), manual()), a.lock(name("3")));
         MultiLease lease = call(multi::acquire);
         assertThat(lease.validity()).isPositive().isLessThanOrEqualTo(lease());
-        pass(50);
+        advance(50);
         assertThat(lease.validity()).isPositive().isLessThanOrEqualTo(lease().dividedBy(2));
-        pass(70);
+        advance(70);
         assertThat(lease.isValid()).isFalse();
         assertThat(lease.validity()).isZero();
         assertThatThrownBy(lease::checkpoint).isInstanceOf(LeaseLostException.class);
@@ -177,7 +177,7 @@ abstract class MultiLockContract extends ApiContract {
         MultiLock multi = MultiLock.of(a.lock(name("1"), LockOptions.lease(lease())), a.lock(name("2")));
         CompletableFuture<MultiLease> waiting = multi.acquireAsync();
         for (int i = 0; i < 10; i++) {
-            pass(25);
+            advance(25);
             assertTaken(c.lock(name("1")));
         }
         holder.close();
@@ -190,9 +190,9 @@ abstract class MultiLockContract extends ApiContract {
         MultiLock multi = MultiLock.of(a.lock(name("1"), manual()), a.lock(name("2")));
         CompletableFuture<MultiLease> waiting = multi.acquireAsync();
         assertWaiting(waiting);
-        pass(120);
+        advance(120);
         holder.close();
-        passUntilDone(waiting);
+        advanceUntilDone(waiting);
         assertThat(failure(waiting)).isInstanceOf(LeaseLostException.class);
         backend.settle();
         assertFree(c.lock(name("2")));
@@ -200,21 +200,21 @@ abstract class MultiLockContract extends ApiContract {
 
     @Test
     final void multiLockTellsTheFirstLossOnce() {
-        List<LossReason> told = new CopyOnWriteArrayList<>();
+        List<LossReason> losses = new CopyOnWriteArrayList<>();
         MultiLease lease = call(() -> MultiLock.of(locks(a, "1", "2", "3")).acquire());
-        lease.onLost(told::add);
+        lease.onLost(losses::add);
         a.close();
-        eventually("the loss is told", () -> !told.isEmpty());
+        eventually("the loss is told", () -> !losses.isEmpty());
         backend.settle();
-        assertThat(told).containsExactly(LossReason.CLIENT_CLOSED);
+        assertThat(losses).containsExactly(LossReason.CLIENT_CLOSED);
     }
 
     @Test
     final void multiLocksInOppositeOrderNeverWaitForEachOther() {
-        need(Capability.PUSHED_GRANTS);
+        assumeCapability(Capability.PUSHED_GRANTS);
         List<Future<Integer>> workers = new ArrayList<>();
         for (MultiLock multi : List.of(MultiLock.of(locks(a, "1", "2", "3")), MultiLock.of(locks(b, "3", "2", "1")))) {
-            workers.add(new Blocking<>(() -> {
+            workers.add(new BlockingCall<>(() -> {
                         int done = 0;
                         while (done < RACES) {
                             multi.acquire().close();

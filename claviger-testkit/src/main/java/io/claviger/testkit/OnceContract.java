@@ -38,7 +38,7 @@ abstract class OnceContract extends MinimumTimeContract {
     };
 
     private Once once(LockClient client) {
-        need(Capability.KEY_VALUE);
+        assumeCapability(Capability.KEY_VALUE);
         return client.once(name(), KEY);
     }
 
@@ -52,10 +52,10 @@ abstract class OnceContract extends MinimumTimeContract {
 
     private void failOnce(Once once) {
         backend.settle();
-        Blocking<Boolean> call = new Blocking<>(() -> once.run(attempt -> {
+        BlockingCall<Boolean> call = new BlockingCall<>(() -> once.run(attempt -> {
             throw new IOException("the disk is full");
         }));
-        passUntilDone(call.result);
+        advanceUntilDone(call.result);
         assertThat(failure(call.result)).isInstanceOf(IOException.class).hasMessage("the disk is full");
     }
 
@@ -75,7 +75,7 @@ abstract class OnceContract extends MinimumTimeContract {
     @Test
     final void O1_aCallerWaitsForTheRunningAttemptAndGetsItsResult() {
         Attempt running = begin(once(a));
-        Blocking<Optional<String>> waiting = blocked(() -> once(b).call(attempt -> "the second"));
+        BlockingCall<Optional<String>> waiting = blocked(() -> once(b).call(attempt -> "the second"));
         await(running.succeeded(text("the first: ä & =")));
         assertWaiting(waiting.result);
         running.lease().release();
@@ -84,7 +84,7 @@ abstract class OnceContract extends MinimumTimeContract {
 
     @Test
     final void O1_namesAndKeysWithSlashesStayApart() {
-        need(Capability.KEY_VALUE);
+        assumeCapability(Capability.KEY_VALUE);
         List<Once> jobs = List.of(a.once(name("a/b"), "c"), a.once(name("a"), "b/c"), a.once(name("a"), "b%2Fc"));
         for (Once job : jobs) {
             assertThat(call(() -> job.run(attempt -> {}))).as("%s runs", job).isTrue();
@@ -110,7 +110,7 @@ abstract class OnceContract extends MinimumTimeContract {
     @Test
     final void O2_aWaitingCallerTakesOverFromOneThatHasGone() {
         begin(once(a));
-        Blocking<Optional<String>> waiting = blocked(() -> once(b).call(attempt -> "attempt " + attempt.number()));
+        BlockingCall<Optional<String>> waiting = blocked(() -> once(b).call(attempt -> "attempt " + attempt.number()));
         a.close();
         assertThat(await(waiting.result)).contains("attempt 2");
         assertThat(run().state()).isEqualTo(JobRun.State.SUCCEEDED);
@@ -238,7 +238,7 @@ abstract class OnceContract extends MinimumTimeContract {
 
     @Test
     final void O11_aScheduledJobIsRunningFailedOkAndOverdue_untilItIsForgotten() {
-        need(Capability.KEY_VALUE);
+        assumeCapability(Capability.KEY_VALUE);
         Instant noon = Instant.parse("2026-03-30T12:00:00Z");
         Once job = a.onceAt(name(), noon, noon.plusSeconds(60)).withClock(Clock.fixed(noon, ZoneOffset.UTC));
         Attempt running = begin(job);
@@ -264,10 +264,10 @@ abstract class OnceContract extends MinimumTimeContract {
     @Test
     final void O10_anAttemptKeepsItsLockAfterItsTimeLimit_andRecordsItsFailure() {
         Attempt hung = begin(once(a).withOptions(LockOptions.atMost(lease().dividedBy(20))));
-        CompletableFuture<Object> told = new CompletableFuture<>();
-        hung.lease().onLost(told::complete);
-        passes(10);
-        await(told);
+        CompletableFuture<Object> notified = new CompletableFuture<>();
+        hung.lease().onLost(notified::complete);
+        tryAdvance(10);
+        await(notified);
         assertThatThrownBy(hung.lease()::checkpoint).hasMessageContaining("time limit");
         assertThat(run().state()).isEqualTo(JobRun.State.RUNNING);
         await(hung.failed());

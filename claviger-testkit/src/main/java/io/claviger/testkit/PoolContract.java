@@ -28,7 +28,7 @@ abstract class PoolContract extends OnceContract {
     }
 
     private Pool pool(LockClient client, LockOptions options, String... items) {
-        PARTS.stream().sorted().forEach(this::need);
+        PARTS.stream().sorted().forEach(this::assumeCapability);
         return client.pool(name(), List.of(items), options);
     }
 
@@ -65,11 +65,11 @@ abstract class PoolContract extends OnceContract {
     @Test
     final void I1_aRevokedPoolPassesAnItemOnOnlyWhenItsHolderConfirms() {
         PoolLease revoked = take(pool(a, "x"));
-        CompletableFuture<LossReason> told = new CompletableFuture<>();
-        revoked.onLost(told::complete);
+        CompletableFuture<LossReason> loss = new CompletableFuture<>();
+        revoked.onLost(loss::complete);
         CompletableFuture<PoolLease> next = queue(pool(b, "x"));
         backend.revoke(name());
-        assertThat(await(told)).isEqualTo(LossReason.REVOKED);
+        assertThat(await(loss)).isEqualTo(LossReason.REVOKED);
         assertThat(revoked.isValid()).isFalse();
         assertThatThrownBy(revoked::checkpoint).isInstanceOf(LeaseLostException.class);
         assertWaiting(next);
@@ -94,10 +94,10 @@ abstract class PoolContract extends OnceContract {
     final void I2_callersAreServedInOrder() {
         PoolLease x = take(pool(a, "x", "y"));
         PoolLease y = take(pool(a, "x", "y"));
-        CompletableFuture<PoolLease> gone = queue(pool(c, "x", "y"));
+        CompletableFuture<PoolLease> cancelled = queue(pool(c, "x", "y"));
         CompletableFuture<PoolLease> first = queue(pool(b, "x", "y"));
         CompletableFuture<PoolLease> second = queue(pool(c, "x", "y"));
-        gone.cancel(true);
+        cancelled.cancel(true);
         backend.settle();
         y.release();
         assertThat(await(first).item()).isEqualTo("y");
@@ -119,14 +119,14 @@ abstract class PoolContract extends OnceContract {
     final void I3_anExpiredItemGoesToTheWaiterWhileItsClientLives() {
         PoolLease hanging = take(pool(a, manual(), "x"));
         CompletableFuture<PoolLease> waiting = queue(pool(b, "x"));
-        pass(120);
+        advance(120);
         assertThat(await(waiting).item()).isEqualTo("x");
         assertThatThrownBy(hanging::checkpoint).isInstanceOf(LeaseLostException.class);
     }
 
     @Test
     final void I3_aWaiterGetsWhicheverItemBecomesFreeFirst() {
-        needTime();
+        assumeTimeControl();
         take(pool(a, LockOptions.atLeast(lease().multipliedBy(100)), "x", "y")).release();
         PoolLease y = take(pool(b, "x", "y"));
         assertThat(pool(c, "x", "y").tryAcquire()).isEmpty();

@@ -13,22 +13,22 @@ import java.util.concurrent.TimeUnit;
 final class ProxiedConnection {
     private final SocketChannel client;
     private final SocketChannel server;
-    private final ProxiedFlow toServer;
-    private final ProxiedFlow toClient;
+    private final ProxyByteForwarder toServer;
+    private final ProxyByteForwarder toClient;
     private boolean started;
-    private boolean over;
+    private boolean stopped;
     private boolean incomplete;
     private boolean forgotten;
 
-    ProxiedConnection(SocketChannel client, SocketChannel server, Map<Direction, FlowFaults> faults) {
+    ProxiedConnection(SocketChannel client, SocketChannel server, Map<Direction, ProxyFaultState> faults) {
         this.client = client;
         this.server = server;
-        this.toServer = new ProxiedFlow(this, faultsOf(faults, Direction.TO_SERVER), client, server);
-        this.toClient = new ProxiedFlow(this, faultsOf(faults, Direction.TO_CLIENT), server, client);
+        this.toServer = new ProxyByteForwarder(this, faultsOf(faults, Direction.TO_SERVER), client, server);
+        this.toClient = new ProxyByteForwarder(this, faultsOf(faults, Direction.TO_CLIENT), server, client);
     }
 
-    private static FlowFaults faultsOf(Map<Direction, FlowFaults> faults, Direction direction) {
-        FlowFaults found = faults.get(direction);
+    private static ProxyFaultState faultsOf(Map<Direction, ProxyFaultState> faults, Direction direction) {
+        ProxyFaultState found = faults.get(direction);
         if (found == null) {
             throw new IllegalStateException("no faults for " + direction);
         }
@@ -42,9 +42,9 @@ final class ProxiedConnection {
         pump();
     }
 
-    /** Returns whether the proxy has stopped passing on bytes. */
-    boolean isOver() {
-        return over;
+    /** Returns whether the proxy has stopped forwarding bytes. */
+    boolean isStopped() {
+        return stopped;
     }
 
     boolean isClosed() {
@@ -55,7 +55,10 @@ final class ProxiedConnection {
         return (direction == Direction.TO_SERVER ? toServer : toClient).waitingBytes();
     }
 
-    /** Passes on bytes in both directions. Does nothing before both sides are connected, because there is no receiver yet. */
+    /**
+     * Forwards bytes in both directions. Does nothing before both sides are connected, because there is no receiver
+     * yet.
+     */
     void pump() {
         if (started) {
             toServer.pump();
@@ -70,14 +73,14 @@ final class ProxiedConnection {
     /** Loses all further bytes of both directions. */
     void forget() {
         forgotten = true;
-        lostSomething();
+        markIncomplete();
     }
 
     boolean isForgotten() {
         return forgotten;
     }
 
-    void lostSomething() {
+    void markIncomplete() {
         incomplete = true;
     }
 
@@ -88,31 +91,31 @@ final class ProxiedConnection {
         }
     }
 
-    /** Passes on the end of a stream, after all written bytes. If both directions have ended, closes the connection. */
-    void endOf(Channel target) {
+    /** Forwards the end of a stream, after all written bytes. If both directions have ended, closes the connection. */
+    void forwardEnd(Channel target) {
         finish((SocketChannel) target);
         if (toServer.ended() && toClient.ended()) {
-            over = true;
+            stopped = true;
             closeWhenWritten(client);
             closeWhenWritten(server);
-            closeAfterFarewell();
+            closeAfterGracePeriod();
         }
     }
 
     void cut(Ending ending) {
         if (ending == Ending.RST) {
             reset();
-        } else if (!over) {
-            begin();
+        } else if (!stopped) {
+            stopForwarding();
             finish(client);
             finish(server);
-            closeAfterFarewell();
+            closeAfterGracePeriod();
         }
     }
 
     /** Resets both sides at once, without an orderly close. */
     void reset() {
-        begin();
+        stopForwarding();
         for (SocketChannel channel : new SocketChannel[] {client, server}) {
             if (channel.isOpen()) {
                 channel.config().setOption(ChannelOption.SO_LINGER, 0);
@@ -121,9 +124,9 @@ final class ProxiedConnection {
         }
     }
 
-    /** Stops passing on bytes. All bytes that arrive from now on are read and dropped. */
-    private void begin() {
-        over = true;
+    /** Stops forwarding bytes. All bytes that arrive from now on are read and dropped. */
+    private void stopForwarding() {
+        stopped = true;
         toServer.drop();
         toClient.drop();
         client.config().setAutoRead(true);
@@ -136,7 +139,7 @@ final class ProxiedConnection {
 
     /** Closes a side whose peer has sent all its bytes. With no unread bytes left, this does not cause a reset. */
     void sourceEnded(Channel source) {
-        if (over) {
+        if (stopped) {
             closeWhenWritten(source);
         }
     }
@@ -146,7 +149,7 @@ final class ProxiedConnection {
     }
 
     /** Closes both sides after a while, in case a peer never reads or never closes its side. */
-    private void closeAfterFarewell() {
+    private void closeAfterGracePeriod() {
         client.eventLoop().schedule(this::close, FaultProxy.FAREWELL.toNanos(), TimeUnit.NANOSECONDS);
     }
 

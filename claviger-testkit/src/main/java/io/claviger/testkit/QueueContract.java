@@ -29,7 +29,7 @@ abstract class QueueContract extends LeaseContract {
 
     @Test
     final void L1_releaseLetsInAllThatFit() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         Lease all = take(a.semaphore(name(), 3).permits(3));
         List<CompletableFuture<Lease>> waiting = new ArrayList<>();
         for (LockClient client : List.of(b, c, b)) {
@@ -42,7 +42,7 @@ abstract class QueueContract extends LeaseContract {
 
     @Test
     final void L1_waiterThatGivesUpMakesWayForThoseBehindIt() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         take(a.semaphore(name(), 2));
         CompletableFuture<Lease> big = queue(b.semaphore(name(), 2).permits(2));
         CompletableFuture<Lease> small = c.semaphore(name(), 2).acquireAsync();
@@ -53,7 +53,7 @@ abstract class QueueContract extends LeaseContract {
 
     @Test
     final void L1_endOfAWaitingClientMakesWayForThoseBehindIt() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         take(a.semaphore(name(), 2));
         queue(b.semaphore(name(), 2).permits(2));
         CompletableFuture<Lease> small = c.semaphore(name(), 2).acquireAsync();
@@ -64,7 +64,7 @@ abstract class QueueContract extends LeaseContract {
 
     @Test
     final void L2_waitersAreServedInOrder() {
-        need(Capability.FIFO_QUEUE);
+        assumeCapability(Capability.FIFO_QUEUE);
         Lease holder = take(a.lock(name()));
         List<CompletableFuture<Lease>> waiting = new ArrayList<>();
         for (LockClient client : List.of(b, c, a, c, b)) {
@@ -80,8 +80,8 @@ abstract class QueueContract extends LeaseContract {
 
     @Test
     final void L2_tryDoesNotOvertakeWaiters() {
-        need(Capability.FIFO_QUEUE);
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.FIFO_QUEUE);
+        assumeCapability(Capability.SEMAPHORES);
         Lease one = take(a.semaphore(name(), 2));
         CompletableFuture<Lease> both = queue(b.semaphore(name(), 2).permits(2));
         assertTaken(c.semaphore(name(), 2));
@@ -92,8 +92,8 @@ abstract class QueueContract extends LeaseContract {
 
     @Test
     final void L2_smallRequestsDoNotStarveABigOne() {
-        need(Capability.FIFO_QUEUE);
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.FIFO_QUEUE);
+        assumeCapability(Capability.SEMAPHORES);
         Lease one = take(a.semaphore(name(), 3));
         CompletableFuture<Lease> big = queue(b.semaphore(name(), 3).permits(3));
         CompletableFuture<Lease> small = queue(c.semaphore(name(), 3));
@@ -128,9 +128,9 @@ abstract class QueueContract extends LeaseContract {
     final void L5_waitLimitReturnsOnTimeAndLeavesNothing() {
         Lease holder = take(a.lock(name()));
         CompletableFuture<Optional<Lease>> limited = b.lock(name()).acquireAsync(lease());
-        pass(80);
+        advance(80);
         assertWaiting(limited);
-        pass(40);
+        advance(40);
         assertThat(await(limited)).isEmpty();
         holder.close();
         assertFree(c.lock(name()));
@@ -138,13 +138,13 @@ abstract class QueueContract extends LeaseContract {
 
     @Test
     final void L5_waiterPastItsLimitMakesWayForThoseBehindIt() {
-        need(Capability.READ_WRITE_LOCKS);
+        assumeCapability(Capability.READ_WRITE_LOCKS);
         take(a.readWriteLock(name()).readLock());
         CompletableFuture<Optional<Lease>> writer =
                 b.readWriteLock(name()).writeLock().acquireAsync(lease());
         backend.settle();
         CompletableFuture<Lease> reader = c.readWriteLock(name()).readLock().acquireAsync();
-        pass(120);
+        advance(120);
         assertThat(await(writer)).isEmpty();
         assertThat(await(reader).isValid()).isTrue();
     }
@@ -153,11 +153,11 @@ abstract class QueueContract extends LeaseContract {
     final void L5_grantBeforeTheLimitIsKept() {
         Lease holder = take(a.lock(name()));
         CompletableFuture<Optional<Lease>> limited = b.lock(name()).acquireAsync(lease());
-        pass(50);
+        advance(50);
         holder.close();
         Optional<Lease> lease = await(limited);
         assertThat(lease).isPresent();
-        pass(100);
+        advance(100);
         lease.orElseThrow().checkpoint();
         assertTaken(c.lock(name()));
     }
@@ -165,8 +165,8 @@ abstract class QueueContract extends LeaseContract {
     @Test
     final void L5_blockingWaitReturnsAtItsLimit() {
         take(a.lock(name()));
-        Blocking<Optional<Lease>> limited = blocked(() -> b.lock(name()).acquire(lease()));
-        pass(120);
+        BlockingCall<Optional<Lease>> limited = blocked(() -> b.lock(name()).acquire(lease()));
+        advance(120);
         assertThat(await(limited.result)).isEmpty();
     }
 
@@ -183,10 +183,10 @@ abstract class QueueContract extends LeaseContract {
     @Test
     final void L5_limitMayBeLongerThanAnyClockCounts() {
         Lease holder = take(a.lock(name()));
-        CompletableFuture<Optional<Lease>> patient = b.lock(name()).acquireAsync(ChronoUnit.FOREVER.getDuration());
-        assertWaiting(patient);
+        CompletableFuture<Optional<Lease>> unlimited = b.lock(name()).acquireAsync(ChronoUnit.FOREVER.getDuration());
+        assertWaiting(unlimited);
         holder.close();
-        assertThat(await(patient)).isPresent();
+        assertThat(await(unlimited)).isPresent();
         assertTaken(c.lock(name()));
     }
 }

@@ -39,7 +39,7 @@ abstract class ReentrantContract extends PoolContract {
         ReentrantDistributedLock lock = a.lock(name()).asReentrantLock();
         assertThat(lock.tryLock()).isTrue();
         assertThat(call(() -> lock.tryLock() || lock.isHeldByCurrentThread())).isFalse();
-        assertThat(failure(new Blocking<>(Executors.callable(lock::unlock)).result))
+        assertThat(failure(new BlockingCall<>(Executors.callable(lock::unlock)).result))
                 .isInstanceOf(IllegalMonitorStateException.class);
         assertThat(lock.isHeldByCurrentThread()).isTrue();
         lock.unlock();
@@ -47,7 +47,7 @@ abstract class ReentrantContract extends PoolContract {
 
     @Test
     final void R1_aWriterCanReadButAReaderCannotWrite() {
-        need(Capability.READ_WRITE_LOCKS);
+        assumeCapability(Capability.READ_WRITE_LOCKS);
         DistributedReadWriteLock both = a.readWriteLock(name());
         Lock read = both.readLock().asReentrantLock();
         Lock write = both.writeLock().asReentrantLock();

@@ -37,7 +37,7 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S1_semaphoreGrantsExactlyItsCapacity() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         Lease first = take(a.semaphore(name(), 3));
         take(b.semaphore(name(), 3));
         take(b.semaphore(name(), 3));
@@ -49,7 +49,7 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S1_weightedPermitsAreCounted() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         take(a.semaphore(name(), 5).permits(3));
         Lease two = take(b.semaphore(name(), 5).permits(2));
         assertTaken(c.semaphore(name(), 5));
@@ -60,16 +60,16 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S1_concurrentHoldersNeverExceedTheCapacity() {
-        need(Capability.PUSHED_GRANTS);
+        assumeCapability(Capability.PUSHED_GRANTS);
         AtomicInteger inside = new AtomicInteger();
-        AtomicInteger most = new AtomicInteger();
+        AtomicInteger maxInside = new AtomicInteger();
         List<Future<Integer>> workers = new ArrayList<>();
         for (LockClient client : List.of(a, b, c)) {
-            workers.add(new Blocking<>(() -> {
+            workers.add(new BlockingCall<>(() -> {
                         for (int i = 0; i < RACES; i++) {
                             try (Lease lease = client.lock(name()).acquire()) {
                                 lease.checkpoint();
-                                most.accumulateAndGet(inside.incrementAndGet(), Math::max);
+                                maxInside.accumulateAndGet(inside.incrementAndGet(), Math::max);
                                 inside.decrementAndGet();
                             }
                         }
@@ -78,7 +78,7 @@ abstract class SafetyContract extends ContractFixture {
                     .result);
         }
         workers.forEach(worker -> assertThat(await(worker)).isEqualTo(RACES));
-        assertThat(most).hasValue(1);
+        assertThat(maxInside).hasValue(1);
     }
 
     @Test
@@ -125,7 +125,7 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S3_grantsSideBySideHaveTheirOwnTokens() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         FencingToken last = new FencingToken(1);
         for (LockClient client : List.of(a, b, c)) {
             FencingToken token = take(client.semaphore(name(), 3)).token();
@@ -159,7 +159,7 @@ abstract class SafetyContract extends ContractFixture {
     @Test
     final void S9_interruptedWaiterIsNeverGranted() {
         Lease holder = take(a.lock(name()));
-        Blocking<Lease> ghost = blocked(() -> b.lock(name()).acquire());
+        BlockingCall<Lease> ghost = blocked(() -> b.lock(name()).acquire());
         interrupt(ghost);
         assertThat(failure(ghost.result)).isInstanceOf(InterruptedException.class);
         backend.settle();
@@ -170,12 +170,12 @@ abstract class SafetyContract extends ContractFixture {
     /** The scheduler decides the order here. A certain crossing needs a test that controls the backend's messages. */
     @Test
     final void S9_cancelThatRacesWithAReleaseLeavesNothing() {
-        need(Capability.PUSHED_GRANTS);
+        assumeCapability(Capability.PUSHED_GRANTS);
         for (int i = 0; i < RACES; i++) {
             Lease holder = take(a.lock(name()));
             CompletableFuture<Lease> crossing = b.lock(name()).acquireAsync();
             CyclicBarrier start = new CyclicBarrier(2);
-            Future<Boolean> canceller = new Blocking<>(() -> {
+            Future<Boolean> canceller = new BlockingCall<>(() -> {
                         start.await();
                         return crossing.cancel(true);
                     })
@@ -194,7 +194,7 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S10_capacityMismatchIsRejected() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         Lease holder = take(a.semaphore(name(), 2));
         assertThatThrownBy(() -> b.semaphore(name(), 3).tryAcquire())
                 .isInstanceOf(RejectedException.class)
@@ -208,7 +208,7 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S10_rejectedRequestLeavesNothingBehind() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         Lease holder = take(a.lock(name()));
         assertThat(failure(b.semaphore(name(), 2).acquireAsync())).isInstanceOf(RejectedException.class);
         holder.close();
@@ -217,7 +217,7 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S10_freeNameMayTakeAnotherCapacity() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         take(a.semaphore(name(), 2)).close();
         take(b.semaphore(name(), 7).permits(7)).close();
         assertFree(c.lock(name()));
@@ -225,7 +225,7 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S10_permitsBeyondTheCapacityAreRefused() {
-        need(Capability.SEMAPHORES);
+        assumeCapability(Capability.SEMAPHORES);
         DistributedSemaphore semaphore = a.semaphore(name(), 2);
         for (int permits : new int[] {-1, 0, 3}) {
             assertThatThrownBy(() -> semaphore.permits(permits))
@@ -237,7 +237,7 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S11_writerExcludesEveryone() {
-        need(Capability.READ_WRITE_LOCKS);
+        assumeCapability(Capability.READ_WRITE_LOCKS);
         Lease writer = take(a.readWriteLock(name()).writeLock());
         assertTaken(b.readWriteLock(name()).writeLock());
         assertTaken(b.readWriteLock(name()).readLock());
@@ -248,7 +248,7 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S11_readersShareAndExcludeWriters() {
-        need(Capability.READ_WRITE_LOCKS);
+        assumeCapability(Capability.READ_WRITE_LOCKS);
         Lease first = take(a.readWriteLock(name()).readLock());
         Lease second = take(b.readWriteLock(name()).readLock());
         DistributedLock write = c.readWriteLock(name()).writeLock();
@@ -261,8 +261,8 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S11_readersDoNotOvertakeAWaitingWriter() {
-        need(Capability.READ_WRITE_LOCKS);
-        need(Capability.FIFO_QUEUE);
+        assumeCapability(Capability.READ_WRITE_LOCKS);
+        assumeCapability(Capability.FIFO_QUEUE);
         Lease reader = take(a.readWriteLock(name()).readLock());
         CompletableFuture<Lease> writer = queue(b.readWriteLock(name()).writeLock());
         assertTaken(c.readWriteLock(name()).readLock());
@@ -276,7 +276,7 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S11_writerThatGivesUpLetsReadersBehindItIn() {
-        need(Capability.READ_WRITE_LOCKS);
+        assumeCapability(Capability.READ_WRITE_LOCKS);
         DistributedReadWriteLock lock = c.readWriteLock(name());
         Lease reader = take(a.readWriteLock(name()).readLock());
         CompletableFuture<Lease> writer = queue(b.readWriteLock(name()).writeLock());
@@ -292,16 +292,16 @@ abstract class SafetyContract extends ContractFixture {
 
     @Test
     final void S11_concurrentReadersAndWritersNeverMix() {
-        need(Capability.READ_WRITE_LOCKS);
-        need(Capability.PUSHED_GRANTS);
+        assumeCapability(Capability.READ_WRITE_LOCKS);
+        assumeCapability(Capability.PUSHED_GRANTS);
         AtomicInteger readers = new AtomicInteger();
         AtomicInteger writers = new AtomicInteger();
         AtomicInteger mixed = new AtomicInteger();
         List<Future<Integer>> workers = new ArrayList<>();
         for (LockClient client : List.of(a, b, c)) {
             DistributedReadWriteLock lock = client.readWriteLock(name());
-            workers.add(new Blocking<>(repeated(() -> visit(lock.readLock(), readers, writers, mixed))).result);
-            workers.add(new Blocking<>(repeated(() -> {
+            workers.add(new BlockingCall<>(repeated(() -> visit(lock.readLock(), readers, writers, mixed))).result);
+            workers.add(new BlockingCall<>(repeated(() -> {
                         visit(lock.writeLock(), writers, readers, mixed);
                         return Optional.empty();
                     }))

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.opentest4j.TestAbortedException;
 
-/** The rules of watches. */
+/** Tests for watches of locks and records. */
 abstract class WatchContract extends ReentrantContract {
     private final List<LockChange> locks = new CopyOnWriteArrayList<>();
     private final List<RecordChange> records = new CopyOnWriteArrayList<>();
@@ -42,18 +42,18 @@ abstract class WatchContract extends ReentrantContract {
 
     @Test
     final void W1_theEventsOfRecordsAppliedToAMapGiveTheListing() {
-        need(Capability.KEY_VALUE);
+        assumeCapability(Capability.KEY_VALUE);
         KeyValueStore store = a.keyValues();
         store.put(name("in/old"), Value.text("1"));
         store.put(name("in/kept"), Value.text("2"));
-        List<RecordChange> ofKey = new CopyOnWriteArrayList<>();
+        List<RecordChange> keyChanges = new CopyOnWriteArrayList<>();
         b.keyValues().watchPrefix(name("in/"), records::add);
-        b.keyValues().watch(name("in/k"), ofKey::add);
-        soon("the snapshots come", () -> !records.isEmpty() && !ofKey.isEmpty());
+        b.keyValues().watch(name("in/k"), keyChanges::add);
+        soon("the snapshots come", () -> !records.isEmpty() && !keyChanges.isEmpty());
         assertThat(records)
                 .containsExactly(new RecordChange.Snapshot(
                         store.list(name("in/"), ListOptions.DEFAULT).entries()));
-        assertThat(ofKey).containsExactly(new RecordChange.Snapshot(List.of()));
+        assertThat(keyChanges).containsExactly(new RecordChange.Snapshot(List.of()));
 
         store.put(name("in"), Value.text("outside"));
         store.delete(name("in/old"));
@@ -63,7 +63,7 @@ abstract class WatchContract extends ReentrantContract {
         List<Entry> listed = store.list(name("in/"), ListOptions.DEFAULT).entries();
         soon(
                 "the events give the listing",
-                () -> applied(records).equals(listed) && applied(ofKey).equals(listed.subList(0, 1)));
+                () -> applied(records).equals(listed) && applied(keyChanges).equals(listed.subList(0, 1)));
     }
 
     @Test
@@ -98,7 +98,7 @@ abstract class WatchContract extends ReentrantContract {
 
     @Test
     final void S13_eachGrantAndItsEndComeOnceAndInOrder() {
-        needPushes();
+        assumePushes();
         c.watch(name(), locks::add);
         soon("the snapshot comes", () -> !locks.isEmpty());
         Lease first = take(a.lock(name()));
@@ -121,9 +121,9 @@ abstract class WatchContract extends ReentrantContract {
 
     @Test
     final void S13_putsDeletionsAndExpiriesComeOnceAndInOrder() {
-        needPushes();
-        need(Capability.KEY_VALUE);
-        needTime();
+        assumePushes();
+        assumeCapability(Capability.KEY_VALUE);
+        assumeTimeControl();
         b.keyValues().watch(name(), records::add);
         soon("the snapshot comes", () -> !records.isEmpty());
         long first = a.keyValues().put(name(), Value.text("1")).version();
@@ -131,7 +131,7 @@ abstract class WatchContract extends ReentrantContract {
         long second = a.keyValues()
                 .put(name(), Value.text("2"), new PutOptions(Optional.of(lease().dividedBy(10))))
                 .version();
-        pass(20);
+        advance(20);
 
         soon("all changes come", () -> records.size() == 5);
         assertThat(records.subList(1, 5))
@@ -176,8 +176,8 @@ abstract class WatchContract extends ReentrantContract {
     }
 
     /** A backend that was written before watches may declare all capabilities, and is polled nevertheless. */
-    private void needPushes() {
-        need(Capability.PUSHED_CHANGES);
+    private void assumePushes() {
+        assumeCapability(Capability.PUSHED_CHANGES);
         try (ChangeFeed<LockChange> feed = a.backend().watchLocks(new WatchRequest(name(), false))) {
             if (feed instanceof PollingFeed) {
                 throw new TestAbortedException("skipped: this backend does not override watchLocks");
@@ -189,7 +189,7 @@ abstract class WatchContract extends ReentrantContract {
     private void soon(String what, BooleanSupplier condition) {
         eventually(what, () -> {
             backend.settle();
-            return condition.getAsBoolean() || (passes(1) && condition.getAsBoolean());
+            return condition.getAsBoolean() || (tryAdvance(1) && condition.getAsBoolean());
         });
     }
 
@@ -201,8 +201,8 @@ abstract class WatchContract extends ReentrantContract {
                 all.entries().forEach(entry -> state.put(entry.key(), entry));
             } else if (change instanceof RecordChange.Put put) {
                 state.put(put.entry().key(), put.entry());
-            } else if (change instanceof RecordChange.Removed gone) {
-                state.remove(gone.key());
+            } else if (change instanceof RecordChange.Removed removed) {
+                state.remove(removed.key());
             }
         }
         return List.copyOf(state.values());

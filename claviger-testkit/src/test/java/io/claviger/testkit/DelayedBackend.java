@@ -19,13 +19,13 @@ final class DelayedBackend implements LockBackend {
     private final LockBackend near;
     private final DelayedWire wire;
     private final DelayedWire.Lane requests;
-    private final DelayedWire.Lane answers;
+    private final DelayedWire.Lane responses;
 
     DelayedBackend(LockBackend near, DelayedWire wire) {
         this.near = near;
         this.wire = wire;
         this.requests = wire.new Lane();
-        this.answers = wire.new Lane();
+        this.responses = wire.new Lane();
     }
 
     @Override
@@ -43,7 +43,7 @@ final class DelayedBackend implements LockBackend {
         CompletableFuture<Optional<Lease>> outcome = new CompletableFuture<>();
         requests.send(() -> {
             CompletableFuture<Optional<Lease>> asked = near.acquire(request);
-            asked.whenComplete((lease, failure) -> answers.send(() -> answer(outcome, lease, failure)));
+            asked.whenComplete((lease, failure) -> responses.send(() -> answer(outcome, lease, failure)));
             outcome.whenComplete((lease, failure) -> {
                 if (outcome.isCancelled()) {
                     requests.send(() -> asked.cancel(true));
@@ -56,7 +56,7 @@ final class DelayedBackend implements LockBackend {
     private void answer(CompletableFuture<Optional<Lease>> outcome, Optional<Lease> lease, Throwable failure) {
         if (failure != null) {
             outcome.completeExceptionally(failure);
-        } else if (!outcome.complete(lease.map(held -> new DelayedLease(held, requests, answers)))) {
+        } else if (!outcome.complete(lease.map(held -> new DelayedLease(held, requests, responses)))) {
             lease.ifPresent(crossed -> requests.send(crossed::closeUnused));
         }
     }
@@ -67,11 +67,11 @@ final class DelayedBackend implements LockBackend {
         EncodedHandOff.decode(text);
         CompletableFuture<Lease> outcome = new CompletableFuture<>();
         requests.send(() -> near.adopt(text)
-                .whenComplete((lease, failure) -> answers.send(() -> {
+                .whenComplete((lease, failure) -> responses.send(() -> {
                     if (failure != null) {
                         outcome.completeExceptionally(failure);
                     } else {
-                        outcome.complete(new DelayedLease(lease, requests, answers));
+                        outcome.complete(new DelayedLease(lease, requests, responses));
                     }
                 })));
         return outcome;
@@ -86,7 +86,7 @@ final class DelayedBackend implements LockBackend {
     public CompletableFuture<List<Holder>> holders(String name) {
         CompletableFuture<List<Holder>> outcome = new CompletableFuture<>();
         requests.send(() -> near.holders(name)
-                .whenComplete((holders, failure) -> answers.send(() -> {
+                .whenComplete((holders, failure) -> responses.send(() -> {
                     if (failure != null) {
                         outcome.completeExceptionally(failure);
                     } else {
@@ -98,7 +98,7 @@ final class DelayedBackend implements LockBackend {
 
     @Override
     public KeyValueBackend keyValues() {
-        return new DelayedKeyValues(near::keyValues, requests, answers);
+        return new DelayedKeyValues(near::keyValues, requests, responses);
     }
 
     @Override

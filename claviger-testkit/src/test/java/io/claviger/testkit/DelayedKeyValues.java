@@ -15,12 +15,12 @@ import java.util.function.Supplier;
 final class DelayedKeyValues implements KeyValueBackend {
     private final Supplier<KeyValueBackend> near;
     private final DelayedWire.Lane requests;
-    private final DelayedWire.Lane answers;
+    private final DelayedWire.Lane responses;
 
-    DelayedKeyValues(Supplier<KeyValueBackend> near, DelayedWire.Lane requests, DelayedWire.Lane answers) {
+    DelayedKeyValues(Supplier<KeyValueBackend> near, DelayedWire.Lane requests, DelayedWire.Lane responses) {
         this.near = near;
         this.requests = requests;
-        this.answers = answers;
+        this.responses = responses;
     }
 
     @Override
@@ -46,7 +46,7 @@ final class DelayedKeyValues implements KeyValueBackend {
     private <T> CompletableFuture<T> later(Supplier<CompletableFuture<T>> action) {
         CompletableFuture<T> outcome = new CompletableFuture<>();
         requests.send(() -> action.get()
-                .whenComplete((value, failure) -> answers.send(() -> {
+                .whenComplete((value, failure) -> responses.send(() -> {
                     if (failure != null) {
                         outcome.completeExceptionally(failure);
                     } else {

@@ -14,13 +14,13 @@ import java.util.function.Supplier;
 final class DelayedLease implements Lease {
     private final Lease near;
     private final DelayedWire.Lane requests;
-    private final DelayedWire.Lane answers;
+    private final DelayedWire.Lane responses;
     private volatile boolean givenBack;
 
-    DelayedLease(Lease near, DelayedWire.Lane requests, DelayedWire.Lane answers) {
+    DelayedLease(Lease near, DelayedWire.Lane requests, DelayedWire.Lane responses) {
         this.near = near;
         this.requests = requests;
-        this.answers = answers;
+        this.responses = responses;
     }
 
     @Override
@@ -136,9 +136,9 @@ final class DelayedLease implements Lease {
         requests.send(() -> {
             try {
                 T value = action.get();
-                answers.send(() -> outcome.complete(value));
+                responses.send(() -> outcome.complete(value));
             } catch (RuntimeException failed) {
-                answers.send(() -> outcome.completeExceptionally(failed));
+                responses.send(() -> outcome.completeExceptionally(failed));
             }
         });
         return outcome;

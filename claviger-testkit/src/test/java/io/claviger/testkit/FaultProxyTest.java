@@ -3,7 +3,7 @@ package io.claviger.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.claviger.testkit.ContractFixture.Blocking;
+import io.claviger.testkit.ContractFixture.BlockingCall;
 import io.claviger.testkit.FaultProxy.Direction;
 import io.claviger.testkit.FaultProxy.Ending;
 import java.io.IOException;
@@ -197,7 +197,7 @@ class FaultProxyTest {
         try (Pair cut = pair()) {
             proxy.cutAfter(Direction.TO_CLIENT, 700_001, Ending.FIN);
             byte[] sent = bytes(1_000_000);
-            Blocking<Boolean> writer = new Blocking<>(() -> {
+            BlockingCall<Boolean> writer = new BlockingCall<>(() -> {
                 cut.accepted().getOutputStream().write(sent);
                 return true;
             });

@@ -45,17 +45,17 @@ final class FaultyKeyValues implements KeyValueBackend {
     }
 
     private <T> CompletableFuture<T> ask(Function<FaultyRecords, T> question) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
+        CompletableFuture<T> response = new CompletableFuture<>();
         space.change(() -> {
             try {
                 if (closed.getAsBoolean()) {
                     throw new RejectedException("the client is closed");
                 }
-                answer.complete(question.apply(space.records));
+                response.complete(question.apply(space.records));
             } catch (ClavigerException refused) {
-                answer.completeExceptionally(refused);
+                response.completeExceptionally(refused);
             }
         });
-        return answer;
+        return response;
     }
 }

@@ -156,9 +156,9 @@ class OnceTest {
 
     @Test
     void O12_aSummaryThatFailsOrHangsKeepsNoJobFromRunning() {
-        for (CompletableFuture<?> answer :
+        for (CompletableFuture<?> response :
                 List.of(CompletableFuture.failedFuture(new RejectedException("full")), new CompletableFuture<>())) {
-            Once job = withWrites(put -> put.key().endsWith("/ "), answer)
+            Once job = withWrites(put -> put.key().endsWith("/ "), response)
                     .oncePer("job", CalendarPeriod.DAY)
                     .withClock(berlin)
                     .withLog((level, text) -> {});
@@ -201,12 +201,12 @@ class OnceTest {
         return withWrites(put -> full, CompletableFuture.failedFuture(new RejectedException("the disk is full")));
     }
 
-    private LockClient withWrites(Predicate<PutRequest> affected, CompletableFuture<?> answer) {
+    private LockClient withWrites(Predicate<PutRequest> affected, CompletableFuture<?> response) {
         LockBackend backend = space.open().backend();
         KeyValueBackend store = proxy(
                 KeyValueBackend.class,
                 (self, method, arguments) -> method.getName().equals("put") && affected.test((PutRequest) arguments[0])
-                        ? answer
+                        ? response
                         : method.invoke(backend.keyValues(), arguments));
         return LockClient.over(proxy(
                 LockBackend.class,

@@ -3,8 +3,8 @@ package io.claviger.testkit;
 import io.claviger.testkit.FaultProxy.Ending;
 
 /** The current faults of a {@link FaultProxy} in one direction. Used by the proxy's single thread only. */
-final class FlowFaults {
-    enum Passage {
+final class ProxyFaultState {
+    enum ForwardingMode {
         FREE,
         HELD,
         BLACK_HOLE
@@ -13,10 +13,10 @@ final class FlowFaults {
     private static final long NO_CUT = Long.MAX_VALUE;
 
     long delayNanos;
-    Passage passage = Passage.FREE;
+    ForwardingMode mode = ForwardingMode.FREE;
     private long bytesUntilCut = NO_CUT;
     private Ending ending = Ending.FIN;
-    private long passedOn;
+    private long forwarded;
 
     void cutAfter(long bytes, Ending how) {
         bytesUntilCut = bytes;
@@ -25,14 +25,14 @@ final class FlowFaults {
 
     void heal() {
         delayNanos = 0;
-        passage = Passage.FREE;
+        mode = ForwardingMode.FREE;
         bytesUntilCut = NO_CUT;
     }
 
     /** Counts bytes that are about to be sent. Returns how many of them may be sent. */
-    int passOn(int bytes) {
+    int forward(int bytes) {
         int allowed = (int) Math.min(bytes, bytesUntilCut);
-        passedOn += allowed;
+        forwarded += allowed;
         if (bytesUntilCut != NO_CUT) {
             bytesUntilCut -= allowed;
         }
@@ -52,7 +52,7 @@ final class FlowFaults {
         return ending;
     }
 
-    long passedOn() {
-        return passedOn;
+    long forwarded() {
+        return forwarded;
     }
 }

@@ -1,6 +1,6 @@
 package io.claviger.testkit;
 
-import io.claviger.testkit.FlowFaults.Passage;
+import io.claviger.testkit.ProxyFaultState.ForwardingMode;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -12,11 +12,11 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One direction of a connection. Bytes from the source wait here for their delay and then go to the target, in order. Both channels and the
- * proxy share one thread, so no locks are needed.
+ * Forwards one direction of a proxied connection. Bytes from the source wait here for their delay and then go to the
+ * target, in order. Both channels and the proxy share one thread, so no locks are needed.
  */
-final class ProxiedFlow extends ChannelInboundHandlerAdapter {
-    private enum Kind {
+final class ProxyByteForwarder extends ChannelInboundHandlerAdapter {
+    private enum InputKind {
         BYTES,
         /** The source has closed its side in order. */
         END,
@@ -24,20 +24,20 @@ final class ProxiedFlow extends ChannelInboundHandlerAdapter {
         ABORT
     }
 
-    private record Arrival(Kind kind, ByteBuf bytes, long dueNanos) {}
+    private record QueuedInput(InputKind kind, ByteBuf bytes, long dueNanos) {}
 
     private final ProxiedConnection connection;
-    private final FlowFaults faults;
+    private final ProxyFaultState faults;
     private final Channel source;
     private final Channel target;
-    private final Deque<Arrival> arrivals = new ArrayDeque<>();
+    private final Deque<QueuedInput> queue = new ArrayDeque<>();
     private long waitingBytes;
     private long lastDueNanos = System.nanoTime();
     private boolean timerIsSet;
-    private boolean sourceIsGone;
+    private boolean sourceLost;
     private boolean ended;
 
-    ProxiedFlow(ProxiedConnection connection, FlowFaults faults, Channel source, Channel target) {
+    ProxyByteForwarder(ProxiedConnection connection, ProxyFaultState faults, Channel source, Channel target) {
         this.connection = connection;
         this.faults = faults;
         this.source = source;
@@ -53,7 +53,7 @@ final class ProxiedFlow extends ChannelInboundHandlerAdapter {
         return System.nanoTime() - lastDueNanos;
     }
 
-    /** Returns whether the end of the stream has been passed on. */
+    /** Returns whether the end of the stream has been forwarded. */
     boolean ended() {
         return ended;
     }
@@ -61,18 +61,18 @@ final class ProxiedFlow extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf bytes = (ByteBuf) message;
-        if (connection.isOver()) {
+        if (connection.isStopped()) {
             bytes.release();
             return;
         }
         waitingBytes += bytes.readableBytes();
-        arrive(Kind.BYTES, bytes);
+        enqueue(InputKind.BYTES, bytes);
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
-        if (event instanceof ChannelInputShutdownEvent && !sourceIsGone) {
-            arrive(Kind.END, Unpooled.EMPTY_BUFFER);
+        if (event instanceof ChannelInputShutdownEvent && !sourceLost) {
+            enqueue(InputKind.END, Unpooled.EMPTY_BUFFER);
             connection.sourceEnded(source);
         }
     }
@@ -95,19 +95,19 @@ final class ProxiedFlow extends ChannelInboundHandlerAdapter {
     }
 
     private void abort() {
-        if (!sourceIsGone) {
-            sourceIsGone = true;
-            arrive(Kind.ABORT, Unpooled.EMPTY_BUFFER);
+        if (!sourceLost) {
+            sourceLost = true;
+            enqueue(InputKind.ABORT, Unpooled.EMPTY_BUFFER);
         }
     }
 
-    private void arrive(Kind kind, ByteBuf bytes) {
-        if (connection.isOver()) {
+    private void enqueue(InputKind kind, ByteBuf bytes) {
+        if (connection.isStopped()) {
             return;
         }
         // Later bytes must not overtake earlier ones when the delay becomes shorter.
         lastDueNanos = later(lastDueNanos, System.nanoTime() + faults.delayNanos);
-        arrivals.add(new Arrival(kind, bytes, lastDueNanos));
+        queue.add(new QueuedInput(kind, bytes, lastDueNanos));
         pump();
     }
 
@@ -115,10 +115,10 @@ final class ProxiedFlow extends ChannelInboundHandlerAdapter {
         return a - b > 0 ? a : b;
     }
 
-    /** Passes on the bytes whose delay has ended, as far as the target accepts them. */
+    /** Forwards the bytes whose delay has ended, as far as the target accepts them. */
     void pump() {
-        while (!connection.isOver() && !arrivals.isEmpty() && faults.passage != Passage.HELD) {
-            long leftNanos = arrivals.element().dueNanos() - System.nanoTime();
+        while (!connection.isStopped() && !queue.isEmpty() && faults.mode != ForwardingMode.HELD) {
+            long leftNanos = queue.element().dueNanos() - System.nanoTime();
             if (leftNanos > 0) {
                 setTimer(leftNanos);
                 break;
@@ -126,11 +126,11 @@ final class ProxiedFlow extends ChannelInboundHandlerAdapter {
             if (!target.isWritable() && target.isActive()) {
                 break;
             }
-            passOn(arrivals.remove());
+            forward(queue.remove());
         }
         boolean full = waitingBytes >= FaultProxy.MAX_WAITING_BYTES;
-        boolean mayRead = faults.passage != Passage.HELD && !full && (target.isWritable() || connection.isOver());
-        source.config().setAutoRead(mayRead || connection.isOver());
+        boolean mayRead = faults.mode != ForwardingMode.HELD && !full && (target.isWritable() || connection.isStopped());
+        source.config().setAutoRead(mayRead || connection.isStopped());
     }
 
     private void setTimer(long nanos) {
@@ -147,25 +147,25 @@ final class ProxiedFlow extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void passOn(Arrival arrival) {
-        waitingBytes -= arrival.bytes().readableBytes();
-        if (faults.passage == Passage.BLACK_HOLE || connection.isForgotten()) {
-            arrival.bytes().release();
-            connection.lostSomething();
+    private void forward(QueuedInput input) {
+        waitingBytes -= input.bytes().readableBytes();
+        if (faults.mode == ForwardingMode.BLACK_HOLE || connection.isForgotten()) {
+            input.bytes().release();
+            connection.markIncomplete();
             return;
         }
-        switch (arrival.kind()) {
-            case BYTES -> passOn(arrival.bytes());
+        switch (input.kind()) {
+            case BYTES -> forward(input.bytes());
             case END -> {
                 ended = true;
-                connection.endOf(target);
+                connection.forwardEnd(target);
             }
             case ABORT -> connection.reset();
         }
     }
 
-    private void passOn(ByteBuf bytes) {
-        int allowed = faults.passOn(bytes.readableBytes());
+    private void forward(ByteBuf bytes) {
+        int allowed = faults.forward(bytes.readableBytes());
         target.writeAndFlush(bytes.slice(bytes.readerIndex(), allowed));
         if (faults.takeCut()) {
             connection.cut(faults.ending());
@@ -174,8 +174,8 @@ final class ProxiedFlow extends ChannelInboundHandlerAdapter {
 
     /** Drops all waiting bytes. */
     void drop() {
-        arrivals.forEach(arrival -> arrival.bytes().release());
-        arrivals.clear();
+        queue.forEach(input -> input.bytes().release());
+        queue.clear();
         waitingBytes = 0;
     }
 }
