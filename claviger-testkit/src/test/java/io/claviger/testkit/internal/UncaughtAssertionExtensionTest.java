@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.platform.testkit.engine.EngineTestKit;
 
 /** Tests that a test fails under its own name if another thread fails, or if it hangs. */
-class ThreadFailuresTest {
+class UncaughtAssertionExtensionTest {
     private static final String DETECTION = "junit.jupiter.extensions.autodetection.enabled";
 
     /** Only the tests below run this class, because its name does not end like that of a test. */
@@ -44,7 +44,7 @@ class ThreadFailuresTest {
 
     @Test
     void anAssertionInABareThreadFailsItsTest() {
-        assertThat(failures(BareThreads.class, Map.of(DETECTION, "true", ThreadFailures.ENABLED, "true")))
+        assertThat(failures(BareThreads.class, Map.of(DETECTION, "true", UncaughtAssertionExtension.ENABLED, "true")))
                 .containsExactly("wrong()");
     }
 

@@ -9,12 +9,12 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * Fails a test if an assertion fails where no caller sees it: in a bare thread, in the task of an executor, or in a
- * listener of a client. It cannot see the failure of a future, so tests must ask their futures for the result.
+ * listener of a client. It cannot see the failure of a future, so tests must read the results of their futures.
  *
  * <p>JUnit finds this extension by itself. It acts only if the configuration parameter {@value #ENABLED} is true, so it
  * does not affect other users of the testkit. Tests must not run in parallel.
  */
-public final class ThreadFailures implements BeforeEachCallback, AfterEachCallback {
+public final class UncaughtAssertionExtension implements BeforeEachCallback, AfterEachCallback {
     static final String ENABLED = "junit.jupiter.claviger.threads.enabled";
 
     private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
@@ -22,7 +22,7 @@ public final class ThreadFailures implements BeforeEachCallback, AfterEachCallba
     private boolean watching;
 
     /** For JUnit. */
-    public ThreadFailures() {}
+    public UncaughtAssertionExtension() {}
 
     @Override
     public void beforeEach(ExtensionContext test) {
