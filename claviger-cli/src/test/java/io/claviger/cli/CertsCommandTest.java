@@ -3,7 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.command.BackendClientFactory;
-import io.claviger.tls.Pem;
+import io.claviger.tls.PemFile;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -26,7 +26,7 @@ class CertsCommandTest {
     @SuppressWarnings("JavaUtilDate") // X509Certificate returns a java.util.Date.
     private Duration validity(String file) throws Exception {
         X509Certificate certificate =
-                Pem.read(file, home.resolve(".config/claviger/" + file)).certificates()[0];
+                PemFile.read(file, home.resolve(".config/claviger/" + file)).certificates()[0];
         certificate.checkValidity();
         return Duration.between(
                         certificate.getNotBefore().toInstant(),

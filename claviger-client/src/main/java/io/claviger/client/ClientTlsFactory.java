@@ -3,8 +3,8 @@ package io.claviger.client;
 import io.claviger.ServerAddress;
 import io.claviger.internal.RequiredModule;
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.KeyStores;
-import io.claviger.tls.Pem;
+import io.claviger.tls.KeyStoreFactory;
+import io.claviger.tls.PemFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -61,8 +61,8 @@ final class ClientTlsFactory {
             return null;
         }
         X509Certificate[] chain =
-                Pem.read("client certificate", certificate.get()).certificates();
-        return KeyStores.managers(Pem.read("client key", key.get()).privateKey(chain[0]), chain);
+                PemFile.read("client certificate", certificate.get()).certificates();
+        return KeyStoreFactory.managers(PemFile.read("client key", key.get()).privateKey(chain[0]), chain);
     }
 
     /** Returns null if no CA is set. Then the client trusts the CAs that this Java installation trusts. */
@@ -71,8 +71,8 @@ final class ClientTlsFactory {
         if (ca.isEmpty()) {
             return null;
         }
-        KeyStore store = KeyStores.empty();
-        for (X509Certificate authority : Pem.read("CA", ca.get()).certificates()) {
+        KeyStore store = KeyStoreFactory.empty();
+        for (X509Certificate authority : PemFile.read("CA", ca.get()).certificates()) {
             store.setCertificateEntry("ca" + store.size(), authority);
         }
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());

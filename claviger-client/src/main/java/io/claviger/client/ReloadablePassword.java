@@ -1,6 +1,6 @@
 package io.claviger.client;
 
-import io.claviger.tls.PasswordFile;
+import io.claviger.tls.PasswordFileReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -50,7 +50,7 @@ final class ReloadablePassword {
         String message = reason;
         try {
             // A pipe can be read only once.
-            password = file.filter(Files::isRegularFile).map(PasswordFile::read).orElse(password);
+            password = file.filter(Files::isRegularFile).map(PasswordFileReader::read).orElse(password);
         } catch (IllegalArgumentException unusable) {
             message += "; " + unusable.getMessage();
         }

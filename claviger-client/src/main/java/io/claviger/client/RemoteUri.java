@@ -6,7 +6,7 @@ import io.claviger.internal.FilePathParser;
 import io.claviger.internal.ServerListParser;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.UrlOptions;
-import io.claviger.tls.PasswordFile;
+import io.claviger.tls.PasswordFileReader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,7 +66,7 @@ final class RemoteUri {
 
     private static void apply(UrlOptions options, RemoteConfig.Builder builder) {
         tls(options).ifPresent(builder::tls);
-        options.file("password-file").ifPresent(file -> builder.password(PasswordFile.read(file), file));
+        options.file("password-file").ifPresent(file -> builder.password(PasswordFileReader.read(file), file));
         options.duration("session-ttl").ifPresent(builder::sessionTtl);
         options.duration("connect-timeout").ifPresent(builder::connectTimeout);
         options.text("label").ifPresent(builder::label);

@@ -1,8 +1,8 @@
 package io.claviger.postgresql;
 
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.KeyStores;
-import io.claviger.tls.SmallFile;
+import io.claviger.tls.KeyStoreFactory;
+import io.claviger.tls.SmallFileReader;
 import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.FileInputStream;
@@ -96,8 +96,8 @@ public final class LibpqSslFactory extends WrappedFactory {
 
     private static KeyStore authorities(Path file)
             throws BadSecurityFileException, GeneralSecurityException, IOException {
-        KeyStore store = KeyStores.empty();
-        try (InputStream in = new ByteArrayInputStream(SmallFile.read("sslrootcert", file))) {
+        KeyStore store = KeyStoreFactory.empty();
+        try (InputStream in = new ByteArrayInputStream(SmallFileReader.read("sslrootcert", file))) {
             for (Certificate authority : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
                 store.setCertificateEntry("ca" + store.size(), authority);
             }

@@ -1,9 +1,9 @@
 package io.claviger.postgresql;
 
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.KeyStores;
-import io.claviger.tls.Pem;
-import io.claviger.tls.SmallFile;
+import io.claviger.tls.KeyStoreFactory;
+import io.claviger.tls.PemFile;
+import io.claviger.tls.SmallFileReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -59,8 +59,8 @@ final class TlsClientKeyLoader {
         } else if (!isPem(key)) {
             return new KeyManager[] {new LazyKeyManager(certificate.toString(), key, passwordCallback, false)};
         }
-        X509Certificate[] chain = Pem.read("sslcert", certificate).certificates();
-        return KeyStores.managers(pemKey(Path.of(key), chain[0], password), chain);
+        X509Certificate[] chain = PemFile.read("sslcert", certificate).certificates();
+        return KeyStoreFactory.managers(pemKey(Path.of(key), chain[0], password), chain);
     }
 
     private static CallbackHandler passwordSource(Properties settings, char[] password) throws SQLException {
@@ -79,7 +79,7 @@ final class TlsClientKeyLoader {
         String content = content(file);
         Matcher encrypted = ENCRYPTED.matcher(content);
         if (!encrypted.find()) {
-            return new Pem("sslkey", file, content).privateKey(certificate);
+            return new PemFile("sslkey", file, content).privateKey(certificate);
         }
         try {
             var key = new EncryptedPrivateKeyInfo(Base64.getMimeDecoder().decode(encrypted.group(1)));
@@ -102,6 +102,6 @@ final class TlsClientKeyLoader {
     }
 
     private static String content(Path file) throws BadSecurityFileException {
-        return new String(SmallFile.read("sslkey", file), StandardCharsets.ISO_8859_1);
+        return new String(SmallFileReader.read("sslkey", file), StandardCharsets.ISO_8859_1);
     }
 }

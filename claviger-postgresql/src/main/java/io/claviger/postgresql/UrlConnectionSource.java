@@ -2,7 +2,7 @@ package io.claviger.postgresql;
 
 import io.claviger.ServerAddress;
 import io.claviger.internal.ConnectFailure;
-import io.claviger.tls.PasswordFile;
+import io.claviger.tls.PasswordFileReader;
 import java.net.InetAddress;
 import java.net.URLEncoder;
 import java.net.UnknownHostException;
@@ -58,7 +58,7 @@ final class UrlConnectionSource implements ConnectionSource {
         this.url = url;
         this.passwordFile = passwordFile;
         this.password = passwordFile.isPresent()
-                ? PasswordFile.read(passwordFile.get())
+                ? PasswordFileReader.read(passwordFile.get())
                 : url.properties().get("password");
         String[] addresses = url.properties().getOrDefault("hostaddr", "").split(",", -1);
         url.hosts().forEach(name -> hosts.add(new Host(name, addresses[Math.min(hosts.size(), addresses.length - 1)])));
@@ -81,7 +81,7 @@ final class UrlConnectionSource implements ConnectionSource {
     @Override
     public Connection open(String schema, Duration timeout) throws SQLException {
         try {
-            passwordFile.ifPresent(file -> password = PasswordFile.read(file));
+            passwordFile.ifPresent(file -> password = PasswordFileReader.read(file));
         } catch (IllegalArgumentException beingReplaced) {
             // The previous password may still be valid.
         }

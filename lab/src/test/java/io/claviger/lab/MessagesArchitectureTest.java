@@ -56,7 +56,7 @@ class MessagesArchitectureTest {
     private static final String OPTION_NAMES = "UsageErrors.java";
 
     /** Their labels are those of PEM and of metrics. */
-    private static final Set<String> OTHER_LABELS = Set.of("Pem.java", "JobGaugeSelector.java");
+    private static final Set<String> OTHER_LABELS = Set.of("PemFile.java", "JobGaugeSelector.java");
 
     private static final String NAMES = "message|reason|problem|detail|denial|label|durability";
 

@@ -1,6 +1,6 @@
 package io.claviger.cli.certs;
 
-import io.claviger.tls.Der;
+import io.claviger.tls.DerEncoder;
 import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -92,7 +92,7 @@ record CertificateKeyPair(X509Certificate certificate, PrivateKey key) {
                 // The nodes of a cluster are also clients of each other.
                 uses("12"),
                 extension(ALTERNATIVE_NAMES, false, hosts.encoded()),
-                extension(AUTHORITY_KEY, false, Der.element(Der.SEQUENCE, keyId(0x80, certificate.getPublicKey()))));
+                extension(AUTHORITY_KEY, false, DerEncoder.element(DerEncoder.SEQUENCE, keyId(0x80, certificate.getPublicKey()))));
     }
 
     /** Returns for how long a certificate is valid, from its start. */
@@ -151,23 +151,23 @@ record CertificateKeyPair(X509Certificate certificate, PrivateKey key) {
             byte[]... extensions)
             throws GeneralSecurityException {
         byte[][] all = Arrays.copyOf(extensions, extensions.length + 1);
-        all[extensions.length] = extension(SUBJECT_KEY, false, keyId(Der.OCTET_STRING, subject));
+        all[extensions.length] = extension(SUBJECT_KEY, false, keyId(DerEncoder.OCTET_STRING, subject));
         // Clients that limit the validity count the tolerance too, and the last second.
         Instant start = Instant.now().minus(Collections.min(List.of(TOLERANCE, validity.dividedBy(TOLERANCE_DIVISOR))));
-        byte[] content = Der.element(
-                Der.SEQUENCE,
+        byte[] content = DerEncoder.element(
+                DerEncoder.SEQUENCE,
                 VERSION_3,
-                Der.element(Der.INTEGER, new BigInteger(SERIAL_BITS, new SecureRandom()).toByteArray()),
+                DerEncoder.element(DerEncoder.INTEGER, new BigInteger(SERIAL_BITS, new SecureRandom()).toByteArray()),
                 ECDSA_WITH_SHA256,
                 issuer.getEncoded(),
-                Der.element(Der.SEQUENCE, time(start), time(start.plus(validity).minusSeconds(1))),
+                DerEncoder.element(DerEncoder.SEQUENCE, time(start), time(start.plus(validity).minusSeconds(1))),
                 name.getEncoded(),
                 subject.getEncoded(),
-                Der.element(0xa3, Der.element(Der.SEQUENCE, all)));
+                DerEncoder.element(0xa3, DerEncoder.element(DerEncoder.SEQUENCE, all)));
         Signature signature = Signature.getInstance("SHA256withECDSA");
         signature.initSign(issuerKey);
         signature.update(content);
-        byte[] certificate = Der.element(Der.SEQUENCE, content, ECDSA_WITH_SHA256, bits(signature.sign()));
+        byte[] certificate = DerEncoder.element(DerEncoder.SEQUENCE, content, ECDSA_WITH_SHA256, bits(signature.sign()));
         return (X509Certificate)
                 CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(certificate));
     }
@@ -177,12 +177,12 @@ record CertificateKeyPair(X509Certificate certificate, PrivateKey key) {
         String text = DateTimeFormatter.ofPattern(isLong ? "yyyyMMddHHmmss'Z'" : "yyMMddHHmmss'Z'")
                 .withZone(ZoneOffset.UTC)
                 .format(instant);
-        return Der.element(isLong ? 0x18 : 0x17, text.getBytes(StandardCharsets.US_ASCII));
+        return DerEncoder.element(isLong ? 0x18 : 0x17, text.getBytes(StandardCharsets.US_ASCII));
     }
 
     private static byte[] extension(int number, boolean critical, byte[] value) {
-        byte[] id = Der.element(0x06, new byte[] {0x55, 0x1d, (byte) number});
-        return Der.element(Der.SEQUENCE, id, critical ? CRITICAL : new byte[0], Der.element(Der.OCTET_STRING, value));
+        byte[] id = DerEncoder.element(0x06, new byte[] {0x55, 0x1d, (byte) number});
+        return DerEncoder.element(DerEncoder.SEQUENCE, id, critical ? CRITICAL : new byte[0], DerEncoder.element(DerEncoder.OCTET_STRING, value));
     }
 
     /** Returns the extension of a key that signs handshakes. */
@@ -195,8 +195,8 @@ record CertificateKeyPair(X509Certificate certificate, PrivateKey key) {
         return extension(
                 EXTENDED_KEY_USAGE,
                 false,
-                Der.element(
-                        Der.SEQUENCE,
+                DerEncoder.element(
+                        DerEncoder.SEQUENCE,
                         purposes.chars()
                                 .mapToObj(purpose -> hex("06082b0601050507030" + (char) purpose))
                                 .toArray(byte[][]::new)));
@@ -205,11 +205,11 @@ record CertificateKeyPair(X509Certificate certificate, PrivateKey key) {
     /** Returns a short name of a key, by which programs find the right CA. */
     private static byte[] keyId(int tag, PublicKey key) throws GeneralSecurityException {
         byte[] digest = MessageDigest.getInstance("SHA-256").digest(key.getEncoded());
-        return Der.element(tag, Arrays.copyOf(digest, 20));
+        return DerEncoder.element(tag, Arrays.copyOf(digest, 20));
     }
 
     private static byte[] bits(byte[] bytes) {
-        return Der.element(Der.BIT_STRING, new byte[] {0}, bytes);
+        return DerEncoder.element(DerEncoder.BIT_STRING, new byte[] {0}, bytes);
     }
 
     private static byte[] hex(String text) {

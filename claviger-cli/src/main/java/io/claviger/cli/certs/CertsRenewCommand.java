@@ -5,7 +5,7 @@ import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.Pem;
+import io.claviger.tls.PemFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,11 +38,11 @@ final class CertsRenewCommand extends CertFilesCommand {
     @Override
     int write(Path folder) throws IOException, GeneralSecurityException, BadSecurityFileException {
         X509Certificate issuer =
-                Pem.read("CA certificate", folder.resolve(CA_CERTIFICATE)).certificates()[0];
+                PemFile.read("CA certificate", folder.resolve(CA_CERTIFICATE)).certificates()[0];
         CertificateKeyPair ca = new CertificateKeyPair(
-                issuer, Pem.read("CA key", folder.resolve(CA_KEY)).privateKey(issuer));
+                issuer, PemFile.read("CA key", folder.resolve(CA_KEY)).privateKey(issuer));
         Path file = folder.resolve(SERVER);
-        X509Certificate old = Pem.read("server certificate", file).certificates()[0];
+        X509Certificate old = PemFile.read("server certificate", file).certificates()[0];
         SubjectAltNames names = hosts.isEmpty() ? SubjectAltNames.of(old) : SubjectAltNames.ofServers(hosts);
         Duration validity = validity().orElseGet(() -> CertificateKeyPair.validity(old));
         // The key stays, so one step replaces everything.

@@ -2,7 +2,7 @@ package io.claviger.cli.certs;
 
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LockFormatter;
-import io.claviger.tls.Der;
+import io.claviger.tls.DerEncoder;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
@@ -103,12 +103,12 @@ public record SubjectAltNames(Set<String> names) {
 
     /** Returns the content of a certificate's alternative names. */
     byte[] encoded() {
-        return Der.element(
-                Der.SEQUENCE,
+        return DerEncoder.element(
+                DerEncoder.SEQUENCE,
                 names.stream()
                         .map(name -> address(name)
-                                .map(address -> Der.element(0x80 | IP, address.getAddress()))
-                                .orElseGet(() -> Der.element(0x80 | DNS, name.getBytes(StandardCharsets.US_ASCII))))
+                                .map(address -> DerEncoder.element(0x80 | IP, address.getAddress()))
+                                .orElseGet(() -> DerEncoder.element(0x80 | DNS, name.getBytes(StandardCharsets.US_ASCII))))
                         .toArray(byte[][]::new));
     }
 

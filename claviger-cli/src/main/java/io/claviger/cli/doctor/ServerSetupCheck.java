@@ -10,7 +10,7 @@ import io.claviger.server.cluster.port.NodeAddress;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.NodeCaValidator;
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.Pem;
+import io.claviger.tls.PemFile;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -86,7 +86,7 @@ final class ServerSetupCheck {
 
     private void checkCertificate(Path file) {
         try {
-            X509Certificate own = Pem.read("TLS certificate", file).certificates()[0];
+            X509Certificate own = PemFile.read("TLS certificate", file).certificates()[0];
             List<String> hosts = config.cluster().stream()
                     .flatMap(cluster -> cluster.members().values().stream())
                     .map(ServerAddress::host)
@@ -117,7 +117,7 @@ final class ServerSetupCheck {
     }
 
     private static boolean isSigned(X509Certificate certificate, Path ca) throws BadSecurityFileException {
-        for (X509Certificate issuer : Pem.read("node CA", ca).certificates()) {
+        for (X509Certificate issuer : PemFile.read("node CA", ca).certificates()) {
             try {
                 certificate.verify(issuer.getPublicKey());
                 return true;

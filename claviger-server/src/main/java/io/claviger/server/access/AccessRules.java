@@ -1,7 +1,7 @@
 package io.claviger.server.access;
 
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.SmallFile;
+import io.claviger.tls.SmallFileReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -54,7 +54,7 @@ public final class AccessRules {
      * @throws BadSecurityFileException if the file cannot be read or is invalid; the message has the line
      */
     public static AccessRules read(Path file, boolean clientCa) throws BadSecurityFileException {
-        return parse(file, SmallFile.read(AccessYamlReader.FILE_KIND, file), clientCa);
+        return parse(file, SmallFileReader.read(AccessYamlReader.FILE_KIND, file), clientCa);
     }
 
     /** Like {@link #read}, with the given content. The path is only for messages. */

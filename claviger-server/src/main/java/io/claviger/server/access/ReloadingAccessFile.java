@@ -1,7 +1,7 @@
 package io.claviger.server.access;
 
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.SmallFile;
+import io.claviger.tls.SmallFileReader;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -33,7 +33,7 @@ public final class ReloadingAccessFile {
     private ReadResult lastHandled;
 
     private ReloadingAccessFile(Path file, boolean clientCa) throws BadSecurityFileException {
-        byte[] content = SmallFile.read(AccessYamlReader.FILE_KIND, file);
+        byte[] content = SmallFileReader.read(AccessYamlReader.FILE_KIND, file);
         this.file = file;
         this.clientCa = clientCa;
         this.rules = AccessRules.parse(file, content, clientCa);
@@ -94,7 +94,7 @@ public final class ReloadingAccessFile {
 
     private ReadResult read() {
         try {
-            return new ReadResult(SmallFile.read(AccessYamlReader.FILE_KIND, file), "");
+            return new ReadResult(SmallFileReader.read(AccessYamlReader.FILE_KIND, file), "");
         } catch (BadSecurityFileException bad) {
             return new ReadResult(new byte[0], String.valueOf(bad.getMessage()));
         }

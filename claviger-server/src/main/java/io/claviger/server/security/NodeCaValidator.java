@@ -1,7 +1,7 @@
 package io.claviger.server.security;
 
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.Pem;
+import io.claviger.tls.PemFile;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -51,8 +51,8 @@ public final class NodeCaValidator {
 
     private static boolean overlap(Path nodeCa, Path clientCa) throws BadSecurityFileException {
         List<X509Certificate> nodeCas =
-                List.of(Pem.read(TlsFiles.NODE_CA, nodeCa).certificates());
-        return Stream.of(Pem.read(TlsFiles.CLIENT_CA, clientCa).certificates())
+                List.of(PemFile.read(TlsFiles.NODE_CA, nodeCa).certificates());
+        return Stream.of(PemFile.read(TlsFiles.CLIENT_CA, clientCa).certificates())
                 .anyMatch(clientCaCertificate -> nodeCas.stream().anyMatch(authority -> signsOrMatches(authority, clientCaCertificate)));
     }
 

@@ -1,7 +1,7 @@
 package io.claviger.server.security;
 
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.Pem;
+import io.claviger.tls.PemFile;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
@@ -59,8 +59,8 @@ public final class NodeTls {
 
     private static Contexts parse(TlsFiles files, TlsFiles.Content content) throws BadSecurityFileException {
         X509Certificate[] chain =
-                new Pem(TlsFiles.CERTIFICATE, files.certificate(), content.certificate()).certificates();
-        PrivateKey key = new Pem(TlsFiles.KEY, files.key(), content.key()).privateKey(chain[0]);
+                new PemFile(TlsFiles.CERTIFICATE, files.certificate(), content.certificate()).certificates();
+        PrivateKey key = new PemFile(TlsFiles.KEY, files.key(), content.key()).privateKey(chain[0]);
         X509Certificate[] authority = files.authorities(content);
         try {
             return new Contexts(

@@ -3,7 +3,7 @@ package io.claviger.server.security;
 import io.claviger.internal.PasswordParser;
 import io.claviger.internal.TextFileDecoder;
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.SmallFile;
+import io.claviger.tls.SmallFileReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -36,7 +36,7 @@ final class Password {
     /** Reads a password from a file. */
     static Password read(Path file) throws BadSecurityFileException {
         String what = "password";
-        byte[] bytes = SmallFile.read(what, file);
+        byte[] bytes = SmallFileReader.read(what, file);
         try {
             return of(TextFileDecoder.decode(bytes));
         } catch (IllegalArgumentException bad) {

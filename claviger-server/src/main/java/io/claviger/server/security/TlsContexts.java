@@ -1,7 +1,7 @@
 package io.claviger.server.security;
 
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.Pem;
+import io.claviger.tls.PemFile;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
@@ -58,8 +58,8 @@ record TlsContexts(
 
     static TlsContexts of(TlsFiles files, TlsFiles.Content content) throws BadSecurityFileException {
         X509Certificate[] chain =
-                new Pem(TlsFiles.CERTIFICATE, files.certificate(), content.certificate()).certificates();
-        PrivateKey key = new Pem(TlsFiles.KEY, files.key(), content.key()).privateKey(chain[0]);
+                new PemFile(TlsFiles.CERTIFICATE, files.certificate(), content.certificate()).certificates();
+        PrivateKey key = new PemFile(TlsFiles.KEY, files.key(), content.key()).privateKey(chain[0]);
         SslContextBuilder text = SslContextBuilder.forServer(key, chain).sslProvider(SslProvider.JDK);
         SslContextBuilder grpc = GrpcSslContexts.configure(SslContextBuilder.forServer(key, chain), SslProvider.JDK);
         X509Certificate[] authorities = files.authorities(content);

@@ -1,8 +1,8 @@
 package io.claviger.server.security;
 
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.Pem;
-import io.claviger.tls.SmallFile;
+import io.claviger.tls.PemFile;
+import io.claviger.tls.SmallFileReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -56,10 +56,10 @@ record TlsFiles(Path certificate, Path key, @Nullable Path clientCa, boolean sys
         String text = content.clientCa();
         return clientCa == null || text == null
                 ? new X509Certificate[0]
-                : new Pem(caName, clientCa, text).certificates();
+                : new PemFile(caName, clientCa, text).certificates();
     }
 
     private static String text(String what, Path file) throws BadSecurityFileException {
-        return new String(SmallFile.read(what, file), StandardCharsets.ISO_8859_1);
+        return new String(SmallFileReader.read(what, file), StandardCharsets.ISO_8859_1);
     }
 }

@@ -2,7 +2,7 @@ package io.claviger.lab.crash;
 
 import io.claviger.ldlm.LdlmTls;
 import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.Pem;
+import io.claviger.tls.PemFile;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URLEncoder;
@@ -39,7 +39,7 @@ final class CrashTestCertificates {
         try {
             KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
             trusted.load(null, null);
-            trusted.setCertificateEntry("ca", Pem.read("CA", ca).certificates()[0]);
+            trusted.setCertificateEntry("ca", PemFile.read("CA", ca).certificates()[0]);
             TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             trust.init(trusted);
             SSLContext context = SSLContext.getInstance("TLS");

@@ -14,15 +14,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A PEM file with certificates or a private key. Text between its blocks is ignored. */
-public final class Pem {
+public final class PemFile {
     private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,64})-----");
     private static final String CERTIFICATE = "CERTIFICATE";
 
     private final String what;
     private final Path file;
-    private final List<Block> blocks = new ArrayList<>();
+    private final List<PemBlock> blocks = new ArrayList<>();
 
-    private record Block(String label, String body) {}
+    private record PemBlock(String label, String body) {}
 
     /**
      * Parses the content of a file.
@@ -32,7 +32,7 @@ public final class Pem {
      * @param content the content of the file
      * @throws BadSecurityFileException if the content is not PEM
      */
-    public Pem(String what, Path file, String content) throws BadSecurityFileException {
+    public PemFile(String what, Path file, String content) throws BadSecurityFileException {
         this.what = what;
         this.file = file;
         Matcher begin = BEGIN.matcher(content);
@@ -41,13 +41,13 @@ public final class Pem {
             String label = begin.group(1);
             int end = content.indexOf("-----END " + label + "-----", begin.end());
             if (end < 0) {
-                throw bad("is cut off: there is no end of its block " + label);
+                throw invalid("is cut off: there is no end of its block " + label);
             }
-            blocks.add(new Block(label, content.substring(begin.end(), end)));
+            blocks.add(new PemBlock(label, content.substring(begin.end(), end)));
             from = end;
         }
         if (blocks.isEmpty()) {
-            throw bad("is not PEM: no line of it is '-----BEGIN …-----'");
+            throw invalid("is not PEM: no line of it is '-----BEGIN …-----'");
         }
     }
 
@@ -58,64 +58,64 @@ public final class Pem {
      * @param file the path of the file
      * @throws BadSecurityFileException if the file cannot be read, or is not PEM
      */
-    public static Pem read(String what, Path file) throws BadSecurityFileException {
-        return new Pem(what, file, new String(SmallFile.read(what, file), StandardCharsets.ISO_8859_1));
+    public static PemFile read(String what, Path file) throws BadSecurityFileException {
+        return new PemFile(what, file, new String(SmallFileReader.read(what, file), StandardCharsets.ISO_8859_1));
     }
 
     /** Returns all the certificates in the order of the file. There is at least one. */
     public X509Certificate[] certificates() throws BadSecurityFileException {
         List<X509Certificate> certificates = new ArrayList<>();
-        for (Block block : blocks) {
+        for (PemBlock block : blocks) {
             if (block.label.equals(CERTIFICATE)) {
                 certificates.add(certificate(block));
             }
         }
         if (certificates.isEmpty()) {
-            throw bad("has no certificate but " + labels());
+            throw invalid("has no certificate but " + labels());
         }
         return certificates.toArray(new X509Certificate[0]);
     }
 
     /** Returns the private key. It must belong to the certificate. */
     public PrivateKey privateKey(X509Certificate certificate) throws BadSecurityFileException {
-        for (Block block : blocks) {
+        for (PemBlock block : blocks) {
             if (block.label.endsWith("PRIVATE KEY")) {
                 if (block.label.startsWith("ENCRYPTED") || block.body.contains("ENCRYPTED")) {
-                    throw bad("is encrypted, which is not supported; 'openssl pkey' can decrypt it");
+                    throw invalid("is encrypted, which is not supported; 'openssl pkey' can decrypt it");
                 }
-                PrivateKey key = PrivateKeys.decode(block.label, der(block), certificate);
-                if (key == null || !PrivateKeys.fits(key, certificate)) {
-                    throw bad("does not fit the certificate");
+                PrivateKey key = PrivateKeyDecoder.decode(block.label, der(block), certificate);
+                if (key == null || !PrivateKeyDecoder.matches(key, certificate)) {
+                    throw invalid("does not fit the certificate");
                 }
                 return key;
             }
         }
-        throw bad("has no private key but " + labels());
+        throw invalid("has no private key but " + labels());
     }
 
-    private X509Certificate certificate(Block block) throws BadSecurityFileException {
+    private X509Certificate certificate(PemBlock block) throws BadSecurityFileException {
         try {
             return (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der(block)));
         } catch (CertificateException broken) {
-            throw bad("has a certificate that cannot be understood");
+            throw invalid("has a certificate that cannot be understood");
         }
     }
 
-    private byte[] der(Block block) throws BadSecurityFileException {
+    private byte[] der(PemBlock block) throws BadSecurityFileException {
         try {
             return Base64.getMimeDecoder().decode(block.body);
         } catch (IllegalArgumentException broken) {
-            throw bad("is not PEM: a block is not base 64");
+            throw invalid("is not PEM: a block is not base 64");
         }
     }
 
     private String labels() {
         return String.join(
-                ", ", blocks.stream().map(Block::label).distinct().limit(3).toList());
+                ", ", blocks.stream().map(PemBlock::label).distinct().limit(3).toList());
     }
 
-    private BadSecurityFileException bad(String problem) {
+    private BadSecurityFileException invalid(String problem) {
         return new BadSecurityFileException(what, file, problem);
     }
 }

@@ -4,8 +4,8 @@ import io.claviger.internal.PasswordParser;
 import java.nio.file.Path;
 
 /** Reads the file of the option {@code password-file} in a URL. */
-public final class PasswordFile {
-    private PasswordFile() {}
+public final class PasswordFileReader {
+    private PasswordFileReader() {}
 
     /**
      * Returns the password.
@@ -14,7 +14,7 @@ public final class PasswordFile {
      */
     public static String read(Path file) {
         try {
-            return PasswordParser.ofClientFile(SmallFile.read("password", file));
+            return PasswordParser.ofClientFile(SmallFileReader.read("password", file));
         } catch (BadSecurityFileException unreadable) {
             throw new IllegalArgumentException(unreadable.getMessage(), unreadable);
         } catch (IllegalArgumentException wrong) {

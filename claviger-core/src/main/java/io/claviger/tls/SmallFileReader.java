@@ -11,10 +11,10 @@ import java.nio.file.Path;
  * Reads small files that users provide, such as keys. It accepts only regular files of a limited size, and reports
  * errors in plain words.
  */
-public final class SmallFile {
+public final class SmallFileReader {
     private static final int MAX_BYTES = 1024 * 1024;
 
-    private SmallFile() {}
+    private SmallFileReader() {}
 
     /**
      * Reads a whole file.

@@ -2,8 +2,8 @@ package io.claviger.tls;
 
 import java.io.ByteArrayOutputStream;
 
-/** Writes DER, the binary form of keys and certificates (ITU-T X.690). The JDK has no public API for it. */
-public final class Der {
+/** Encodes DER, the binary form of keys and certificates (ITU-T X.690). The JDK has no public API for it. */
+public final class DerEncoder {
     /** The tag of a number. */
     public static final int INTEGER = 0x02;
 
@@ -16,7 +16,7 @@ public final class Der {
     /** The tag of an element that contains others. */
     public static final int SEQUENCE = 0x30;
 
-    private Der() {}
+    private DerEncoder() {}
 
     /** Returns an element. Its content is the parts, one after the other. */
     public static byte[] element(int tag, byte[]... parts) {

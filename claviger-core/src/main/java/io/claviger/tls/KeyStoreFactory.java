@@ -9,11 +9,11 @@ import java.security.cert.X509Certificate;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 
-/** Passes keys and certificates to the JDK's TLS, through key stores that exist only in memory. */
-public final class KeyStores {
+/** Creates in-memory key stores, which pass keys and certificates to the JDK's TLS. */
+public final class KeyStoreFactory {
     private static final char[] NO_PASSWORD = {};
 
-    private KeyStores() {}
+    private KeyStoreFactory() {}
 
     /** Returns an empty store. It does not protect its keys, so never write it to a file. */
     public static KeyStore empty() throws GeneralSecurityException, IOException {

@@ -11,26 +11,26 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Reads private keys in the three formats that OpenSSL has used. The JDK itself reads only PKCS #8. */
-final class PrivateKeys {
+/** Decodes private keys in the three formats that OpenSSL has used. The JDK itself reads only PKCS #8. */
+final class PrivateKeyDecoder {
     private static final String PKCS8_LABEL = "PRIVATE KEY";
     private static final byte[] CHALLENGE = {'c', 'l', 'a', 'v', 'i', 'g', 'e', 'r'};
     private static final byte[] VERSION_0 = {0x02, 0x01, 0x00};
 
-    private PrivateKeys() {}
+    private PrivateKeyDecoder() {}
 
     /** Returns the key, or null if its type differs from that of the certificate. */
     static @Nullable PrivateKey decode(String label, byte[] der, X509Certificate certificate) {
         PublicKey publicKey = certificate.getPublicKey();
         try {
-            byte[] pkcs8 = label.equals(PKCS8_LABEL) ? der : wrapped(der, publicKey.getEncoded());
+            byte[] pkcs8 = label.equals(PKCS8_LABEL) ? der : toPkcs8(der, publicKey.getEncoded());
             return KeyFactory.getInstance(publicKey.getAlgorithm()).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
         } catch (GeneralSecurityException | IndexOutOfBoundsException otherKind) {
             return null;
         }
     }
 
-    static boolean fits(PrivateKey key, X509Certificate certificate) {
+    static boolean matches(PrivateKey key, X509Certificate certificate) {
         PublicKey publicKey = certificate.getPublicKey();
         if (key instanceof RSAKey own && publicKey instanceof RSAKey certified) {
             return own.getModulus().equals(certified.getModulus());
@@ -54,14 +54,14 @@ final class PrivateKeys {
      * the identifiers of the algorithm and the curve. The public key of the certificate contains these identifiers in
      * the same encoding (RFC 5280).
      */
-    private static byte[] wrapped(byte[] key, byte[] publicKey) {
+    private static byte[] toPkcs8(byte[] key, byte[] publicKey) {
         int algorithm = bodyStart(publicKey, 0);
         int algorithmEnd = bodyStart(publicKey, algorithm) + bodyLength(publicKey, algorithm);
-        return Der.element(
-                Der.SEQUENCE,
+        return DerEncoder.element(
+                DerEncoder.SEQUENCE,
                 VERSION_0,
                 Arrays.copyOfRange(publicKey, algorithm, algorithmEnd),
-                Der.element(Der.OCTET_STRING, key));
+                DerEncoder.element(DerEncoder.OCTET_STRING, key));
     }
 
     private static int bodyStart(byte[] der, int element) {
