@@ -17,7 +17,7 @@ import io.claviger.spi.LockBackend;
 import io.claviger.spi.PutRequest;
 import io.claviger.spi.WatchRequest;
 import io.claviger.spi.WriteGuard;
-import io.claviger.watch.FeedWatch;
+import io.claviger.watch.WatchEventDispatcher;
 import java.util.Iterator;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -151,12 +151,12 @@ final class BackendKeyValueStore implements KeyValueStore {
 
     @Override
     public Watch watch(String key, Consumer<? super RecordChange> listener) {
-        return FeedWatch.ofRecords(client, new WatchRequest(key(key), false), listener);
+        return WatchEventDispatcher.ofRecords(client, new WatchRequest(key(key), false), listener);
     }
 
     @Override
     public Watch watchPrefix(String prefix, Consumer<? super RecordChange> listener) {
-        return FeedWatch.ofRecords(client, new WatchRequest(prefix(prefix), true), listener);
+        return WatchEventDispatcher.ofRecords(client, new WatchRequest(prefix(prefix), true), listener);
     }
 
     /**

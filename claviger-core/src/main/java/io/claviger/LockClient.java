@@ -7,7 +7,7 @@ import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.WatchRequest;
-import io.claviger.watch.FeedWatch;
+import io.claviger.watch.WatchEventDispatcher;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -260,7 +260,7 @@ public interface LockClient extends AutoCloseable {
      */
     default Watch watch(String name, Consumer<? super LockChange> listener) {
         WatchRequest request = new WatchRequest(BackendLockClient.checkName(name), false);
-        return FeedWatch.ofLocks(backend(), request, listener);
+        return WatchEventDispatcher.ofLocks(backend(), request, listener);
     }
 
     /**
@@ -272,7 +272,7 @@ public interface LockClient extends AutoCloseable {
      */
     default Watch watchPrefix(String prefix, Consumer<? super LockChange> listener) {
         WatchRequest request = new WatchRequest(prefix.isEmpty() ? prefix : BackendLockClient.checkName(prefix), true);
-        return FeedWatch.ofLocks(backend(), request, listener);
+        return WatchEventDispatcher.ofLocks(backend(), request, listener);
     }
 
     /**

@@ -22,8 +22,8 @@ import io.claviger.spi.LockBackend;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.WatchRequest;
-import io.claviger.watch.ApiChanges;
-import io.claviger.watch.PollingFeed;
+import io.claviger.watch.ChangeEventTranslator;
+import io.claviger.watch.PollingChangeFeed;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.EnumSet;
@@ -140,8 +140,8 @@ final class RemoteBackend implements LockBackend {
         return session.watches()
                 .feed(
                         new WatchSelection(true, request.name(), request.isPrefix()),
-                        ApiChanges::ofLocks,
-                        () -> PollingFeed.ofLocks(this, request));
+                        ChangeEventTranslator::ofLocks,
+                        () -> PollingChangeFeed.ofLocks(this, request));
     }
 
     @Override
@@ -149,8 +149,8 @@ final class RemoteBackend implements LockBackend {
         return session.watches()
                 .feed(
                         new WatchSelection(false, request.name(), request.isPrefix()),
-                        ApiChanges::ofRecords,
-                        () -> PollingFeed.ofRecords(this, request));
+                        ChangeEventTranslator::ofRecords,
+                        () -> PollingChangeFeed.ofRecords(this, request));
     }
 
     private static Holder holder(ClaimView grant) {

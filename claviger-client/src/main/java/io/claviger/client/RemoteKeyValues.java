@@ -15,7 +15,7 @@ import io.claviger.spi.DeleteRequest;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.PutRequest;
 import io.claviger.spi.WriteGuard;
-import io.claviger.watch.ApiChanges;
+import io.claviger.watch.ChangeEventTranslator;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.time.Duration;
@@ -93,7 +93,7 @@ final class RemoteKeyValues implements KeyValueBackend {
     @Override
     public CompletableFuture<Optional<Entry>> get(String key, ReadConsistency consistency) {
         return read(key, true)
-                .thenApply(found -> found.stream().map(ApiChanges::entry).findFirst());
+                .thenApply(found -> found.stream().map(ChangeEventTranslator::entry).findFirst());
     }
 
     @Override
@@ -121,7 +121,7 @@ final class RemoteKeyValues implements KeyValueBackend {
     }
 
     private static Page page(Response.Records listed) {
-        List<Entry> entries = listed.records().stream().map(ApiChanges::entry).toList();
+        List<Entry> entries = listed.records().stream().map(ChangeEventTranslator::entry).toList();
         boolean more = listed.more() && !entries.isEmpty();
         return new Page(
                 entries, more ? Optional.of(entries.get(entries.size() - 1).key()) : Optional.empty());

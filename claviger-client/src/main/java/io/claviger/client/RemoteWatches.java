@@ -9,7 +9,7 @@ import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.TimeSource;
-import io.claviger.watch.WatchLog;
+import io.claviger.watch.WatchFailureLogger;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -88,7 +88,7 @@ final class RemoteWatches {
         stopOutage();
         if (isOutageLogged) {
             isOutageLogged = false;
-            log(WatchLog::resumed);
+            log(WatchFailureLogger::resumed);
         }
         boolean pollsAlready = !pushed;
         pushed = level > Protocol.LEVEL_WITHOUT_WATCHES;
@@ -107,7 +107,7 @@ final class RemoteWatches {
 
     private void timeOutage() {
         if (connection == 0 && outage == null && !isOutageLogged && endReason == null) {
-            outage = time.schedule(() -> connector.execute(this::logOutage), WatchLog.OUTAGE_NANOS);
+            outage = time.schedule(() -> connector.execute(this::logOutage), WatchFailureLogger.OUTAGE_NANOS);
         }
     }
 
@@ -115,7 +115,7 @@ final class RemoteWatches {
         if (outage != null && !open.isEmpty()) {
             isOutageLogged = true;
             String lastError = session.lastError();
-            log(() -> WatchLog.interrupted(lastError));
+            log(() -> WatchFailureLogger.interrupted(lastError));
         }
         stopOutage();
     }

@@ -15,8 +15,8 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.kv.RecordChange;
 import io.claviger.kv.Value;
 import io.claviger.spi.WatchRequest;
-import io.claviger.watch.FeedWatch;
-import io.claviger.watch.PollingFeed;
+import io.claviger.watch.WatchEventDispatcher;
+import io.claviger.watch.PollingChangeFeed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -122,7 +122,7 @@ class RemoteWatchesTest extends VirtualFixture {
         Lease lease = take(a, "lock");
         Semaphore entered = new Semaphore(0);
         Semaphore mayReturn = new Semaphore(0);
-        Watch watch = FeedWatch.start(
+        Watch watch = WatchEventDispatcher.start(
                 a.backend.watchRecords(new WatchRequest("key", false)),
                 UserCallbacks.defaultExecutor(),
                 a.backend.time(),
@@ -247,7 +247,7 @@ class RemoteWatchesTest extends VirtualFixture {
                 .forEach(i -> b.locks.keyValues().put("k" + i, Value.bytes(new byte[EngineLimits.MAX_VALUE_BYTES])));
         assertThat(failure(a.locks.keyValues().watchPrefix("k", this::note).ended()))
                 .hasMessageContaining("use a longer prefix");
-        assertThat(failure(PollingFeed.ofRecords(a.backend, new WatchRequest("k", true))
+        assertThat(failure(PollingChangeFeed.ofRecords(a.backend, new WatchRequest("k", true))
                         .next()))
                 .hasMessageContaining("use a longer prefix");
     }

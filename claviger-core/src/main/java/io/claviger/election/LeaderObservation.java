@@ -10,9 +10,9 @@ import io.claviger.internal.Reasons;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.WatchRequest;
-import io.claviger.watch.FeedWatch;
-import io.claviger.watch.PollingFeed;
-import io.claviger.watch.WatchLog;
+import io.claviger.watch.WatchEventDispatcher;
+import io.claviger.watch.PollingChangeFeed;
+import io.claviger.watch.WatchFailureLogger;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -45,14 +45,14 @@ public final class LeaderObservation implements AutoCloseable {
             }
         };
         Watch watch =
-                FeedWatch.start(feed, backend.executor(), backend.time(), listener, failure -> failed(feed, failure));
+                WatchEventDispatcher.start(feed, backend.executor(), backend.time(), listener, failure -> failed(feed, failure));
         var unused = closed.thenRun(watch::close);
     }
 
     private void failed(ChangeFeed<LockChange> feed, Throwable failure) {
-        if (Reasons.has(failure, AccessDenialReason.LIMIT) && !(feed instanceof PollingFeed)) {
+        if (Reasons.has(failure, AccessDenialReason.LIMIT) && !(feed instanceof PollingChangeFeed)) {
             // Unlike watches, observations have no limit.
-            follow(PollingFeed.ofLocks(backend, request));
+            follow(PollingChangeFeed.ofLocks(backend, request));
         } else if (failure instanceof RejectedException denial
                 && (Reasons.has(denial, AccessDenialReason.ROLE) || Reasons.has(denial, AccessDenialReason.TABLE))) {
             // Otherwise the listener would wait for a leader forever, with no sign of the cause.
@@ -60,7 +60,7 @@ public final class LeaderObservation implements AutoCloseable {
                 throw denial;
             });
         } else if (!backend.isClientClosed()) {
-            WatchLog.failed(WatchLog.describe("election", request), failure);
+            WatchFailureLogger.failed(WatchFailureLogger.describe("election", request), failure);
         }
     }
 

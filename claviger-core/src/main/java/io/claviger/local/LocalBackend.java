@@ -27,7 +27,7 @@ import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.WatchRequest;
-import io.claviger.watch.ApiChanges;
+import io.claviger.watch.ChangeEventTranslator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -136,12 +136,12 @@ public final class LocalBackend implements LockBackend {
 
     @Override
     public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
-        return watches.feed(new WatchSelection(true, request.name(), request.isPrefix()), ApiChanges::ofLocks);
+        return watches.feed(new WatchSelection(true, request.name(), request.isPrefix()), ChangeEventTranslator::ofLocks);
     }
 
     @Override
     public ChangeFeed<RecordChange> watchRecords(WatchRequest request) {
-        return watches.feed(new WatchSelection(false, request.name(), request.isPrefix()), ApiChanges::ofRecords);
+        return watches.feed(new WatchSelection(false, request.name(), request.isPrefix()), ChangeEventTranslator::ofRecords);
     }
 
     /**

@@ -16,7 +16,7 @@ import io.claviger.spi.DeleteRequest;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.PutRequest;
 import io.claviger.spi.WriteGuard;
-import io.claviger.watch.ApiChanges;
+import io.claviger.watch.ChangeEventTranslator;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -72,7 +72,7 @@ final class LocalKeyValueBackend implements KeyValueBackend {
     public CompletableFuture<Optional<Entry>> get(String key, ReadConsistency consistency) {
         return LocalBackend.completed(() -> {
             backend.requireOpen();
-            return space.query(machine -> machine.record(key)).map(ApiChanges::entry);
+            return space.query(machine -> machine.record(key)).map(ChangeEventTranslator::entry);
         });
     }
 
@@ -86,7 +86,7 @@ final class LocalKeyValueBackend implements KeyValueBackend {
                         .filter(read -> !read.isEmpty())
                         .map(read -> read.get(read.size() - 1).key())
                         .filter(key -> !machine.records(prefix, key, 1, 0).isEmpty());
-                return new Page(records.stream().map(ApiChanges::entry).toList(), last);
+                return new Page(records.stream().map(ChangeEventTranslator::entry).toList(), last);
             });
         });
     }

@@ -5,7 +5,7 @@ import io.claviger.Holder;
 import io.claviger.Lease;
 import io.claviger.LockChange;
 import io.claviger.kv.RecordChange;
-import io.claviger.watch.PollingFeed;
+import io.claviger.watch.PollingChangeFeed;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -75,12 +75,12 @@ public interface LockBackend extends AutoCloseable {
 
     /** Returns the events for a watch of locks. The default polls; a backend with {@link Capability#PUSHED_CHANGES} overrides it. */
     default ChangeFeed<LockChange> watchLocks(WatchRequest request) {
-        return PollingFeed.ofLocks(this, request);
+        return PollingChangeFeed.ofLocks(this, request);
     }
 
     /** Returns the events for a watch of records, like {@link #watchLocks}. */
     default ChangeFeed<RecordChange> watchRecords(WatchRequest request) {
-        return PollingFeed.ofRecords(this, request);
+        return PollingChangeFeed.ofRecords(this, request);
     }
 
     /** Returns whether this client was closed. The watches that fail for this reason are not logged. */

@@ -1,5 +1,5 @@
 /**
- * The client's side of watches. {@link io.claviger.watch.FeedWatch} passes the events of a backend's feed to a listener.
+ * The client's side of watches. {@link io.claviger.watch.WatchEventDispatcher} passes the events of a backend's feed to a listener.
  *
  * <p>Internal; may change in any release.
  */

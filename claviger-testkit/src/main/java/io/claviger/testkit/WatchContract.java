@@ -16,7 +16,7 @@ import io.claviger.kv.RecordChange;
 import io.claviger.kv.Value;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.WatchRequest;
-import io.claviger.watch.PollingFeed;
+import io.claviger.watch.PollingChangeFeed;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -179,7 +179,7 @@ abstract class WatchContract extends ReentrantContract {
     private void assumePushes() {
         assumeCapability(Capability.PUSHED_CHANGES);
         try (ChangeFeed<LockChange> feed = a.backend().watchLocks(new WatchRequest(name(), false))) {
-            if (feed instanceof PollingFeed) {
+            if (feed instanceof PollingChangeFeed) {
                 throw new TestAbortedException("skipped: this backend does not override watchLocks");
             }
         }

@@ -1,6 +1,6 @@
 package io.claviger.cli.watch;
 
-import io.claviger.watch.WatchLog;
+import io.claviger.watch.WatchFailureLogger;
 import java.util.function.Consumer;
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;
@@ -8,7 +8,7 @@ import java.util.logging.Logger;
 
 /** Turns the log of watches into lines of the command, until it is closed. The command reports a watch's failure itself. */
 final class WatchLogHandler extends Handler implements AutoCloseable {
-    private final Logger logger = Logger.getLogger(WatchLog.NAME);
+    private final Logger logger = Logger.getLogger(WatchFailureLogger.NAME);
     private final Consumer<String> lines;
 
     private WatchLogHandler(Consumer<String> lines) {

@@ -21,7 +21,7 @@ import io.claviger.spi.LockBackend;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.WatchRequest;
-import io.claviger.watch.PollingFeed;
+import io.claviger.watch.PollingChangeFeed;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
@@ -238,12 +238,12 @@ public final class DynamoBackend implements LockBackend {
 
     @Override
     public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
-        return PollingFeed.ofLocks(this, settings.withPollInterval(request), new WatchFailureHandler(this));
+        return PollingChangeFeed.ofLocks(this, settings.withPollInterval(request), new WatchFailureHandler(this));
     }
 
     @Override
     public ChangeFeed<RecordChange> watchRecords(WatchRequest request) {
-        return PollingFeed.ofRecords(this, settings.withPollInterval(request), new WatchFailureHandler(this));
+        return PollingChangeFeed.ofRecords(this, settings.withPollInterval(request), new WatchFailureHandler(this));
     }
 
     /** Accepts a write of a record under a lock, and returns at once; see {@link GuardedWriteQueue}. */

@@ -3,13 +3,13 @@ package io.claviger.dynamodb.locks;
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
 import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
-import io.claviger.watch.PollingFeed;
+import io.claviger.watch.PollingChangeFeed;
 
 /**
  * Reports the failed polls of one watch. A watch that has begun treats a refusal as a holder does: it warns at once, and
  * retries for the length of a lease, since credentials or permissions may return.
  */
-final class WatchFailureHandler implements PollingFeed.Failures {
+final class WatchFailureHandler implements PollingChangeFeed.PollFailureHandler {
     private final DynamoBackend backend;
 
     /** All fields are guarded by this. */
@@ -33,7 +33,7 @@ final class WatchFailureHandler implements PollingFeed.Failures {
     @Override
     public synchronized boolean endsWatch(Throwable failure) {
         if (!Reasons.has(failure, FailureCause.PERMANENT)) {
-            boolean ends = PollingFeed.isPermanent(failure);
+            boolean ends = PollingChangeFeed.isPermanent(failure);
             if (!ends && !failing && !backend.isClosed()) {
                 failing = true;
                 warn("a watch shows no changes until the table can be read: " + failure.getMessage());

@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A watch that repeats two steps: it asks its feed for events, and passes them to the listener (W5). */
-public final class FeedWatch<C> implements Watch {
+/** A watch that repeats two steps: it requests events from its feed, and passes them to the listener (W5). */
+public final class WatchEventDispatcher<C> implements Watch {
     /** A listener that has had its events for longer than this is not current: 10 s. */
     private static final long LATE_NANOS = 10_000_000_000L;
 
@@ -25,47 +25,47 @@ public final class FeedWatch<C> implements Watch {
     private final Executor executor;
     private final TimeSource time;
     private final Consumer<? super C> listener;
-    private final Consumer<Throwable> failures;
+    private final Consumer<Throwable> onFailure;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
-    private final AtomicInteger asks = new AtomicInteger();
+    private final AtomicInteger pendingRequests = new AtomicInteger();
     private volatile boolean hasBegun;
 
     /** When the listener got the events that it is handling; null = there are none. */
     private volatile @Nullable Long arrivedNanos;
 
-    private FeedWatch(
+    private WatchEventDispatcher(
             ChangeFeed<C> feed,
             Executor executor,
             TimeSource time,
             Consumer<? super C> listener,
-            Consumer<Throwable> failures) {
+            Consumer<Throwable> onFailure) {
         this.feed = feed;
         this.executor = executor;
         this.time = time;
         this.listener = listener;
-        this.failures = failures;
+        this.onFailure = onFailure;
     }
 
     /** Starts a watch of locks, which logs its failure. */
     public static Watch ofLocks(LockBackend backend, WatchRequest request, Consumer<? super LockChange> listener) {
         Objects.requireNonNull(listener, "listener");
-        String words = WatchLog.describe("lock", request);
-        Consumer<LockChange> growth = new Growth(words)::follow;
-        return logged(backend, backend.watchLocks(request), growth.andThen(listener), words);
+        String description = WatchFailureLogger.describe("lock", request);
+        Consumer<LockChange> sizeMonitor = new SnapshotSizeMonitor(description)::track;
+        return logged(backend, backend.watchLocks(request), sizeMonitor.andThen(listener), description);
     }
 
     /** Starts a watch of records, which logs its failure. */
     public static Watch ofRecords(LockBackend backend, WatchRequest request, Consumer<? super RecordChange> listener) {
         Objects.requireNonNull(listener, "listener");
-        String words = WatchLog.describe("record", request);
-        Consumer<RecordChange> growth = new Growth(words)::follow;
-        return logged(backend, backend.watchRecords(request), growth.andThen(listener), words);
+        String description = WatchFailureLogger.describe("record", request);
+        Consumer<RecordChange> sizeMonitor = new SnapshotSizeMonitor(description)::track;
+        return logged(backend, backend.watchRecords(request), sizeMonitor.andThen(listener), description);
     }
 
-    private static <C> Watch logged(LockBackend backend, ChangeFeed<C> feed, Consumer<C> listener, String words) {
+    private static <C> Watch logged(LockBackend backend, ChangeFeed<C> feed, Consumer<C> listener, String description) {
         return start(feed, backend.executor(), backend.time(), listener, failure -> {
             if (!backend.isClientClosed()) {
-                WatchLog.failed(words, failure);
+                WatchFailureLogger.failed(description, failure);
             }
         });
     }
@@ -73,25 +73,25 @@ public final class FeedWatch<C> implements Watch {
     /**
      * Starts a watch whose listener runs on an executor.
      *
-     * @param failures gets the failure that ends the watch, before {@link #ended} does
+     * @param onFailure gets the failure that ends the watch, before {@link #ended} does
      */
     public static <C> Watch start(
             ChangeFeed<C> feed,
             Executor executor,
             TimeSource time,
             Consumer<? super C> listener,
-            Consumer<Throwable> failures) {
-        FeedWatch<C> watch = new FeedWatch<>(feed, executor, time, listener, failures);
-        watch.ask();
+            Consumer<Throwable> onFailure) {
+        WatchEventDispatcher<C> watch = new WatchEventDispatcher<>(feed, executor, time, listener, onFailure);
+        watch.requestEvents();
         return watch;
     }
 
     /** Loops instead of recursing, for an executor that runs its tasks in the calling thread. */
-    private void ask() {
-        if (asks.getAndIncrement() == 0) {
+    private void requestEvents() {
+        if (pendingRequests.getAndIncrement() == 0) {
             do {
                 UserCallbacks.whenDone(executor, feed.next(), this::deliver);
-            } while (asks.decrementAndGet() > 0);
+            } while (pendingRequests.decrementAndGet() > 0);
         }
     }
 
@@ -108,7 +108,7 @@ public final class FeedWatch<C> implements Watch {
             arrivedNanos = null;
             hasBegun = true;
             if (!ended.isDone()) {
-                ask();
+                requestEvents();
             }
         } catch (Throwable thrown) {
             // Other languages of the JVM throw checked exceptions too.
@@ -119,7 +119,7 @@ public final class FeedWatch<C> implements Watch {
     private void fail(Throwable cause) {
         feed.close();
         if (!ended.isDone()) {
-            UserCallbacks.runHere(() -> failures.accept(cause));
+            UserCallbacks.runHere(() -> onFailure.accept(cause));
         }
         ended.completeExceptionally(cause);
     }

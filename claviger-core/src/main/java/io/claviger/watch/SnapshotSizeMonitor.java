@@ -12,7 +12,7 @@ import java.util.Map;
  * Warns once when the state of a watch outgrows the limits of a snapshot. The watch still works then, and would fail only at its
  * next gap, long after the mistake. Used like a listener, by one thread at a time.
  */
-final class Growth {
+final class SnapshotSizeMonitor {
     private final String watch;
 
     /** The length of each record by its key, or of each holder by its token. */
@@ -21,7 +21,7 @@ final class Growth {
     private long total;
     private boolean hasWarned;
 
-    Growth(String watch) {
+    SnapshotSizeMonitor(String watch) {
         this.watch = watch;
     }
 
@@ -35,18 +35,18 @@ final class Growth {
                 + holder.actor().orElse("").length();
     }
 
-    void follow(RecordChange change) {
+    void track(RecordChange change) {
         if (change instanceof RecordChange.Snapshot all) {
             reset();
             all.entries().forEach(entry -> set(entry.key(), lengthOf(entry)));
         } else if (change instanceof RecordChange.Put put) {
             set(put.entry().key(), lengthOf(put.entry()));
-        } else if (change instanceof RecordChange.Removed gone) {
-            remove(gone.key());
+        } else if (change instanceof RecordChange.Removed removed) {
+            remove(removed.key());
         }
     }
 
-    void follow(LockChange change) {
+    void track(LockChange change) {
         if (change instanceof LockChange.Snapshot all) {
             reset();
             all.holders().forEach((name, holders) -> holders.forEach(holder -> set(name, holder)));
@@ -77,7 +77,7 @@ final class Growth {
         if (lengths.size() > WatchSnapshotLimiter.MAX_ENTRIES || total > WatchSnapshotLimiter.MAX_BYTES) {
             reset();
             hasWarned = true;
-            WatchLog.warn(watch + " has grown beyond 10,000 entries or 4 MiB. It will fail at its next snapshot,"
+            WatchFailureLogger.warn(watch + " has grown beyond 10,000 entries or 4 MiB. It will fail at its next snapshot,"
                     + " as after a restart. Use a longer prefix");
         }
     }

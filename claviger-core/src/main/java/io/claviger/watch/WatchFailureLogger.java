@@ -5,17 +5,20 @@ import io.claviger.internal.StrayCharacters;
 import io.claviger.spi.WatchRequest;
 import java.lang.System.Logger.Level;
 
-/** Logs the troubles of watches. A program that does not ask its watch would otherwise continue with old data in silence. */
-public final class WatchLog {
+/**
+ * Logs the failures and outages of watches. A program that does not check its watch would otherwise silently continue
+ * with stale data.
+ */
+public final class WatchFailureLogger {
     /** The name of the logger. */
     public static final String NAME = Watch.class.getName();
 
     /** An outage is logged when it has lasted this long: 5 s. A restart or an election is shorter. */
     public static final long OUTAGE_NANOS = 5_000_000_000L;
 
-    private WatchLog() {}
+    private WatchFailureLogger() {}
 
-    /** Returns words such as {@code the watch of the records 'config/*'}. */
+    /** Returns a description such as {@code the watch of the records 'config/*'}. */
     public static String describe(String kind, WatchRequest request) {
         return "the watch of the " + kind
                 + (request.isPrefix() ? "s " : " ")

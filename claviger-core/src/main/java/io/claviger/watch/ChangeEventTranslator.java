@@ -15,13 +15,13 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Translates the engine's changes into the events of the API. */
-public final class ApiChanges {
-    private ApiChanges() {}
+public final class ChangeEventTranslator {
+    private ChangeEventTranslator() {}
 
     /** Returns the events of a batch of locks. */
     public static List<LockChange> ofLocks(ChangeBatch batch) {
         if (!batch.isSnapshot()) {
-            return batch.changes().stream().map(ApiChanges::ofLock).toList();
+            return batch.changes().stream().map(ChangeEventTranslator::ofLock).toList();
         }
         return List.of(new LockChange.Snapshot(batch.changes().stream()
                 .collect(Collectors.groupingBy(
@@ -51,7 +51,7 @@ public final class ApiChanges {
     /** Returns the events of a batch of records. */
     public static List<RecordChange> ofRecords(ChangeBatch batch) {
         if (!batch.isSnapshot()) {
-            return batch.changes().stream().map(ApiChanges::ofRecord).toList();
+            return batch.changes().stream().map(ChangeEventTranslator::ofRecord).toList();
         }
         return List.of(new RecordChange.Snapshot(batch.changes().stream()
                 .map(put -> entry(((WatchedChange.Put) put).record()))

@@ -22,90 +22,93 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A feed for backends that push no changes. It reads a snapshot again and again, and passes on those that differ. */
-public final class PollingFeed<C> implements ChangeFeed<C> {
-    /** Learns the result of each poll of one feed. Its calls never overlap. */
-    public interface Failures {
-        /** Returns whether a failed poll ends the watch. Otherwise the poll is repeated. */
+/**
+ * A feed for backends that push no changes. It polls snapshots, and delivers each one that differs from the previous
+ * one.
+ */
+public final class PollingChangeFeed<C> implements ChangeFeed<C> {
+    /** Handles the result of each poll of one feed. Its calls never overlap. */
+    public interface PollFailureHandler {
+        /** Returns whether a failed poll ends the watch. Otherwise the poll is retried. */
         boolean endsWatch(Throwable failure);
 
         /** A poll has succeeded. */
         default void succeeded() {}
     }
 
-    /** After a poll has been unanswered for this long, the feed is not current: 10 s. */
+    /** After a poll has been pending for this long, the feed is not current: 10 s. */
     private static final long SLOW_NANOS = 10_000_000_000L;
 
     private final TimeSource time;
-    private final Failures failures;
-    private final long pauseNanos;
+    private final PollFailureHandler failureHandler;
+    private final long intervalNanos;
     private final Supplier<CompletableFuture<C>> query;
 
     /** Returns the part of a snapshot that counts in a comparison. */
     private final Function<C, Object> content;
 
-    private volatile @Nullable Object told;
+    private volatile @Nullable Object lastDelivered;
     private volatile boolean isCaughtUp;
 
-    /** When the unanswered poll began; null = there is none. */
-    private volatile @Nullable Long askedNanos;
+    /** When the pending poll began; null = there is none. */
+    private volatile @Nullable Long pollStartNanos;
 
     /** Guarded by this, like the field below. */
     private boolean closed;
 
     private TimeSource.@Nullable Timer timer;
 
-    private PollingFeed(
+    private PollingChangeFeed(
             TimeSource time,
             WatchRequest request,
             Supplier<CompletableFuture<C>> query,
             Function<C, Object> content,
-            Failures failures) {
-        this.failures = failures;
+            PollFailureHandler failureHandler) {
+        this.failureHandler = failureHandler;
         this.time = time;
-        this.pauseNanos = request.pollEvery().toNanos();
+        this.intervalNanos = request.pollEvery().toNanos();
         this.query = query;
         this.content = content;
     }
 
     /** Returns a feed of the holders of locks. */
     public static ChangeFeed<LockChange> ofLocks(LockBackend backend, WatchRequest request) {
-        return ofLocks(backend, request, new LoggedFailures(backend.time()));
+        return ofLocks(backend, request, new LoggingFailureHandler(backend.time()));
     }
 
     /** Returns a feed of the holders of locks, for a backend that handles failed polls itself. */
-    public static ChangeFeed<LockChange> ofLocks(LockBackend backend, WatchRequest request, Failures failures) {
+    public static ChangeFeed<LockChange> ofLocks(LockBackend backend, WatchRequest request, PollFailureHandler failureHandler) {
         String name = request.name();
-        return new PollingFeed<>(
+        return new PollingChangeFeed<>(
                 backend.time(),
                 request,
                 () -> request.isPrefix()
                         ? backend.holdersByPrefix(name, WatchSnapshotLimiter.MAX_ENTRIES + 1)
-                                .thenApply(PollingFeed::snapshot)
+                                .thenApply(PollingChangeFeed::snapshot)
                         : backend.holders(name).thenApply(holders -> snapshot(Map.of(name, holders))),
                 snapshot -> snapshot,
-                failures);
+                failureHandler);
     }
 
     private static LockChange snapshot(Map<String, List<Holder>> locks) {
         WatchSnapshotLimiter size = new WatchSnapshotLimiter();
-        locks.forEach((name, holders) -> holders.forEach(holder -> count(size, Growth.lengthOf(name, holder))));
+        locks.forEach((name, holders) -> holders.forEach(holder -> count(size, SnapshotSizeMonitor.lengthOf(name, holder))));
         return new LockChange.Snapshot(locks);
     }
 
     /** Returns a feed of records. */
     public static ChangeFeed<RecordChange> ofRecords(LockBackend backend, WatchRequest request) {
-        return ofRecords(backend, request, new LoggedFailures(backend.time()));
+        return ofRecords(backend, request, new LoggingFailureHandler(backend.time()));
     }
 
     /** Returns a feed of records, for a backend that handles failed polls itself. */
-    public static ChangeFeed<RecordChange> ofRecords(LockBackend backend, WatchRequest request, Failures failures) {
+    public static ChangeFeed<RecordChange> ofRecords(LockBackend backend, WatchRequest request, PollFailureHandler failureHandler) {
         KeyValueBackend store = backend.keyValues();
         Supplier<CompletableFuture<List<Entry>>> entries = request.isPrefix()
                 ? () -> list(store, request.name(), "", new ArrayList<>(), new WatchSnapshotLimiter())
                 : () -> store.get(request.name(), ReadConsistency.CONSISTENT)
                         .thenApply(found -> found.stream().toList());
-        return new PollingFeed<RecordChange>(
+        return new PollingChangeFeed<RecordChange>(
                 backend.time(),
                 request,
                 () -> entries.get().thenApply(RecordChange.Snapshot::new),
@@ -113,14 +116,14 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
                         .entries().stream()
                                 .map(entry -> List.of(entry.key(), entry.version(), entry.value()))
                                 .toList(),
-                failures);
+                failureHandler);
     }
 
     private static CompletableFuture<List<Entry>> list(
             KeyValueBackend store, String prefix, String after, List<Entry> entries, WatchSnapshotLimiter size) {
         return store.list(prefix, new ListOptions(after, ListOptions.MAX_LIMIT, ReadConsistency.CONSISTENT))
                 .thenCompose(page -> {
-                    page.entries().forEach(entry -> count(size, Growth.lengthOf(entry)));
+                    page.entries().forEach(entry -> count(size, SnapshotSizeMonitor.lengthOf(entry)));
                     entries.addAll(page.entries());
                     return page.next()
                             .map(last -> list(store, prefix, last, entries, size))
@@ -138,7 +141,7 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
     @Override
     public CompletableFuture<List<C>> next() {
         CompletableFuture<List<C>> events = new CompletableFuture<>();
-        if (told == null) {
+        if (lastDelivered == null) {
             poll(events);
         } else {
             isCaughtUp = true;
@@ -153,27 +156,27 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
     }
 
     private boolean isSlow() {
-        Long asked = askedNanos;
-        return asked != null && time.nanoTime() - asked > SLOW_NANOS;
+        Long pollStart = pollStartNanos;
+        return pollStart != null && time.nanoTime() - pollStart > SLOW_NANOS;
     }
 
     private void poll(CompletableFuture<List<C>> events) {
-        askedNanos = time.nanoTime();
+        pollStartNanos = time.nanoTime();
         var unused = CompletableFuture.completedFuture(query)
                 .thenCompose(Supplier::get)
                 .whenComplete((snapshot, failure) -> {
                     isCaughtUp = failure == null && isCurrent();
-                    askedNanos = null;
+                    pollStartNanos = null;
                     if (failure == null) {
-                        failures.succeeded();
+                        failureHandler.succeeded();
                     }
-                    if (failure != null && failures.endsWatch(UserCallbacks.cause(failure))) {
+                    if (failure != null && failureHandler.endsWatch(UserCallbacks.cause(failure))) {
                         events.completeExceptionally(failure);
-                    } else if (failure != null || content.apply(snapshot).equals(told)) {
+                    } else if (failure != null || content.apply(snapshot).equals(lastDelivered)) {
                         isCaughtUp = failure == null;
                         pollLater(events);
                     } else {
-                        told = content.apply(snapshot);
+                        lastDelivered = content.apply(snapshot);
                         events.complete(List.of(snapshot));
                     }
                 });
@@ -187,12 +190,12 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
     }
 
     /** Logs an outage once. */
-    private static final class LoggedFailures implements Failures {
+    private static final class LoggingFailureHandler implements PollFailureHandler {
         private final TimeSource time;
         private @Nullable Long sinceNanos;
         private boolean isLogged;
 
-        LoggedFailures(TimeSource time) {
+        LoggingFailureHandler(TimeSource time) {
             this.time = time;
         }
 
@@ -202,9 +205,9 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
                 return true;
             }
             sinceNanos = sinceNanos == null ? time.nanoTime() : sinceNanos;
-            if (!isLogged && time.nanoTime() - sinceNanos >= WatchLog.OUTAGE_NANOS) {
+            if (!isLogged && time.nanoTime() - sinceNanos >= WatchFailureLogger.OUTAGE_NANOS) {
                 isLogged = true;
-                WatchLog.interrupted(String.valueOf(failure.getMessage()));
+                WatchFailureLogger.interrupted(String.valueOf(failure.getMessage()));
             }
             return false;
         }
@@ -212,7 +215,7 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
         @Override
         public synchronized void succeeded() {
             if (isLogged) {
-                WatchLog.resumed();
+                WatchFailureLogger.resumed();
             }
             isLogged = false;
             sinceNanos = null;
@@ -221,7 +224,7 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
 
     private synchronized void pollLater(CompletableFuture<List<C>> events) {
         if (!closed) {
-            timer = time.schedule(() -> poll(events), pauseNanos);
+            timer = time.schedule(() -> poll(events), intervalNanos);
         }
     }
 
