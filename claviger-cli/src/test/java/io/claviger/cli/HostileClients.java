@@ -3,7 +3,7 @@ package io.claviger.cli;
 import io.claviger.engine.ByteWriter;
 import io.claviger.protocol.ldlm.LockRequest;
 import io.claviger.wire.ClientFrame;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -151,17 +151,17 @@ final class HostileClients implements AutoCloseable {
         ClientFrame.write(new Request.Open("", 60_000_000_000L, label), first);
         ClientFrame.end(begin, first);
         return ByteBuffer.allocate(2 + first.size())
-                .put((byte) Protocol.FIRST_BYTE)
-                .put((byte) Protocol.VERSION)
+                .put((byte) NativeProtocol.FIRST_BYTE)
+                .put((byte) NativeProtocol.VERSION)
                 .put(first.toByteArray())
                 .array();
     }
 
     private static byte[] unfinishedFrame() {
         byte[] opening = opening("hostile");
-        return ByteBuffer.allocate(opening.length + Protocol.LENGTH_BYTES + 1_000_000)
+        return ByteBuffer.allocate(opening.length + NativeProtocol.LENGTH_BYTES + 1_000_000)
                 .put(opening)
-                .putInt(Protocol.MAX_CLIENT_FRAME_BYTES)
+                .putInt(NativeProtocol.MAX_CLIENT_FRAME_BYTES)
                 .array();
     }
 

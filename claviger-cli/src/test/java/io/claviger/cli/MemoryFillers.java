@@ -8,7 +8,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.wire.ClientFrame;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.ServerFrame;
@@ -154,7 +154,7 @@ final class MemoryFillers implements AutoCloseable {
 
     private Peer session() throws IOException {
         Peer peer = new Peer(textPort);
-        peer.socket.getOutputStream().write(new byte[] {(byte) Protocol.FIRST_BYTE, Protocol.VERSION});
+        peer.socket.getOutputStream().write(new byte[] {(byte) NativeProtocol.FIRST_BYTE, NativeProtocol.VERSION});
         peer.ask(List.of(new Request.Open("", TTL_NANOS, "filler")));
         return peer;
     }

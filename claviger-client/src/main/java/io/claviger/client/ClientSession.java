@@ -332,7 +332,7 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
     }
 
     private void handleUnnumbered(Response response, @Nullable SendTime before) {
-        if (response instanceof Response.Told eventResponse) {
+        if (response instanceof Response.EngineEvent eventResponse) {
             handleNotice(eventResponse.event(), before);
         } else if (response instanceof Response.Opened opened) {
             opened(opened);
@@ -405,7 +405,7 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
 
     private void verified(Response.Verified received) {
         received.notHeld().forEach(key -> listener.lost(key, LossReason.REVOKED));
-        verification.verified(received.asked());
+        verification.verified(received.requested());
         confirmIfVerified();
     }
 

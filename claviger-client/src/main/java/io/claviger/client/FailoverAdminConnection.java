@@ -117,7 +117,7 @@ final class FailoverAdminConnection {
         if (response instanceof Response.Denied denied) {
             throw EngineErrorTranslator.notAllowed(denied.denial());
         }
-        if (response instanceof Response.Told eventResponse
+        if (response instanceof Response.EngineEvent eventResponse
                 && eventResponse.event() instanceof Event.Rejected rejected
                 && !rejected.denial().isEmpty()) {
             throw EngineErrorTranslator.denied(rejected);

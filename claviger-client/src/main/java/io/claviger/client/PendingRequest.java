@@ -43,7 +43,7 @@ final class PendingRequest {
     interface ReplyHandler extends ResponseHandler {
         @Override
         default void onResponse(Response response, SendTime sent) {
-            onResponse(((Response.Told) response).event(), sent);
+            onResponse(((Response.EngineEvent) response).event(), sent);
         }
 
         /** Receives the event that applied or refused the command. */

@@ -17,7 +17,7 @@ import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import io.claviger.wire.HistoryEvent;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Request.ManageNodes;
 import io.claviger.wire.Response;
@@ -49,7 +49,7 @@ public final class RemoteAdmin implements AutoCloseable {
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
 
     /** Maximum number of names or sessions on a page, and of waiters listed for a name. */
-    public static final int MAX_PAGE = Protocol.MAX_PAGE;
+    public static final int MAX_PAGE = NativeProtocol.MAX_PAGE;
 
     /** When the permits of a revoked grant become free for other clients. */
     public enum Urgency {
@@ -486,8 +486,8 @@ public final class RemoteAdmin implements AutoCloseable {
         Command.Urgency when = urgency == Urgency.NOW ? Command.Urgency.NOW : Command.Urgency.WHEN_SAFE;
         Command command = new Command.Revoke(name, key, oldest, newest, when);
         try {
-            Response.Told eventResponse =
-                    (Response.Told) servers.change(number -> new Request.Apply(number, command), RESPONSE_TIMEOUT_NANOS);
+            Response.EngineEvent eventResponse =
+                    (Response.EngineEvent) servers.change(number -> new Request.Apply(number, command), RESPONSE_TIMEOUT_NANOS);
             return eventResponse.event() instanceof Event.Revoked revoked ? revoked.count() : 0;
         } catch (ConnectionEndedException lost) {
             if (lost.ending().reason() == ConnectFailure.RIGHTS) {

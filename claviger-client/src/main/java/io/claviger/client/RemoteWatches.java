@@ -10,7 +10,7 @@ import io.claviger.internal.Reasons;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.TimeSource;
 import io.claviger.watch.WatchFailureLogger;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.LinkedHashMap;
@@ -91,7 +91,7 @@ final class RemoteWatches {
             log(WatchFailureLogger::resumed);
         }
         boolean pollsAlready = !pushed;
-        pushed = level > Protocol.LEVEL_WITHOUT_WATCHES;
+        pushed = level > NativeProtocol.LEVEL_WITHOUT_WATCHES;
         if (pushed || !pollsAlready) {
             List.copyOf(open.values()).forEach(WatchFeed::requestChanges);
         }

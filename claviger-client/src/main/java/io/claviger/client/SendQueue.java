@@ -6,7 +6,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.spi.SendTime;
 import io.claviger.wire.ClientFrame;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.nio.ByteBuffer;
@@ -129,9 +129,9 @@ final class SendQueue {
         resend.clear();
         unnumbered.clear();
         resend.addAll(inFlight.all());
-        for (int from = 0; from < held.size(); from += Protocol.MAX_VERIFIED_KEYS) {
+        for (int from = 0; from < held.size(); from += NativeProtocol.MAX_VERIFIED_KEYS) {
             unnumbered.add(new Request.Verify(
-                    List.copyOf(held.subList(from, Math.min(held.size(), from + Protocol.MAX_VERIFIED_KEYS)))));
+                    List.copyOf(held.subList(from, Math.min(held.size(), from + NativeProtocol.MAX_VERIFIED_KEYS)))));
         }
     }
 

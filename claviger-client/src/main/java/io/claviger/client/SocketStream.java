@@ -3,7 +3,7 @@ package io.claviger.client;
 import io.claviger.ServerAddress;
 import io.claviger.engine.ByteReader;
 import io.claviger.local.SystemTimeSource;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.SocketException;
@@ -79,7 +79,7 @@ final class SocketStream implements Connector.Stream, BackgroundIoThread.Selecta
         this.sharing = sharing;
         this.server = server;
         this.listener = listener;
-        unsent.add(ByteBuffer.wrap(new byte[] {(byte) Protocol.FIRST_BYTE, Protocol.VERSION}));
+        unsent.add(ByteBuffer.wrap(new byte[] {(byte) NativeProtocol.FIRST_BYTE, NativeProtocol.VERSION}));
     }
 
     // ------------------------------------------------------------------------------------------ connecting
@@ -334,21 +334,21 @@ final class SocketStream implements Connector.Stream, BackgroundIoThread.Selecta
     private void takeFrames() {
         input.flip();
         int frameBytes = 0;
-        while (frameBytes == 0 && input.remaining() >= Protocol.LENGTH_BYTES) {
+        while (frameBytes == 0 && input.remaining() >= NativeProtocol.LENGTH_BYTES) {
             int length = input.getInt(input.position());
             if (length < 0
-                    || length > Protocol.MAX_SERVER_FRAME_BYTES
+                    || length > NativeProtocol.MAX_SERVER_FRAME_BYTES
                     || (!anyFrame && ConnectionErrors.isOtherProtocol(input))) {
                 end(ConnectionErrors.otherProtocol(server, input));
                 input.clear();
                 return;
             }
-            if (input.remaining() - Protocol.LENGTH_BYTES < length) {
-                frameBytes = Protocol.LENGTH_BYTES + length;
+            if (input.remaining() - NativeProtocol.LENGTH_BYTES < length) {
+                frameBytes = NativeProtocol.LENGTH_BYTES + length;
                 continue;
             }
             byte[] frame = new byte[length];
-            input.position(input.position() + Protocol.LENGTH_BYTES).get(frame);
+            input.position(input.position() + NativeProtocol.LENGTH_BYTES).get(frame);
             anyFrame = true;
             loop.execute(() -> {
                 if (!ended) {

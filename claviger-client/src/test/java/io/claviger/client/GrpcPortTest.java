@@ -16,7 +16,7 @@ import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.security.Security;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GrpcPortTest {
     private static final String PASSWORD = "open sesame";
     private static final int PATIENCE_MILLIS = 30_000;
-    private static final byte[] WRONG_VERSION = {(byte) Protocol.FIRST_BYTE, 99, 0, 0, 0, 0};
+    private static final byte[] WRONG_VERSION = {(byte) NativeProtocol.FIRST_BYTE, 99, 0, 0, 0, 0};
 
     @TempDir
     Path folder;

@@ -141,7 +141,7 @@ class RequestBatchingPolicyTest {
         private void answer(List<PendingRequest> requests) {
             long back = micros + workMicros;
             for (PendingRequest request : requests) {
-                queue.complete(new Response.Told(request.sequence, new Event.SessionRenewed(1)));
+                queue.complete(new Response.EngineEvent(request.sequence, new Event.SessionRenewed(1)));
                 responses++;
                 returns.add(back);
                 back += STEP_MICROS;

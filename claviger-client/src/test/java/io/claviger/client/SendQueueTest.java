@@ -42,7 +42,7 @@ class SendQueueTest {
         assertThat(send(queue, time).sent).isNotNull();
         queue.add(renewal(time));
         assertThat(queue.hasNext()).isFalse();
-        queue.complete(new Response.Told(first.sequence, new Event.SessionRenewed(1)));
+        queue.complete(new Response.EngineEvent(first.sequence, new Event.SessionRenewed(1)));
         assertThat(queue.hasNext()).isTrue();
     }
 

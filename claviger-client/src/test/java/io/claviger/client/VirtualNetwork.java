@@ -17,7 +17,7 @@ import io.claviger.server.wire.NativeFrameTransport;
 import io.claviger.test.VirtualTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.wire.ClientFrame;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.ServerFrame;
@@ -528,8 +528,8 @@ final class VirtualNetwork implements ContractBackend {
         }
 
         private ByteReader body(ByteBuffer frame) {
-            byte[] bytes = new byte[frame.remaining() - Protocol.LENGTH_BYTES];
-            frame.duplicate().position(frame.position() + Protocol.LENGTH_BYTES).get(bytes);
+            byte[] bytes = new byte[frame.remaining() - NativeProtocol.LENGTH_BYTES];
+            frame.duplicate().position(frame.position() + NativeProtocol.LENGTH_BYTES).get(bytes);
             return new ByteReader(bytes);
         }
 

@@ -61,7 +61,7 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
 
     /** Ends a frame, and writes its length at its start. */
     public static void end(int begin, ByteWriter out) {
-        out.setInt(begin, out.size() - begin - Protocol.LENGTH_BYTES);
+        out.setInt(begin, out.size() - begin - NativeProtocol.LENGTH_BYTES);
     }
 
     /**
@@ -100,12 +100,12 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
             out.writeByte(UNWATCH);
             out.writeNumber(unwatch.watch());
         } else {
-            writeQuestion(request, out);
+            writeQuery(request, out);
         }
         out.endPart(part);
     }
 
-    private static void writeQuestion(Request request, ByteWriter out) {
+    private static void writeQuery(Request request, ByteWriter out) {
         if (request instanceof Verify verify) {
             out.writeByte(VERIFY);
             out.writeAll(verify.keys(), out::writeKey);
@@ -164,9 +164,9 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
         long acknowledged = in.readNumber();
         List<Request> requests = new ArrayList<>();
         while (in.remaining() > 0) {
-            if (requests.size() == Protocol.MAX_REQUESTS_PER_FRAME) {
+            if (requests.size() == NativeProtocol.MAX_REQUESTS_PER_FRAME) {
                 throw new CorruptDataException(
-                        "a frame has more than " + Protocol.MAX_REQUESTS_PER_FRAME + " requests");
+                        "a frame has more than " + NativeProtocol.MAX_REQUESTS_PER_FRAME + " requests");
             }
             long sequence = in.readNumber();
             Origin origin = new Origin(session, attachment, sequence, acknowledged);
@@ -212,8 +212,8 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
 
     private static int readLimit(ByteReader in) {
         int limit = in.readInt();
-        if (limit < 0 || limit > Protocol.MAX_PAGE) {
-            throw new CorruptDataException("a limit of " + limit + ", but it is from 0 to " + Protocol.MAX_PAGE);
+        if (limit < 0 || limit > NativeProtocol.MAX_PAGE) {
+            throw new CorruptDataException("a limit of " + limit + ", but it is from 0 to " + NativeProtocol.MAX_PAGE);
         }
         return limit;
     }

@@ -9,8 +9,8 @@ package io.claviger.wire;
  * @param client the label of the client, or the name of the node that started or was elected; empty if there is none
  * @param token the fencing token of the grant that ended; 0 if none did
  * @param heldMillis how long the client held the lock; {@link #NONE} if no grant ended
- * @param exitStatus how the command under the lock ended; {@link #NONE} if the client did not say it
- * @param detail the reason, or further facts, as a part of a sentence; empty if there is nothing to say
+ * @param exitStatus how the command under the lock ended; {@link #NONE} if the client did not report it
+ * @param detail the reason, or further facts, as a part of a sentence; empty if there are none
  */
 public record HistoryEvent(
         long number,
@@ -62,7 +62,7 @@ public record HistoryEvent(
         };
     }
 
-    /** Returns whether an operator should look at this event. */
+    /** Returns whether an operator should inspect this event. */
     public boolean isProblem() {
         return switch (kind) {
             case FINISHED -> exitStatus != 0;

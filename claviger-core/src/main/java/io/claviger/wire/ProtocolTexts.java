@@ -12,14 +12,14 @@ import java.util.regex.Pattern;
  * Writes and reads the texts on which released programs rely. They look like messages for people, but are part of the
  * protocol, so <b>none of them may be reworded</b>. {@code docs/protocol.md} lists them.
  *
- * <p>No other class decides by a sentence of Claviger. Add no text here: a new need gets a field in the protocol, and a
- * type within a process.
+ * <p>No other class may depend on the wording of a message of Claviger. Add no text here: a new need gets a field in
+ * the protocol, and a type within a process.
  */
 public final class ProtocolTexts {
     /** The line that a server sends at its connection limit, before it knows the client's protocol. Without the line end. */
     public static final String TOO_MANY_CONNECTIONS = "err,too many connections";
 
-    /** Ends an error of the HTTP API that had no effect. The packages for Python and Node then do not repeat it. */
+    /** Ends an error of the HTTP API that had no effect. The packages for Python and Node then do not retry it. */
     public static final String NOTHING_CHANGED = "Nothing was changed";
 
     /** Replaces the names in a deadlock that the caller may not see. */
@@ -109,7 +109,7 @@ public final class ProtocolTexts {
         VOLATILE("volatile"),
         /** The state is on the server's disk. */
         DURABLE("durable"),
-        /** The state is on the disks of a majority. */
+        /** The state is on the disks of a quorum. */
         REPLICATED("replicated"),
         /** The state is in a database that syncs its commits to disk. */
         DATABASE("database"),

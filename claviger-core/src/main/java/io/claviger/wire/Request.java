@@ -12,12 +12,14 @@ import java.util.Optional;
  */
 public sealed interface Request {
 
-    /** Returns the number that the response repeats; 0 if the request needs no answer with a number. */
+    /** Returns the number that the response repeats; 0 if the request needs no numbered response. */
     default long sequence() {
         return 0;
     }
 
-    /** The first request of a connection. It is answered by {@link Response.Opened} or {@link Response.Accepted}. */
+    /**
+     * The first request of a connection. The server responds with {@link Response.Opened} or {@link Response.Accepted}.
+     */
     sealed interface Opening extends Request {
         /** Returns the password; empty if there is none. */
         String password();
@@ -76,81 +78,85 @@ public sealed interface Request {
     record Apply(long sequence, Command command) implements Request {}
 
     /**
-     * Asks which of these keys no longer hold a grant. A client sends this on a new connection, because it may have
+     * Queries which of these keys no longer hold a grant. A client sends this on a new connection, because it may have
      * missed notifications of losses.
      */
     record Verify(List<OwnerKey> keys) implements Request {}
 
     /**
-     * Reports how the command under a lock ended, for the server's history. Sent before the release. Nothing answers
-     * it.
+     * Reports how the command under a lock ended, for the server's history. Sent before the release. It has no
+     * response.
      *
      * @param key the owner key of the lock
      * @param exitStatus the exit status of the command, at least 0
      */
     record ReportExit(OwnerKey key, int exitStatus) implements Request {}
 
-    /** Asks for the holders of a name. Answered by {@link Response.Holders}. */
+    /** Queries the holders of a name. The server responds with {@link Response.Holders}. */
     record FindHolders(long sequence, String name) implements Request {}
 
-    /** Reads one record. Answered by {@link Response.Records}. */
+    /** Reads one record. The server responds with {@link Response.Records}. */
     record ReadRecord(long sequence, String key, boolean withValue) implements Request {}
 
     /**
-     * Reads a page of the records whose keys start with a prefix. Answered by {@link Response.Records}.
+     * Reads a page of the records whose keys start with a prefix. The server responds with {@link Response.Records}.
      *
      * @param after the last key of the previous page; empty for the first page
      */
     record ListRecords(long sequence, String prefix, String after, int limit) implements Request {}
 
-    /** A request about a watch. It has no number, so no other request waits for its answer. */
+    /** A request about a watch. It has no number, so no other request waits for its response. */
     sealed interface OfWatch extends Request {}
 
     /**
-     * Asks for the next changes of a watch, and opens it if it is new on this connection. Answered once, by a {@link Response.OfWatch}.
+     * Requests the next changes of a watch, and opens it if it is new on this connection. The server responds once,
+     * with a {@link Response.OfWatch}.
      *
      * @param watch an id that the client chooses
-     * @param position that of the previous answer; 0 for a snapshot
-     * @param view that of the previous answer
+     * @param position that of the previous response; 0 for a snapshot
+     * @param view that of the previous response
      */
     record Watch(long watch, WatchSelection selection, long position, long view) implements OfWatch {}
 
-    /** Ends a watch. Nothing answers it. */
+    /** Ends a watch. It has no response. */
     record Unwatch(long watch) implements OfWatch {}
 
     /** A query that only administrators may send. */
-    sealed interface AdminQuestion extends Request {}
+    sealed interface AdminQuery extends Request {}
 
     /**
-     * Reads a page of the names in use. Answered by {@link Response.Locks}. The parameters are those of
+     * Reads a page of the names in use. The server responds with {@link Response.Locks}. The parameters are those of
      * {@link io.claviger.engine.LockMachine#locks}.
      */
-    record ListLocks(long sequence, String prefix, String after, int limit, int maxWaiters) implements AdminQuestion {}
-
-    /** Reads the state of one name. Answered by {@link Response.Locks}, which is empty if the name is not in use. */
-    record ReadLock(long sequence, String name, int maxWaiters) implements AdminQuestion {}
+    record ListLocks(long sequence, String prefix, String after, int limit, int maxWaiters) implements AdminQuery {}
 
     /**
-     * Reads a page of the live sessions, in the order of their ids as unsigned numbers. Answered by
+     * Reads the state of one name. The server responds with {@link Response.Locks}, which is empty if the name is not
+     * in use.
+     */
+    record ReadLock(long sequence, String name, int maxWaiters) implements AdminQuery {}
+
+    /**
+     * Reads a page of the live sessions, in the order of their ids as unsigned numbers. The server responds with
      * {@link Response.Sessions}.
      *
      * @param after the last id of the previous page; 0 for the first page
      */
-    record ListSessions(long sequence, long after, int limit) implements AdminQuestion {}
+    record ListSessions(long sequence, long after, int limit) implements AdminQuery {}
 
-    /** Asks for the state of the server. Answered by {@link Response.Status}. */
-    record ReadStatus(long sequence) implements AdminQuestion {}
+    /** Queries the state of the server. The server responds with {@link Response.Status}. */
+    record ReadStatus(long sequence) implements AdminQuery {}
 
     /**
-     * Asks for the nodes of the cluster. If a node is named, the cluster first adds it: as a new member, or in the
-     * place of the member with the same name. Answered by {@link Response.Nodes}.
+     * Queries the nodes of the cluster. If a node is named, the cluster first adds it: as a new member, or as a
+     * replacement of the member with the same name. The server responds with {@link Response.Nodes}.
      *
      * @param node the name of the node to add; empty if the members stay the same
      * @param address its address for the other nodes; empty if it is that of the member with the same name;
      *     {@value #REMOVE} to remove the node instead
      */
-    record ManageNodes(long sequence, String node, String address) implements AdminQuestion {
-        /** Stands in the place of the address to remove a node. */
+    record ManageNodes(long sequence, String node, String address) implements AdminQuery {
+        /** Replaces the address to remove a node. */
         public static final String REMOVE = "-";
 
         /** No node can have this name. So a server that cannot cancel a change refuses the request. */
@@ -171,7 +177,7 @@ public sealed interface Request {
             return new ManageNodes(sequence, node, REMOVE);
         }
 
-        /** Returns the request that cancels the change that is under way. */
+        /** Returns the request that cancels the change that is in progress. */
         public static ManageNodes cancel(long sequence) {
             return remove(sequence, CHANGE);
         }
@@ -197,14 +203,14 @@ public sealed interface Request {
         }
     }
 
-    /** Makes the nodes of the cluster compare their states. Answered by {@link Response.Comparison}. */
-    record CompareStates(long sequence) implements AdminQuestion {}
+    /** Makes the nodes of the cluster compare their states. The server responds with {@link Response.Comparison}. */
+    record CompareStates(long sequence) implements AdminQuery {}
 
     /**
-     * Reads the newest events of the server's history. Answered by {@link Response.History}.
+     * Reads the newest events of the server's history. The server responds with {@link Response.History}.
      *
      * @param name the name of a lock; empty for all events
      * @param before the number of the oldest event of the previous page; 0 for the first page
      */
-    record ReadHistory(long sequence, String name, long before, int limit) implements AdminQuestion {}
+    record ReadHistory(long sequence, String name, long before, int limit) implements AdminQuery {}
 }

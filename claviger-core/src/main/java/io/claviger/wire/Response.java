@@ -11,7 +11,10 @@ import java.util.List;
 /** A response from a server to a client: the response to a request, or a notification about the client's session. */
 public sealed interface Response {
 
-    /** Returns the number of the request that this answers; 0 if the request had no number, or if this is a notification. */
+    /**
+     * Returns the number of the request that this responds to; 0 if the request had no number, or if this is a
+     * notification.
+     */
     default long sequence() {
         return 0;
     }
@@ -19,7 +22,7 @@ public sealed interface Response {
     /**
      * The session is open.
      *
-     * @param level the format version of commands and events that the server supports; see {@link Protocol#LEVEL}
+     * @param level the format version of commands and events that the server supports; see {@link NativeProtocol#LEVEL}
      * @param session the id of the session
      * @param secret the secret with which a later connection can continue the session
      */
@@ -37,7 +40,7 @@ public sealed interface Response {
     record Closed(boolean refused, String reason) implements Response {}
 
     /** An event of the engine: the reply to a command, or a notification. */
-    record Told(long sequence, Event event) implements Response {}
+    record EngineEvent(long sequence, Event event) implements Response {}
 
     /** The server has applied the newest renewal of the session, and all requests before it. */
     record HeartbeatApplied(long clientFrame) implements Response {}
@@ -45,12 +48,12 @@ public sealed interface Response {
     /**
      * The response to {@link Request.Verify}.
      *
-     * @param asked the number of keys in the request
+     * @param requested the number of keys in the request
      * @param notHeld the keys that hold no grant, or a revoked one
      */
-    record Verified(int asked, List<OwnerKey> notHeld) implements Response {}
+    record Verified(int requested, List<OwnerKey> notHeld) implements Response {}
 
-    /** The answer to a {@link Request.Watch}. */
+    /** The response to a {@link Request.Watch}. */
     sealed interface OfWatch extends Response {
         /** Returns the id of the watch. */
         long watch();
@@ -103,9 +106,9 @@ public sealed interface Response {
     record Sessions(long sequence, List<SessionView> sessions, boolean more) implements Response {}
 
     /**
-     * The client's identity may not ask this query.
+     * The client's identity may not send this query.
      *
-     * @param empty the usual answer without content. Older clients read only this
+     * @param empty the usual response without content. Older clients read only this
      * @param denial the reason, as a sentence for people
      */
     record Denied(Response empty, String denial) implements Response {
@@ -146,7 +149,7 @@ public sealed interface Response {
      * @param durability how the locks are stored; {@code volatile} if they are lost in a crash
      * @param lastIndex the number of the newest command
      * @param lastToken the newest token
-     * @param full the {@linkplain Shortage#word() words} of the resources that are full; older servers send none
+     * @param full the {@linkplain ResourceShortage#word() words} of the resources that are full; older servers send none
      */
     record ServerState(
             String version,
@@ -180,7 +183,7 @@ public sealed interface Response {
      * @param differs whether a comparison has found that its state differs from that of the majority
      * @param lag how many of the leader's entries it lacks, or {@link #UNKNOWN_LAG}
      * @param healthy whether it confirms changes and serves clients
-     * @param mayStop whether the other healthy nodes are a majority
+     * @param mayStop whether the other healthy nodes form a quorum
      */
     record Node(
             String name,

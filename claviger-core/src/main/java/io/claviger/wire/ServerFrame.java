@@ -23,7 +23,7 @@ import io.claviger.wire.Response.Records;
 import io.claviger.wire.Response.ServerState;
 import io.claviger.wire.Response.Sessions;
 import io.claviger.wire.Response.Status;
-import io.claviger.wire.Response.Told;
+import io.claviger.wire.Response.EngineEvent;
 import io.claviger.wire.Response.Verified;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,15 +62,15 @@ public record ServerFrame(long applied, List<Response> responses) {
 
     /** Ends a frame, and writes its length at its start. */
     public static void end(int begin, ByteWriter out) {
-        out.setInt(begin, out.size() - begin - Protocol.LENGTH_BYTES);
+        out.setInt(begin, out.size() - begin - NativeProtocol.LENGTH_BYTES);
     }
 
     /** Writes one response into a frame. */
     public static void write(Response response, ByteWriter out) {
         out.writeNumber(response.sequence());
         int part = out.beginPart();
-        if (response instanceof Told told) {
-            EventCodec.write(told.event(), out);
+        if (response instanceof EngineEvent eventResponse) {
+            EventCodec.write(eventResponse.event(), out);
         } else if (response instanceof HeartbeatApplied heartbeat) {
             out.writeByte(HEARTBEAT_APPLIED);
             out.writeNumber(heartbeat.clientFrame());
@@ -88,7 +88,7 @@ public record ServerFrame(long applied, List<Response> responses) {
             out.writeText(closed.reason());
         } else if (response instanceof Verified verified) {
             out.writeByte(VERIFIED);
-            out.writeNumber(verified.asked());
+            out.writeNumber(verified.requested());
             out.writeAll(verified.notHeld(), out::writeKey);
         } else if (response instanceof Response.Changes changes) {
             out.writeByte(CHANGES);
@@ -97,14 +97,14 @@ public record ServerFrame(long applied, List<Response> responses) {
             out.writeByte(WATCH_REFUSED);
             WatchCodec.write(refused, out);
         } else {
-            writeAnswer(response, out);
+            writeQueryResponse(response, out);
         }
         out.endPart(part);
     }
 
-    private static void writeAnswer(Response response, ByteWriter out) {
+    private static void writeQueryResponse(Response response, ByteWriter out) {
         if (response instanceof Response.Denied denied) {
-            writeAnswer(denied.empty(), out);
+            writeQueryResponse(denied.empty(), out);
             out.writeText(denied.denial());
         } else if (response instanceof Holders holders) {
             out.writeByte(HOLDERS);
@@ -159,7 +159,10 @@ public record ServerFrame(long applied, List<Response> responses) {
         }
     }
 
-    /** Appends the fields that released clients skip. They follow the place of a denial, which comes without nodes. */
+    /**
+     * Appends the fields that released clients skip. They follow the position of a denial. A response with a denial has
+     * no nodes.
+     */
     private static void writeDetails(List<Node> nodes, ByteWriter out) {
         if (nodes.isEmpty()) {
             return;
@@ -264,28 +267,28 @@ public record ServerFrame(long applied, List<Response> responses) {
             ByteReader part = in.readPart();
             int type = part.readByte();
             if (EventCodec.isKnown(type)) {
-                responses.add(new Told(sequence, EventCodec.read(type, session, part)));
+                responses.add(new EngineEvent(sequence, EventCodec.read(type, session, part)));
             } else if (type == CHANGES) {
                 responses.add(WatchCodec.readChanges(part));
             } else if (type == WATCH_REFUSED) {
                 responses.add(WatchCodec.readRefused(part));
             } else if (type >= OPENED && type <= COMPARISON) {
-                Response answer = readAnswer(type, sequence, part);
+                Response queryResponse = readQueryResponse(type, sequence, part);
                 String denial = type >= HOLDERS && part.remaining() > 0 ? part.readText() : "";
-                if (answer instanceof Status status && part.remaining() > 0) {
-                    answer = new Status(
+                if (queryResponse instanceof Status status && part.remaining() > 0) {
+                    queryResponse = new Status(
                             sequence,
                             status.state(),
                             part.readText(),
                             part.remaining() == 0 ? List.of() : part.readAll(part::readText));
                 }
-                responses.add(denial.isEmpty() ? answer : new Response.Denied(answer, denial));
+                responses.add(denial.isEmpty() ? queryResponse : new Response.Denied(queryResponse, denial));
             }
         }
         return new ServerFrame(applied, responses);
     }
 
-    private static Response readAnswer(int type, long sequence, ByteReader in) {
+    private static Response readQueryResponse(int type, long sequence, ByteReader in) {
         return switch (type) {
             case OPENED -> new Opened(in.readInt(), in.readNumber(), in.readKey());
             case ACCEPTED -> new Accepted(in.readInt());

@@ -70,7 +70,7 @@ class DenialFramesTest {
     }
 
     private static Response told(Event event) {
-        return new Response.Told(1, event);
+        return new Response.EngineEvent(1, event);
     }
 
     private static List<Response> read(Response response) {
@@ -96,6 +96,6 @@ class DenialFramesTest {
         ServerFrame.write(response, out);
         ServerFrame.end(begin, out);
         byte[] bytes = out.toByteArray();
-        return new ByteReader(Arrays.copyOfRange(bytes, Protocol.LENGTH_BYTES, bytes.length));
+        return new ByteReader(Arrays.copyOfRange(bytes, NativeProtocol.LENGTH_BYTES, bytes.length));
     }
 }

@@ -70,11 +70,11 @@ class FramesTest {
             new Response.Closed(true, "wrong password"),
             new Response.HeartbeatApplied(12),
             new Response.Verified(2, List.of(KEY)),
-            new Response.Told(7, new Event.Granted(3, KEY, "jobs/nightly", 1, 1L << 52, 0)),
-            new Response.Told(0, new Event.Lost(3, KEY, "a", 5, LossReason.REVOKED)),
-            new Response.Told(0, new Event.SessionEnded(3, EndReason.EXPIRED)),
-            new Response.Told(8, new Event.Rejected(3, Rejection.CAPACITY_MISMATCH)),
-            new Response.Told(9, new Event.Revoked("a", 2)),
+            new Response.EngineEvent(7, new Event.Granted(3, KEY, "jobs/nightly", 1, 1L << 52, 0)),
+            new Response.EngineEvent(0, new Event.Lost(3, KEY, "a", 5, LossReason.REVOKED)),
+            new Response.EngineEvent(0, new Event.SessionEnded(3, EndReason.EXPIRED)),
+            new Response.EngineEvent(8, new Event.Rejected(3, Rejection.CAPACITY_MISMATCH)),
+            new Response.EngineEvent(9, new Event.Revoked("a", 2)),
             new Response.Holders(1, List.of(CLAIM)),
             new Response.Records(2, List.of(new RecordView("k", Bytes.copyOf(new byte[] {0, -1}), 5, 6)), true),
             new Response.Locks(
@@ -127,7 +127,7 @@ class FramesTest {
     }
 
     private static ByteReader body(byte[] frame) {
-        return new ByteReader(Arrays.copyOfRange(frame, Protocol.LENGTH_BYTES, frame.length));
+        return new ByteReader(Arrays.copyOfRange(frame, NativeProtocol.LENGTH_BYTES, frame.length));
     }
 
     @Test

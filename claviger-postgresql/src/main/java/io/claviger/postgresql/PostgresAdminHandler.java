@@ -9,7 +9,7 @@ import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.postgresql.PostgresQueryHandler.KeyRange;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.ProtocolTexts;
 import io.claviger.wire.ProtocolTexts.Durability;
 import io.claviger.wire.Request;
@@ -36,7 +36,7 @@ final class PostgresAdminHandler {
 
     Response open() throws SQLException {
         database.recover();
-        return new Response.Accepted(Protocol.LEVEL_WITHOUT_WATCHES);
+        return new Response.Accepted(NativeProtocol.LEVEL_WITHOUT_WATCHES);
     }
 
     Response handle(Request request) throws SQLException {
@@ -50,7 +50,7 @@ final class PostgresAdminHandler {
         } else if (request instanceof Request.ReadStatus) {
             return new Response.Status(sequence, database.query("status", PostgresAdminHandler::state));
         } else if (request instanceof Request.Apply apply && apply.command() instanceof Command.Revoke revoke) {
-            return new Response.Told(sequence, new Event.Revoked(revoke.name(), unlock(revoke)));
+            return new Response.EngineEvent(sequence, new Event.Revoked(revoke.name(), unlock(revoke)));
         } else if (request instanceof Request.ManageNodes) {
             return new Response.Nodes(
                     sequence, List.of(), "a database has no nodes. Only a cluster of Claviger servers has");

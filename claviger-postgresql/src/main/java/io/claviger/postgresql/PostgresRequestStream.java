@@ -6,7 +6,7 @@ import io.claviger.engine.ByteReader;
 import io.claviger.engine.ByteWriter;
 import io.claviger.local.SystemTimeSource;
 import io.claviger.wire.ClientFrame;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.ServerFrame;
@@ -53,7 +53,7 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
 
     @Override
     public void send(ByteBuffer frame) {
-        queue.add(ClientFrame.read(new ByteReader(frame.position(frame.position() + Protocol.LENGTH_BYTES)), 0, 0));
+        queue.add(ClientFrame.read(new ByteReader(frame.position(frame.position() + NativeProtocol.LENGTH_BYTES)), 0, 0));
     }
 
     /** With a URL, the driver has its own timeout for the port. Loading the driver and logging in may take longer. */
@@ -156,7 +156,7 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
         int begin = ServerFrame.begin(appliedFrame, out);
         responses.forEach(response -> ServerFrame.write(response, out));
         ServerFrame.end(begin, out);
-        notifyListener(() -> listener.received(new ByteReader(out.asBuffer().position(Protocol.LENGTH_BYTES))));
+        notifyListener(() -> listener.received(new ByteReader(out.asBuffer().position(NativeProtocol.LENGTH_BYTES))));
     }
 
     @Override

@@ -6,7 +6,7 @@ import io.claviger.engine.LossReason;
 import io.claviger.engine.OwnerKey;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.postgresql.SqlCommandCodec.ReplyRow;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.nio.charset.StandardCharsets;
@@ -99,7 +99,7 @@ final class PostgresSessionHandler implements AutoCloseable {
             secret = attach.secret();
             attachment = attach.attachment();
             database.resume(session, secret.text(), sessionState.lastCommitted(session));
-            exchange("heartbeat", List.of(), false, List.of(new Response.Accepted(Protocol.LEVEL_WITHOUT_WATCHES)));
+            exchange("heartbeat", List.of(), false, List.of(new Response.Accepted(NativeProtocol.LEVEL_WITHOUT_WATCHES)));
         } else {
             open((Request.Open) opening, listens);
         }
@@ -136,7 +136,7 @@ final class PostgresSessionHandler implements AutoCloseable {
                             + -session + " s");
         }
         sessionState.opened(session, open.ttlNanos());
-        sink.deliver(0, List.of(new Response.Opened(Protocol.LEVEL_WITHOUT_WATCHES, session, secret)));
+        sink.deliver(0, List.of(new Response.Opened(NativeProtocol.LEVEL_WITHOUT_WATCHES, session, secret)));
     }
 
     private long idleNanos() {
@@ -203,7 +203,7 @@ final class PostgresSessionHandler implements AutoCloseable {
             if (notifications != null) {
                 notifications.stop();
             }
-            Response ended = new Response.Told(end.sequence(), new Event.SessionEnded(0, EndReason.CLOSED));
+            Response ended = new Response.EngineEvent(end.sequence(), new Event.SessionEnded(0, EndReason.CLOSED));
             exchange("end", List.of(), true, List.of(ended));
             sessionEnded = true;
         } else {
@@ -224,16 +224,16 @@ final class PostgresSessionHandler implements AutoCloseable {
         for (ReplyRow reply : replies) {
             Event event = reply.toEvent();
             if (reply.sequence() != 0) {
-                responses.add(new Response.Told(reply.sequence(), event));
+                responses.add(new Response.EngineEvent(reply.sequence(), event));
                 repliedKeys.add(reply.key());
                 track(reply.key(), event, notices);
             } else if (event instanceof Event.Rejected) {
                 sessionEnded = true;
-                sink.deliver(0, List.of(new Response.Told(0, event)));
+                sink.deliver(0, List.of(new Response.EngineEvent(0, event)));
                 return;
             } else if (event instanceof Event.Granted && waiting.contains(reply.key())) {
                 track(reply.key(), event, notices);
-                notices.add(new Response.Told(0, event));
+                notices.add(new Response.EngineEvent(0, event));
             } else if (event instanceof Event.NotHeld && !repliedKeys.contains(reply.key())) {
                 waiterEnded |= waiting.contains(reply.key());
                 track(reply.key(), event, notices);
@@ -284,7 +284,7 @@ final class PostgresSessionHandler implements AutoCloseable {
                 event instanceof Event.Granted granted && (token == null || token == 0 || token == granted.token());
         if (token != null && !stays && !(event instanceof Event.Released || event instanceof Event.HandedOff)) {
             // A lease expires at the client first. So a loss that the client does not know of yet is a revocation.
-            notices.add(0, new Response.Told(0, new Event.Lost(0, key, "", token, LossReason.REVOKED)));
+            notices.add(0, new Response.EngineEvent(0, new Event.Lost(0, key, "", token, LossReason.REVOKED)));
         }
         if (event instanceof Event.Granted granted) {
             holding.put(key, granted.token());

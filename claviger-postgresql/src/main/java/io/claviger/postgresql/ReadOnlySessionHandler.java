@@ -2,7 +2,7 @@ package io.claviger.postgresql;
 
 import io.claviger.engine.EndReason;
 import io.claviger.engine.Event;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.sql.SQLException;
@@ -32,8 +32,8 @@ final class ReadOnlySessionHandler {
         deliver(
                 0,
                 opening instanceof Request.Attach
-                        ? new Response.Accepted(Protocol.LEVEL_WITHOUT_WATCHES)
-                        : new Response.Opened(Protocol.LEVEL_WITHOUT_WATCHES, SESSION, SqlCommandCodec.NO_KEY));
+                        ? new Response.Accepted(NativeProtocol.LEVEL_WITHOUT_WATCHES)
+                        : new Response.Opened(NativeProtocol.LEVEL_WITHOUT_WATCHES, SESSION, SqlCommandCodec.NO_KEY));
         try {
             for (PostgresRequestQueue.WorkBatch work = next(); work != null; work = next()) {
                 perform(work);
@@ -56,11 +56,11 @@ final class ReadOnlySessionHandler {
         }
         for (Request.Apply command : work.commands()) {
             Event refusal = Event.Rejected.notAllowed(0, "this client only reads. Open another one with connect()");
-            deliver(0, new Response.Told(command.sequence(), refusal));
+            deliver(0, new Response.EngineEvent(command.sequence(), refusal));
         }
         Request request = work.next();
         if (request instanceof Request.Apply end) {
-            deliver(0, new Response.Told(end.sequence(), new Event.SessionEnded(0, EndReason.CLOSED)));
+            deliver(0, new Response.EngineEvent(end.sequence(), new Event.SessionEnded(0, EndReason.CLOSED)));
         } else if (request != null) {
             deliver(0, PostgresQueryHandler.handle(database, request));
         }

@@ -7,7 +7,7 @@ import io.claviger.server.durable.DiskFaults;
 import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.CommandSequencer;
-import io.claviger.wire.Shortage;
+import io.claviger.wire.ResourceShortage;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,11 +46,11 @@ public final class FullServer implements AutoCloseable {
         return server.fronts().get(2).address();
     }
 
-    public void fill(Shortage resource) {
-        DiskFaults.setFull(sequencer.join(), resource == Shortage.DISK);
+    public void fill(ResourceShortage resource) {
+        DiskFaults.setFull(sequencer.join(), resource == ResourceShortage.DISK);
         limit(
-                resource == Shortage.RECORDS ? 0 : EngineLimits.MAX_RECORD_BYTES,
-                resource == Shortage.MEMORY ? 0 : Long.MAX_VALUE);
+                resource == ResourceShortage.RECORDS ? 0 : EngineLimits.MAX_RECORD_BYTES,
+                resource == ResourceShortage.MEMORY ? 0 : Long.MAX_VALUE);
     }
 
     public void free() {

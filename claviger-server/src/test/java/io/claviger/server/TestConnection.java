@@ -9,7 +9,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.LockView;
 import io.claviger.engine.SessionView;
 import io.claviger.wire.ClientFrame;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.Response.ServerState;
@@ -48,7 +48,7 @@ public final class TestConnection implements AutoCloseable {
             socket.setSoTimeout(LIMIT_MILLIS);
             socket.setTcpNoDelay(true);
             in = new DataInputStream(socket.getInputStream());
-            write(new byte[] {(byte) Protocol.FIRST_BYTE, Protocol.VERSION});
+            write(new byte[] {(byte) NativeProtocol.FIRST_BYTE, NativeProtocol.VERSION});
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -137,7 +137,7 @@ public final class TestConnection implements AutoCloseable {
     /** Sends a command and returns the reply. */
     public Event apply(Command command) {
         send(new Request.Apply(++numbers, command));
-        return ((Response.Told) next()).event();
+        return ((Response.EngineEvent) next()).event();
     }
 
     /** Returns the state of the server. */
@@ -148,7 +148,7 @@ public final class TestConnection implements AutoCloseable {
 
     /** Returns the lock with this name; empty if the name is not in use. */
     public Optional<LockView> lock(String name) {
-        send(new Request.ReadLock(++numbers, name, Protocol.MAX_PAGE));
+        send(new Request.ReadLock(++numbers, name, NativeProtocol.MAX_PAGE));
         return ((Response.Locks) next()).locks().stream().findFirst();
     }
 
@@ -159,7 +159,7 @@ public final class TestConnection implements AutoCloseable {
 
     /** Returns the live sessions. */
     public List<SessionView> sessions() {
-        send(new Request.ListSessions(++numbers, 0, Protocol.MAX_PAGE));
+        send(new Request.ListSessions(++numbers, 0, NativeProtocol.MAX_PAGE));
         return ((Response.Sessions) next()).sessions();
     }
 

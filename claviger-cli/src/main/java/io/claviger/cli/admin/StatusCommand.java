@@ -12,7 +12,7 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.wire.ProtocolTexts.Durability;
-import io.claviger.wire.Shortage;
+import io.claviger.wire.ResourceShortage;
 import io.claviger.wire.Version;
 import java.io.PrintWriter;
 import java.util.List;
@@ -46,7 +46,7 @@ public final class StatusCommand extends AdminCommand {
                 JsonPrinter.print(out(), AdminJson.status(admin.server().toString(), status, commit, full));
             } else {
                 line("server", admin.server().toString());
-                full.forEach(resource -> line("problem", Shortage.messageOf(resource)));
+                full.forEach(resource -> line("problem", ResourceShortage.messageOf(resource)));
                 print(status, commit);
             }
             return 0;

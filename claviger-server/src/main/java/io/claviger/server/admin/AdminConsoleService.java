@@ -18,7 +18,7 @@ import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Response;
-import io.claviger.wire.Shortage;
+import io.claviger.wire.ResourceShortage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -506,7 +506,7 @@ public final class AdminConsoleService {
     }
 
     /** Returns the resources that are full. Writes nothing, so it completes while the disk is full or slow. */
-    public CompletionStage<List<Shortage>> shortages() {
+    public CompletionStage<List<ResourceShortage>> shortages() {
         return sequencer.query(server::shortages);
     }
 

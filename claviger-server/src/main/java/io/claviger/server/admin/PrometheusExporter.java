@@ -5,7 +5,7 @@ import io.claviger.metrics.JobGaugeSelector;
 import io.claviger.metrics.JobMetric;
 import io.claviger.server.metrics.PrometheusLockMeters;
 import io.claviger.server.net.Front;
-import io.claviger.wire.Shortage;
+import io.claviger.wire.ResourceShortage;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -35,7 +35,7 @@ public final class PrometheusExporter {
     private final ClusterControl cluster;
     private final MultiGauge differing;
     private volatile EngineCounts state = new EngineCounts(0, 0, 0, 0, 0);
-    private volatile List<Shortage> full = List.of();
+    private volatile List<ResourceShortage> full = List.of();
     private volatile Optional<JobMetricsCache.JobStats> jobs = Optional.empty();
 
     /** The gauges of the engine at one moment. */
@@ -59,7 +59,7 @@ public final class PrometheusExporter {
         gauge("claviger.lock.waiters", "Requests that wait for a lock", EngineCounts::waiters);
         gauge("claviger.sessions", "Sessions of clients", EngineCounts::sessions);
         gauge("claviger.records", "Records of the key-value store", EngineCounts::records);
-        for (Shortage resource : Shortage.values()) {
+        for (ResourceShortage resource : ResourceShortage.values()) {
             Gauge.builder("claviger.full", this, exporter -> exporter.full.contains(resource) ? 1 : 0)
                     .description("1 while new requests are refused because the resource is full")
                     .tag("resource", resource.word())
@@ -115,7 +115,7 @@ public final class PrometheusExporter {
         new UptimeMetrics().bindTo(registry);
     }
 
-    PrometheusExporter update(EngineCounts now, List<Shortage> fullNow) {
+    PrometheusExporter update(EngineCounts now, List<ResourceShortage> fullNow) {
         full = fullNow;
         state = now;
         return this;

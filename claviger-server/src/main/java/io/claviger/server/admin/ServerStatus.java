@@ -4,7 +4,7 @@ import io.claviger.engine.LockMachine;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.net.Front;
-import io.claviger.wire.Shortage;
+import io.claviger.wire.ResourceShortage;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -56,8 +56,8 @@ public record ServerStatus(
     }
 
     /** Returns the resources that are full. Must be called on the engine's thread. */
-    public List<Shortage> shortages(LockMachine machine) {
-        return Stream.of(Shortage.values())
+    public List<ResourceShortage> shortages(LockMachine machine) {
+        return Stream.of(ResourceShortage.values())
                 .filter(resource -> switch (resource) {
                     case DISK -> diskFull.getAsBoolean();
                     case MEMORY -> machine.isMemoryFull();

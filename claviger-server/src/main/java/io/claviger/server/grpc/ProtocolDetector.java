@@ -1,7 +1,7 @@
 package io.claviger.server.grpc;
 
 import io.claviger.server.security.TlsConnectionShutdown;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -69,7 +69,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             bytes.release();
             return;
         }
-        if (bytes.getUnsignedByte(bytes.readerIndex()) == Protocol.FIRST_BYTE) {
+        if (bytes.getUnsignedByte(bytes.readerIndex()) == NativeProtocol.FIRST_BYTE) {
             // The native protocol has its own timeout for the first frame.
             endHandshake();
             context.pipeline().remove(Http2FrameLimiter.class);

@@ -3,7 +3,7 @@ package io.claviger.server.limits;
 import io.claviger.engine.ChangeLog;
 import io.claviger.engine.Command;
 import io.claviger.engine.EngineLimits;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 
 /**
  * Divides a server's heap between everything that clients can make it keep. All figures are bytes.
@@ -70,7 +70,7 @@ public record MemoryPlan(long heap) {
 
     /** Returns the limit of one lock's holders in a response, which is less than a frame. */
     public long page() {
-        return Math.min(heap / 96, Protocol.MAX_SERVER_FRAME_BYTES * 3L / 4);
+        return Math.min(heap / 96, NativeProtocol.MAX_SERVER_FRAME_BYTES * 3L / 4);
     }
 
     /** Returns the limit of the scans that list jobs and records for the console. */

@@ -15,7 +15,7 @@ import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.SessionIdGenerator;
 import io.claviger.server.wire.NativeConnection;
 import io.claviger.server.wire.NativeSessionRegistry;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -211,7 +211,7 @@ public final class TextFront implements Front {
      * Returns the handler for a connection that begins with this byte; empty if the byte belongs to the text protocol.
      */
     Optional<ChannelHandler> nativeHandler(int firstByte, Channel channel, Slot slot) {
-        return nativeSessions == null || firstByte != Protocol.FIRST_BYTE
+        return nativeSessions == null || firstByte != NativeProtocol.FIRST_BYTE
                 ? Optional.empty()
                 : Optional.of(new NativeConnection(
                         nativeSessions, machine, guard.authenticator(), false, channel, slot, guard.backlog()));

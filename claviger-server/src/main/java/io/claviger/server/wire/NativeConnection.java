@@ -11,7 +11,7 @@ import io.claviger.server.security.ClientAuthenticator;
 import io.claviger.server.security.ClientAuthenticator.AuthResult;
 import io.claviger.server.security.TlsConnectionShutdown;
 import io.claviger.server.sequencer.StateMachineLoop;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.ProtocolTexts.PasswordRefusal;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -144,21 +144,21 @@ public final class NativeConnection extends ByteToMessageDecoder implements Nati
                 return;
             }
             int version = in.skipBytes(1).readUnsignedByte();
-            if (version != Protocol.VERSION) {
-                fail("the server speaks version " + Protocol.VERSION + " of the protocol, not " + version);
+            if (version != NativeProtocol.VERSION) {
+                fail("the server speaks version " + NativeProtocol.VERSION + " of the protocol, not " + version);
                 return;
             }
             prefaceReceived = true;
         }
-        if (in.readableBytes() < Protocol.LENGTH_BYTES) {
+        if (in.readableBytes() < NativeProtocol.LENGTH_BYTES) {
             return;
         }
         int length = in.getInt(in.readerIndex());
-        int maxLength = firstFrameReceived ? Protocol.MAX_CLIENT_FRAME_BYTES : Protocol.MAX_FIRST_FRAME_BYTES;
+        int maxLength = firstFrameReceived ? NativeProtocol.MAX_CLIENT_FRAME_BYTES : NativeProtocol.MAX_FIRST_FRAME_BYTES;
         if (length < 0 || length > maxLength) {
             fail("a frame of " + Integer.toUnsignedString(length) + " bytes; at most " + maxLength + " are allowed here");
-        } else if (in.readableBytes() >= Protocol.LENGTH_BYTES + length) {
-            in.skipBytes(Protocol.LENGTH_BYTES);
+        } else if (in.readableBytes() >= NativeProtocol.LENGTH_BYTES + length) {
+            in.skipBytes(NativeProtocol.LENGTH_BYTES);
             dispatch(in.readSlice(length));
         }
     }

@@ -12,7 +12,7 @@ import io.claviger.server.sequencer.CommandMemoryEstimator;
 import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.wire.ClientFrame;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Request.Apply;
 import io.claviger.wire.Response;
@@ -205,7 +205,7 @@ public final class NativeProtocolStream {
             return;
         }
         sessionEnded |= notice instanceof Event.SessionEnded;
-        add(new Response.Told(0, notice));
+        add(new Response.EngineEvent(0, notice));
         if (notice instanceof Event.Dismissed && !connectionBound) {
             // An older client skips this notice. On its next connection, it repeats the request and gets the denial.
             sessions.later(() -> finish(false, "the roles of this identity have changed"));
@@ -257,7 +257,7 @@ public final class NativeProtocolStream {
         } else if (opening instanceof Request.Attach attach) {
             attach(attach, frame);
         } else {
-            finishOpening(new Response.Accepted(Protocol.LEVEL));
+            finishOpening(new Response.Accepted(NativeProtocol.LEVEL));
         }
     }
 
@@ -281,7 +281,7 @@ public final class NativeProtocolStream {
                     } else {
                         attached = true;
                         applied.completed(frame);
-                        finishOpening(new Response.Opened(Protocol.LEVEL, session, secret));
+                        finishOpening(new Response.Opened(NativeProtocol.LEVEL, session, secret));
                     }
                 },
                 this::failed);
@@ -301,7 +301,7 @@ public final class NativeProtocolStream {
                             older.superseded();
                         }
                         applied.completed(frame);
-                        finishOpening(new Response.Accepted(Protocol.LEVEL));
+                        finishOpening(new Response.Accepted(NativeProtocol.LEVEL));
                         handler().pass().resumed(session);
                     }
                 },
@@ -317,7 +317,7 @@ public final class NativeProtocolStream {
 
     private void refused(Event.Rejected rejection) {
         if (state != State.ENDED) {
-            add(new Response.Told(0, rejection));
+            add(new Response.EngineEvent(0, rejection));
             finish(
                     false,
                     rejection.denial().isEmpty() ? "the session was refused: " + rejection.reason() : rejection.denial());
@@ -425,7 +425,7 @@ public final class NativeProtocolStream {
         add(
                 reply instanceof Event.SessionRenewed
                         ? new Response.HeartbeatApplied(frame)
-                        : new Response.Told(sequence, handler().visibleReply(reply)));
+                        : new Response.EngineEvent(sequence, handler().visibleReply(reply)));
     }
 
     private void frameSubmitted(ClientFrame frame) {

@@ -34,7 +34,7 @@ final class NativeRequestValidator {
         }
         boolean allowed = request instanceof Apply apply
                 ? administers == apply.command() instanceof Command.AdminCommand
-                : administers == request instanceof Request.AdminQuestion;
+                : administers == request instanceof Request.AdminQuery;
         if (!allowed || request instanceof Request.Opening) {
             throw new CorruptDataException(request.getClass().getSimpleName() + " is not allowed on this connection");
         }

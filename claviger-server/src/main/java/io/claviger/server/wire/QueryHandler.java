@@ -17,7 +17,7 @@ import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.Response.ListeningPort;
 import io.claviger.wire.Response.ServerState;
-import io.claviger.wire.Shortage;
+import io.claviger.wire.ResourceShortage;
 import io.claviger.wire.Version;
 import java.util.ArrayList;
 import java.util.List;
@@ -169,7 +169,7 @@ record QueryHandler(ServerStatus server, Caller caller, long session, boolean sh
                 server.fronts().stream().map(QueryHandler::port).toList(),
                 runtime.totalMemory() - runtime.freeMemory(),
                 runtime.maxMemory(),
-                server.shortages(machine).stream().map(Shortage::word).toList());
+                server.shortages(machine).stream().map(ResourceShortage::word).toList());
     }
 
     private static ListeningPort port(Front front) {

@@ -108,7 +108,7 @@ class ChangedRolesTest {
             OwnerKey key = key();
             assertThat(team.apply(acquire("t/1", key))).isInstanceOf(Event.Queued.class);
             server.change(REDUCED, OPS);
-            assertThat(((Event.Dismissed) ((Response.Told) team.next()).event()).key())
+            assertThat(((Event.Dismissed) ((Response.EngineEvent) team.next()).event()).key())
                     .isEqualTo(key);
             assertThat(((Response.Closed) team.next()).refused()).isFalse();
             assertThat(admin.waiting("t/1")).isZero();
@@ -134,7 +134,7 @@ class ChangedRolesTest {
             }
             server.change(REDUCED, OPS);
             try (TestConnection next = attach(server, attach)) {
-                assertThat(((Response.Told) next.next()).event()).isInstanceOf(Event.Dismissed.class);
+                assertThat(((Response.EngineEvent) next.next()).event()).isInstanceOf(Event.Dismissed.class);
             }
         }
     }
@@ -183,7 +183,7 @@ class ChangedRolesTest {
                 TestConnection continued = attach(server, old);
                 TestConnection team = timed(server)) {
             continued.send(new Request.Apply(2, renew(key)));
-            assertThat(((Response.Told) continued.next()).event()).isInstanceOf(Event.Renewed.class);
+            assertThat(((Response.EngineEvent) continued.next()).event()).isInstanceOf(Event.Renewed.class);
             first = team;
         }
         try (AccessServer server = start(true);

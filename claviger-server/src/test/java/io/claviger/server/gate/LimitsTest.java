@@ -58,7 +58,7 @@ class LimitsTest {
                 .mapToObj(i -> new Request.Apply(first + i, commands[i]))
                 .toArray(Request[]::new));
         return IntStream.range(0, commands.length)
-                .mapToObj(i -> ((Response.Told) client.next()).event())
+                .mapToObj(i -> ((Response.EngineEvent) client.next()).event())
                 .toList();
     }
 
@@ -104,7 +104,7 @@ class LimitsTest {
                 TestConnection first = server.open("team");
                 TestConnection second = new TestConnection(server.text())) {
             second.send(new Request.Open(password("team"), 0, ""));
-            assertThat(((Response.Told) second.next()).event()).matches(LimitsTest::isAtLimit);
+            assertThat(((Response.EngineEvent) second.next()).event()).matches(LimitsTest::isAtLimit);
             first.apply(new Command.EndSession(Origin.NONE));
             server.open("team").close();
         }

@@ -3,7 +3,7 @@ package io.claviger.server.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.limits.Backlog;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -72,7 +72,7 @@ class ProtocolDetectorTest {
     @Test
     void aConnectionOfGrpcStaysAfterItsHandshake() {
         send(FIRST_BYTE_OF_HTTP2);
-        send(Protocol.FIRST_BYTE);
+        send(NativeProtocol.FIRST_BYTE);
         choice.endHandshake();
         pass(GrpcLimits.HANDSHAKE_SECONDS);
         assertThat(started).containsExactly("gRPC");
@@ -82,7 +82,7 @@ class ProtocolDetectorTest {
 
     @Test
     void aNativeConnectionStays_andIsClosedWithTheFront() {
-        send(Protocol.FIRST_BYTE);
+        send(NativeProtocol.FIRST_BYTE);
         pass(GrpcLimits.HANDSHAKE_SECONDS);
         assertThat(started).containsExactly("native");
         assertThat(channel.isOpen()).isTrue();

@@ -13,7 +13,7 @@ import io.claviger.server.FullServer;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.TestConnection;
-import io.claviger.wire.Shortage;
+import io.claviger.wire.ResourceShortage;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -67,7 +67,7 @@ class FullServerTest {
 
     @ParameterizedTest
     @EnumSource(names = {"DISK", "MEMORY", "RECORDS"})
-    void statusHealthAndMetricsNameWhatIsFull(Shortage resource) {
+    void statusHealthAndMetricsNameWhatIsFull(ResourceShortage resource) {
         String metric = "claviger_full{resource=\"" + resource.word() + "\"} ";
         try (TestConnection admin = TestConnection.administer(server.text(), "")) {
             server.fill(resource);
@@ -101,7 +101,7 @@ class FullServerTest {
             assertThat(admin.status().full()).containsExactly("share");
             HttpResponse<String> ready = get("/health/ready");
             assertThat(ready.statusCode()).isEqualTo(200);
-            assertThat(RestClient.json(ready).get("message").getAsString()).isEqualTo(Shortage.SHARE.message());
+            assertThat(RestClient.json(ready).get("message").getAsString()).isEqualTo(ResourceShortage.SHARE.message());
             assertThat(get("/metrics").body())
                     .contains("claviger_full{resource=\"share\"} 1", "claviger_full{resource=\"memory\"} 0");
         }
@@ -115,7 +115,7 @@ class FullServerTest {
                             .statusCode())
                     .isEqualTo(204);
         }
-        server.fill(Shortage.DISK);
+        server.fill(ResourceShortage.DISK);
 
         for (HttpRequest.Builder call : List.of(
                 record("plain"),
@@ -150,7 +150,7 @@ class FullServerTest {
     @Test
     void aWriteIsRefusedForLackOfMemory_notForTheNumberOfRecords() {
         try (TestConnection client = TestConnection.open(server.text(), 0)) {
-            server.fill(Shortage.MEMORY);
+            server.fill(ResourceShortage.MEMORY);
             Event response = client.apply(
                     new Command.PutRecord(Origin.NONE, "k", Bytes.EMPTY, 0, Command.ANY_VERSION, Optional.empty()));
             assertThat(((Event.Rejected) response).reason()).isEqualTo(Rejection.NO_MEMORY);
@@ -159,7 +159,7 @@ class FullServerTest {
 
     @ParameterizedTest
     @EnumSource(names = {"DISK", "MEMORY", "RECORDS"})
-    void theProbeOfTheHelmChartKeepsAFullServerInService(Shortage resource) throws IOException {
+    void theProbeOfTheHelmChartKeepsAFullServerInService(ResourceShortage resource) throws IOException {
         Path chart = Path.of(System.getProperty("claviger.root", ".."), "deploy/helm/templates/claviger.yaml");
         Matcher probe = Pattern.compile("(?s)readinessProbe:.*?path: \\{\\{ ternary \"(\\S+)\" \"(\\S+)\"")
                 .matcher(Files.readString(chart));
@@ -173,7 +173,7 @@ class FullServerTest {
 
     @ParameterizedTest
     @CsvSource({"DISK, no storage", "MEMORY, no memory"})
-    void L9_aTextClientLearnsTheCause_andItsConnectionRecovers(Shortage resource, String cause) throws IOException {
+    void L9_aTextClientLearnsTheCause_andItsConnectionRecovers(ResourceShortage resource, String cause) throws IOException {
         server.fill(resource);
         try (Text single = new Text();
                 Text session = new Text()) {
@@ -188,7 +188,7 @@ class FullServerTest {
 
     @ParameterizedTest
     @CsvSource({"DISK, disk is full", "MEMORY, memory"})
-    void L9_anLdlmClientLearnsTheCause_andItsSessionRecovers(Shortage resource, String cause) {
+    void L9_anLdlmClientLearnsTheCause_andItsSessionRecovers(ResourceShortage resource, String cause) {
         server.fill(resource);
         RestClient client = http();
         client.open();
@@ -200,7 +200,7 @@ class FullServerTest {
 
     @ParameterizedTest
     @CsvSource({"DISK", "MEMORY"})
-    void anLdlmHolderRenewsAndUnlocksOverANewSession(Shortage resource) {
+    void anLdlmHolderRenewsAndUnlocksOverANewSession(ResourceShortage resource) {
         RestClient first = http();
         first.open();
         String key = first.ask("/v1/lock", "{\"name\":\"a\",\"lock_timeout_seconds\":600}")

@@ -12,7 +12,7 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.http.ApiClient.Reply;
 import io.claviger.testkit.FaultProxy;
-import io.claviger.wire.Shortage;
+import io.claviger.wire.ResourceShortage;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -180,7 +180,7 @@ class RequestFaultsE2eTest {
             String holder = put(api, TRY, "200 held");
             String waiter = put(api, WAIT.replace("}", ",'at_least_seconds':600}"), "429 queued");
             api.put("record?key=a", "1");
-            server.fill(Shortage.DISK);
+            server.fill(ResourceShortage.DISK);
 
             put(api, WAIT, "507 disk_full");
             put(api, "{'name':'other'}", "507 disk_full");

@@ -9,7 +9,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.wire.ClientFrame;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.ServerFrame;
@@ -51,8 +51,8 @@ final class FakeClient implements NativeFrameTransport {
         if (ended) {
             throw new AssertionError("sent after the end");
         }
-        byte[] body = new byte[frame.remaining() - Protocol.LENGTH_BYTES];
-        frame.position(frame.position() + Protocol.LENGTH_BYTES).get(body);
+        byte[] body = new byte[frame.remaining() - NativeProtocol.LENGTH_BYTES];
+        frame.position(frame.position() + NativeProtocol.LENGTH_BYTES).get(body);
         frames.add(ServerFrame.read(new ByteReader(body), 0));
     }
 
@@ -96,7 +96,7 @@ final class FakeClient implements NativeFrameTransport {
             ClientFrame.write(request, out);
         }
         ClientFrame.end(begin, out);
-        bytes(out.asBuffer().position(Protocol.LENGTH_BYTES));
+        bytes(out.asBuffer().position(NativeProtocol.LENGTH_BYTES));
     }
 
     void bytes(ByteBuffer body) {
@@ -118,8 +118,8 @@ final class FakeClient implements NativeFrameTransport {
     /** Returns the events in the responses, both replies and notices. */
     List<Event> events() {
         return take().stream()
-                .filter(Response.Told.class::isInstance)
-                .map(response -> ((Response.Told) response).event())
+                .filter(Response.EngineEvent.class::isInstance)
+                .map(response -> ((Response.EngineEvent) response).event())
                 .toList();
     }
 
@@ -131,7 +131,7 @@ final class FakeClient implements NativeFrameTransport {
     }
 
     private static String kind(Response response) {
-        Object what = response instanceof Response.Told told ? told.event() : response;
+        Object what = response instanceof Response.EngineEvent told ? told.event() : response;
         return what.getClass().getSimpleName();
     }
 

@@ -13,7 +13,7 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.TestConnection;
 import io.claviger.server.TestWait;
 import io.claviger.server.security.Security;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.io.UncheckedIOException;
@@ -49,7 +49,7 @@ class NativeConnectionE2eTest {
             assertThat(one.apply(acquire("a", 1))).isInstanceOf(Event.Granted.class);
             assertThat(two.apply(acquire("a", 2))).isInstanceOf(Event.Queued.class);
             one.close();
-            assertThat(((Response.Told) two.next()).event()).isInstanceOf(Event.Granted.class);
+            assertThat(((Response.EngineEvent) two.next()).event()).isInstanceOf(Event.Granted.class);
         }
     }
 
@@ -70,7 +70,7 @@ class NativeConnectionE2eTest {
                 assertThat(admin.status().sessions()).isZero();
             }
             try (TestConnection large = new TestConnection(address(server))) {
-                large.send(new Request.Open("p".repeat(Protocol.MAX_FIRST_FRAME_BYTES), TTL, ""));
+                large.send(new Request.Open("p".repeat(NativeProtocol.MAX_FIRST_FRAME_BYTES), TTL, ""));
                 assertThat(large.next()).isInstanceOf(Response.Closed.class);
             }
         }

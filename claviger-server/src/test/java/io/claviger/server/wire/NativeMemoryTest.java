@@ -20,7 +20,7 @@ import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.InMemorySequencer;
 import io.claviger.wire.ClientFrame;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.ServerFrame;
@@ -99,7 +99,7 @@ class NativeMemoryTest {
                         channel,
                         new ConnectionLimiter(1, false).tryAdmit(null, () -> {}).orElseThrow(),
                         new Backlog()));
-        channel.writeInbound(Unpooled.wrappedBuffer(new byte[] {(byte) Protocol.FIRST_BYTE, Protocol.VERSION}));
+        channel.writeInbound(Unpooled.wrappedBuffer(new byte[] {(byte) NativeProtocol.FIRST_BYTE, NativeProtocol.VERSION}));
         send(1, new Request.Open("", TTL, "test"));
     }
 
@@ -118,7 +118,7 @@ class NativeMemoryTest {
             if (frame.isReadable()) {
                 ServerFrame.read(
                                 new ByteReader(
-                                        frame.skipBytes(Protocol.LENGTH_BYTES).nioBuffer()),
+                                        frame.skipBytes(NativeProtocol.LENGTH_BYTES).nioBuffer()),
                                 0)
                         .responses()
                         .forEach(response -> sequences.add(response.sequence()));

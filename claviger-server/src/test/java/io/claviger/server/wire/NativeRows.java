@@ -176,7 +176,7 @@ public final class NativeRows implements PermissionTable.Protocol {
             try (TestConnection client = new TestConnection(scene.server().text())) {
                 client.send(request.apply(scene));
                 Response response = client.next();
-                return response instanceof Response.Told told
+                return response instanceof Response.EngineEvent told
                         ? hasWorked(told.event(), Event.SessionAttached.class)
                         : response instanceof Response.Opened || response instanceof Response.Accepted;
             }
@@ -195,7 +195,7 @@ public final class NativeRows implements PermissionTable.Protocol {
     private static Row command(String type, Allowed allowed, Class<?> success, Function<Scene, Command> command) {
         return new Row(type, allowed, scene -> {
             Response response = send(scene, new Request.Apply(1, command.apply(scene)));
-            return hasWorked(((Response.Told) response).event(), success);
+            return hasWorked(((Response.EngineEvent) response).event(), success);
         });
     }
 
@@ -227,7 +227,7 @@ public final class NativeRows implements PermissionTable.Protocol {
     }
 
     private static Response send(Scene scene, Request request) {
-        boolean administers = request instanceof Request.AdminQuestion
+        boolean administers = request instanceof Request.AdminQuery
                 || (request instanceof Request.Apply apply && apply.command() instanceof Command.AdminCommand);
         try (TestConnection client = administers
                 ? scene.server().administer(scene.identity())

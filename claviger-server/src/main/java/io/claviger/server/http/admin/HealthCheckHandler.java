@@ -8,7 +8,7 @@ import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.http.route.ApiResponse;
-import io.claviger.wire.Shortage;
+import io.claviger.wire.ResourceShortage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,7 +23,7 @@ record HealthCheckHandler(AdminConsoleService console) {
     /** Reports whether the server accepts new work: nothing is full for all hosts, and it confirms a change. */
     CompletionStage<ApiResponse> ready() {
         return console.shortages()
-                .thenCompose(full -> full.stream().noneMatch(Shortage::affectsAllHosts)
+                .thenCompose(full -> full.stream().noneMatch(ResourceShortage::affectsAllHosts)
                         ? console.confirmChange().thenApply(confirmed -> response(200, "ready", full))
                         : CompletableFuture.completedFuture(response(503, "not ready", full)));
     }
@@ -40,12 +40,12 @@ record HealthCheckHandler(AdminConsoleService console) {
         return new ApiResponse(plain.status(), ApiResponse.JSON, body.toString());
     }
 
-    private static ApiResponse response(int status, String text, List<Shortage> full) {
+    private static ApiResponse response(int status, String text, List<ResourceShortage> full) {
         String body = "{\"status\": \"" + text + "\"";
         if (!full.isEmpty()) {
             JsonArray words = new JsonArray();
             full.forEach(resource -> words.add(resource.word()));
-            String message = full.stream().map(Shortage::message).collect(joining(" "));
+            String message = full.stream().map(ResourceShortage::message).collect(joining(" "));
             body += ", \"full\": " + words + ", \"message\": " + new JsonPrimitive(message);
         }
         return new ApiResponse(status, ApiResponse.JSON, body + "}");

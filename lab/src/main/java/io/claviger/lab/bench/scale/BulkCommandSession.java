@@ -6,7 +6,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
 import io.claviger.wire.ClientFrame;
-import io.claviger.wire.Protocol;
+import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.ServerFrame;
@@ -52,7 +52,7 @@ final class BulkCommandSession implements Closeable {
     private static Socket connect(int port) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setTcpNoDelay(true);
-        socket.getOutputStream().write(new byte[] {(byte) Protocol.FIRST_BYTE, Protocol.VERSION});
+        socket.getOutputStream().write(new byte[] {(byte) NativeProtocol.FIRST_BYTE, NativeProtocol.VERSION});
         return socket;
     }
 
@@ -79,7 +79,7 @@ final class BulkCommandSession implements Closeable {
             send(requests);
             for (long last = sequence + requests.size(); sequence < last; ) {
                 for (Response response : receive()) {
-                    expect(reply, expect(Response.Told.class, response).event());
+                    expect(reply, expect(Response.EngineEvent.class, response).event());
                     sequence++;
                 }
             }

@@ -3,7 +3,7 @@ package io.claviger.wire;
 import io.claviger.engine.LockMachine;
 
 /** The constants of the native protocol: the start of a connection and the limits of frames. */
-public final class Protocol {
+public final class NativeProtocol {
     /**
      * The first byte of a connection. UTF-8 text never contains this byte, so a server can distinguish this protocol
      * from the text protocol on the same port.
@@ -48,5 +48,5 @@ public final class Protocol {
     /** The maximum number of locks, sessions, records or waiters in a response. */
     public static final int MAX_PAGE = 1_000;
 
-    private Protocol() {}
+    private NativeProtocol() {}
 }

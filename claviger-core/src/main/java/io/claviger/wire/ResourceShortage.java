@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /** A resource of a server that is full. Protocols carry its {@link #word()}, so that later versions can add others. */
-public enum Shortage {
-    /** The disk of the data directory; in a cluster, that of the leader or of a node which the majority needs. */
+public enum ResourceShortage {
+    /** The disk of the data directory; in a cluster, that of the leader or of a node which the quorum needs. */
     DISK("The server's disk is full: new locks and records are refused. Free some space."
             + " In a cluster, `claviger cluster status` shows the nodes with the state `disk full`."),
     /** The memory for clients. */
@@ -20,7 +20,7 @@ public enum Shortage {
 
     private final String message;
 
-    Shortage(String message) {
+    ResourceShortage(String message) {
         this.message = message;
     }
 
@@ -44,7 +44,7 @@ public enum Shortage {
         return Arrays.stream(values())
                 .filter(known -> known.word().equals(word))
                 .findFirst()
-                .map(Shortage::message)
+                .map(ResourceShortage::message)
                 .orElse("The server's resource '" + word + "' is full.");
     }
 }
