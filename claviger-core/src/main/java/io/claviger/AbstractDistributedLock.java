@@ -74,7 +74,8 @@ abstract class AbstractDistributedLock implements DistributedLock {
     /** Like {@link #acquireAsync()}, for a lock whose leases all have one type. */
     <L extends Lease> CompletableFuture<L> acquireAsync(Class<L> type) {
         return onExecutor(
-                request(Optional.empty()), lease -> type.cast(lease.orElseThrow(AbstractDistributedLock::emptyWithoutLimit)));
+                request(Optional.empty()),
+                lease -> type.cast(lease.orElseThrow(AbstractDistributedLock::emptyWithoutLimit)));
     }
 
     @Override

@@ -51,7 +51,8 @@ final class BackendLock extends AbstractDistributedLock implements DistributedSe
         return new ReentrantDistributedLock(
                 this,
                 this::acquireUninterruptibly,
-                new LockTarget(LockNamespace.of(InstrumentedBackend.unwrap(backend)), name(), permits, capacity, options));
+                new LockTarget(
+                        LockNamespace.of(InstrumentedBackend.unwrap(backend)), name(), permits, capacity, options));
     }
 
     @Override

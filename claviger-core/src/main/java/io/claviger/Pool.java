@@ -95,7 +95,8 @@ public final class Pool {
             if (item.isBlank()) {
                 throw new IllegalArgumentException(position + " is empty. Give it a name, or remove it");
             }
-            if (!EngineLimits.isWellFormed(item, MAX_ITEM_LENGTH) || item.chars().anyMatch(Character::isISOControl)) {
+            if (!EngineLimits.isWellFormed(item, MAX_ITEM_LENGTH)
+                    || item.chars().anyMatch(Character::isISOControl)) {
                 throw new IllegalArgumentException(position + " is invalid: an item has up to " + MAX_ITEM_LENGTH
                         + " characters of well-formed Unicode, without control characters");
             }

@@ -39,7 +39,8 @@ final class PoolItemAcquisition {
     /** Whether an item, the timeout or a failure has decided the request. */
     private final AtomicBoolean decided = new AtomicBoolean();
 
-    PoolItemAcquisition(LockClient client, String pool, List<String> items, LockOptions options, Optional<Duration> wait) {
+    PoolItemAcquisition(
+            LockClient client, String pool, List<String> items, LockOptions options, Optional<Duration> wait) {
         this.client = client;
         this.time = client.backend().time();
         this.pool = pool;
@@ -69,7 +70,8 @@ final class PoolItemAcquisition {
         });
         request.whenComplete((permit, failure) -> {
             if (failure == null) {
-                permit.ifPresentOrElse(this::onPermitGranted, () -> afterCheck(checked, () -> result.complete(Optional.empty())));
+                permit.ifPresentOrElse(
+                        this::onPermitGranted, () -> afterCheck(checked, () -> result.complete(Optional.empty())));
             } else if (UserCallbacks.cause(failure) instanceof RejectedException rejection
                     && !Reasons.has(rejection, AccessDenialReason.ROLE)) {
                 afterCheck(checked, () -> result.completeExceptionally(explained(rejection)));
@@ -105,7 +107,10 @@ final class PoolItemAcquisition {
             }
         });
         permit.onLost(reason -> fail(permit, new LeaseLostException(pool, reason)));
-        afterStep(permit, CompletableFuture.completedFuture(permit).thenCompose(itemValidator::confirm), agreed -> search(permit, 0));
+        afterStep(
+                permit,
+                CompletableFuture.completedFuture(permit).thenCompose(itemValidator::confirm),
+                agreed -> search(permit, 0));
     }
 
     private void search(Lease permit, int tried) {

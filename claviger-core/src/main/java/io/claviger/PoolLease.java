@@ -146,12 +146,14 @@ public final class PoolLease implements Lease {
     @Override
     public CompletableFuture<Void> releaseAsync() {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        itemLease.releaseAsync()
+        itemLease
+                .releaseAsync()
                 .whenComplete((first, itemFailure) -> permit.releaseAsync().whenComplete((second, permitFailure) -> {
                     if (itemFailure == null && permitFailure == null) {
                         done.complete(null);
                     } else {
-                        done.completeExceptionally(UserCallbacks.cause(itemFailure == null ? permitFailure : itemFailure));
+                        done.completeExceptionally(
+                                UserCallbacks.cause(itemFailure == null ? permitFailure : itemFailure));
                     }
                 }));
         return done;

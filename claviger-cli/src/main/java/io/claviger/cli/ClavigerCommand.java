@@ -1,9 +1,9 @@
 package io.claviger.cli;
 
 import io.claviger.cli.access.AccessCommand;
-import io.claviger.cli.admin.LockHistoryCommand;
 import io.claviger.cli.admin.ListLocksCommand;
 import io.claviger.cli.admin.ListSessionsCommand;
+import io.claviger.cli.admin.LockHistoryCommand;
 import io.claviger.cli.admin.ShowLockCommand;
 import io.claviger.cli.admin.StatusCommand;
 import io.claviger.cli.admin.UnlockCommand;
@@ -21,12 +21,12 @@ import io.claviger.cli.once.OnceCommand;
 import io.claviger.cli.options.ArgumentPreprocessor;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
-import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.CommandSpecFactory;
-import io.claviger.cli.options.EnvVariableChecker;
-import io.claviger.cli.options.OptionSources;
-import io.claviger.cli.options.MisplacedArgumentDetector;
 import io.claviger.cli.options.ConnectionUrls;
+import io.claviger.cli.options.EnvVariableChecker;
+import io.claviger.cli.options.MisplacedArgumentDetector;
+import io.claviger.cli.options.OptionConverters;
+import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.options.UsageErrors;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.run.HoldCommand;
@@ -144,7 +144,8 @@ final class ClavigerCommand extends GroupCommand {
 
     /** Returns the sub-commands that the arguments need. Reading the declarations of all would slow each start. */
     private static List<Map.Entry<String, Class<?>>> commandsFor(List<String> args) {
-        String name = args.isEmpty() ? "" : ArgumentPreprocessor.commandFirst(args).get(0);
+        String name =
+                args.isEmpty() ? "" : ArgumentPreprocessor.commandFirst(args).get(0);
         for (Map.Entry<String, Class<?>> command : COMMANDS) {
             if (command.getKey().equals(name) && !NEED_ALL.contains(name)) {
                 CommandSpecFactory.readAhead(command.getValue());
@@ -172,7 +173,8 @@ final class ClavigerCommand extends GroupCommand {
             claviger.addSubcommand(command.getKey(), declared);
         }
         root.usageMessage().commandListHeading("");
-        claviger.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, ClavigerCommand::commandsByCategory);
+        claviger.getHelpSectionMap()
+                .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, ClavigerCommand::commandsByCategory);
         complete(root, new ArgumentPreprocessor());
         OptionConverters.register(claviger);
         OptionConverters.registerFiles(claviger, context.environment());
@@ -214,9 +216,11 @@ final class ClavigerCommand extends GroupCommand {
         for (CommandCategory category : CATEGORIES) {
             Map<String, Help> listed = new LinkedHashMap<>(help.subcommands());
             listed.keySet()
-                    .retainAll(category.commands().stream().map(Map.Entry::getKey).toList());
+                    .retainAll(
+                            category.commands().stream().map(Map.Entry::getKey).toList());
             if (!listed.isEmpty()) {
-                page.append(help.createHeading("%n" + category.heading() + "%n")).append(help.commandList(listed));
+                page.append(help.createHeading("%n" + category.heading() + "%n"))
+                        .append(help.commandList(listed));
             }
         }
         return page.toString();
@@ -269,7 +273,8 @@ final class ClavigerCommand extends GroupCommand {
 
     private static List<String> warnings(CommandSpec claviger, CliContext context) {
         Map<String, String> environment = context.environment();
-        if (EnvVariableChecker.warnings(environment, variables(claviger).toList()).isEmpty()) {
+        if (EnvVariableChecker.warnings(environment, variables(claviger).toList())
+                .isEmpty()) {
             return List.of();
         }
         // There may be only the sub-command that runs. The variable can belong to another one.

@@ -8,9 +8,9 @@ import io.claviger.cli.output.ProgramName;
 import io.claviger.cli.process.JvmExit;
 import io.claviger.cli.process.JvmNetworkProperties;
 import io.claviger.cli.process.SupervisorConnection;
-import io.claviger.cli.tcpnetlock.TcpnetlockServer;
 import io.claviger.cli.tcpnetlock.TcpnetlockClient;
 import io.claviger.cli.tcpnetlock.TcpnetlockDo;
+import io.claviger.cli.tcpnetlock.TcpnetlockServer;
 
 /**
  * Starts the programs of the distribution. The launcher passes the name that it was called by in the system property

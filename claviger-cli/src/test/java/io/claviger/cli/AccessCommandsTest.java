@@ -42,7 +42,9 @@ class AccessCommandsTest {
 
     private InJvm access(int status, String line) throws Exception {
         InJvm run = InJvm.start(
-                new BackendClientFactory(), Map.of("CLAVIGER_ACCESS_FILE", file.toString()), ("access " + line).split(" ", -1));
+                new BackendClientFactory(),
+                Map.of("CLAVIGER_ACCESS_FILE", file.toString()),
+                ("access " + line).split(" ", -1));
         assertThat(run.status()).as(run.err()).isEqualTo(status);
         return run;
     }

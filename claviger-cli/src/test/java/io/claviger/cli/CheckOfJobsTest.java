@@ -147,7 +147,8 @@ class CheckOfJobsTest {
                         .entries("k")
                         .forEach(record -> billing.keyValues().delete(record.key()));
             }
-            assertThat(InJvm.start(new BackendClientFactory(), environment, check).status())
+            assertThat(InJvm.start(new BackendClientFactory(), environment, check)
+                            .status())
                     .isZero();
             assertThat(Files.readString(mail)).containsOnlyOnce("backup");
         }

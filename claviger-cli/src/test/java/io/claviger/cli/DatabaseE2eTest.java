@@ -91,7 +91,8 @@ class DatabaseE2eTest {
     private static InJvm start(String url, String line) {
         List<String> args = new ArrayList<>(List.of(line.split(" ", -1)));
         args.addAll(args.contains("--") ? args.indexOf("--") : args.size(), List.of("--url", url));
-        return InJvm.start(new BackendClientFactory(), Map.of("CLAVIGER_CONNECT_TIMEOUT", "60s"), args.toArray(String[]::new));
+        return InJvm.start(
+                new BackendClientFactory(), Map.of("CLAVIGER_CONNECT_TIMEOUT", "60s"), args.toArray(String[]::new));
     }
 
     /** Runs a command, and returns all that it has printed. */
@@ -107,7 +108,10 @@ class DatabaseE2eTest {
     @Test
     void O25_aDatabaseHasNotifications() throws Exception {
         String url = install("notified", "--grant", "app");
-        new NotifiedHosts(new BackendClientFactory(), Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", "60s"), home)
+        new NotifiedHosts(
+                        new BackendClientFactory(),
+                        Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", "60s"),
+                        home)
                 .assertOneMessageForEachChange("backup");
     }
 

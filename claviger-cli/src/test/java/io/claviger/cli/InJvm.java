@@ -30,7 +30,8 @@ final class InJvm {
     private final List<Consumer<Signals.Kind>> handlers = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Integer> status;
 
-    private InJvm(ConnectionSettings.ClientFactory opener, Map<String, String> environment, byte[] input, String... args) {
+    private InJvm(
+            ConnectionSettings.ClientFactory opener, Map<String, String> environment, byte[] input, String... args) {
         Map<String, String> complete = new HashMap<>(environment);
         complete.putIfAbsent("PATH", System.getenv("PATH"));
         // The configuration of the host is in the user's home directory.
@@ -47,7 +48,8 @@ final class InJvm {
     }
 
     /** Starts a command with bytes on its standard input. */
-    static InJvm start(ConnectionSettings.ClientFactory opener, Map<String, String> environment, byte[] input, String... args) {
+    static InJvm start(
+            ConnectionSettings.ClientFactory opener, Map<String, String> environment, byte[] input, String... args) {
         return new InJvm(opener, environment, input, args);
     }
 

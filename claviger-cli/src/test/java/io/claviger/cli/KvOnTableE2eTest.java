@@ -28,7 +28,8 @@ class KvOnTableE2eTest {
 
     @BeforeEach
     void makeTable() throws Exception {
-        InJvm create = InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "create", "--layout=dynalock", table);
+        InJvm create =
+                InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "create", "--layout=dynalock", table);
         assertThat(create.status()).as(create.err()).isZero();
         url = Emulated.url(table) + "&layout=dynalock";
     }

@@ -152,7 +152,8 @@ class LargeStateE2eTest {
 
     private void awaitEqualStates(TestCluster cluster) throws Exception {
         until("equal states", () -> {
-            InJvm check = InJvm.start(new BackendClientFactory(), "cluster", "check", "--url", cluster.uri(TestCluster.ALL));
+            InJvm check =
+                    InJvm.start(new BackendClientFactory(), "cluster", "check", "--url", cluster.uri(TestCluster.ALL));
             int status = check.status();
             assertThat(check.out() + check.err()).doesNotContain("heap", "different");
             return status == 0;

@@ -94,7 +94,9 @@ class ReadersPropertyTest {
                         RUNS,
                         some -> some.forEach(duration -> {
                             assertThat(List.of(
-                                            Durations.format(duration), SecondsConverter.format(duration), duration.toString()))
+                                            Durations.format(duration),
+                                            SecondsConverter.format(duration),
+                                            duration.toString()))
                                     .allSatisfy(text ->
                                             assertThat(Durations.parse(text)).isEqualTo(duration));
                             String age = LockFormatter.age(duration);
@@ -114,7 +116,8 @@ class ReadersPropertyTest {
 
     @Test
     void fileNames() {
-        FilePathParser names = new FilePathParser(Map.of("HOME", folder.resolve("home").toString()));
+        FilePathParser names =
+                new FilePathParser(Map.of("HOME", folder.resolve("home").toString()));
         Consumer<Path> hasNoPlaceholder = path ->
                 assertThat(path.toString()).doesNotContain("${", "$HOME").doesNotStartWith(folder + "/~");
         check(text -> names.file(text, folder), hasNoPlaceholder);

@@ -47,7 +47,9 @@ class RunOnTableE2eTest {
 
     private InJvm here(String url, String... args) throws Exception {
         InJvm run = InJvm.start(
-                new BackendClientFactory(), Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT), args);
+                new BackendClientFactory(),
+                Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT),
+                args);
         run.status();
         return run;
     }
@@ -113,7 +115,8 @@ class RunOnTableE2eTest {
     void aJobRunsThoughTheTableAnswersOnlyAfterEightSeconds() throws Exception {
         try (FaultProxy proxy = proxy()) {
             proxy.hold(FaultProxy.Direction.TO_CLIENT);
-            InJvm run = InJvm.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", url(proxy)), "run", "n", "--", "true");
+            InJvm run = InJvm.start(
+                    new BackendClientFactory(), Map.of("CLAVIGER_URL", url(proxy)), "run", "n", "--", "true");
             Thread.sleep(8_000);
             proxy.heal();
             assertThat(run.status()).as(run.err()).isZero();

@@ -29,8 +29,8 @@ class ShortClassPathE2eTest {
 
     @Test
     void aTableWorks_althoughTheLauncherHasNotSeenItsUrl() throws Exception {
-        InJvm create =
-                InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "create", "--layout=dynalock", "short-path");
+        InJvm create = InJvm.start(
+                new BackendClientFactory(), Emulated.here(), "table", "create", "--layout=dynalock", "short-path");
         assertThat(create.status()).as(create.err()).isZero();
 
         String url = "--url=" + Emulated.url("short-path") + "&layout=dynalock";

@@ -173,8 +173,8 @@ class TableCommandE2eTest {
     }
 
     private Program.Result deleteAtTerminal(String response) throws Exception {
-        List<String> command = new ArrayList<>(
-                List.of("sh", "-c", "answer=$1; shift; echo \"$answer\" | script -qec \"$*\" /dev/null", "_", response));
+        List<String> command = new ArrayList<>(List.of(
+                "sh", "-c", "answer=$1; shift; echo \"$answer\" | script -qec \"$*\" /dev/null", "_", response));
         command.addAll(Program.command("claviger", "table", "delete", table));
         return Program.start(Emulated.environment(), command).await();
     }

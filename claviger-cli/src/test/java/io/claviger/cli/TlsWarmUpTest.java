@@ -2,8 +2,8 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.cli.command.CliContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,8 +27,8 @@ class TlsWarmUpTest {
     void onlyCommandsWithASignOfTls_payForIt(
             String command, String file, String variable, boolean expected, @TempDir Path folder) throws IOException {
         Files.createFile(folder.resolve(file));
-        CliContext context =
-                new CliContext(Map.of(variable, "a"), folder, new BackendClientFactory(), signal -> {}, System.in, System.out);
+        CliContext context = new CliContext(
+                Map.of(variable, "a"), folder, new BackendClientFactory(), signal -> {}, System.in, System.out);
 
         assertThat(TlsWarmUp.isLikely(context, List.of(command.split(" ")))).isEqualTo(expected);
     }

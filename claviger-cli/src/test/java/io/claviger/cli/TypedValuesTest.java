@@ -173,7 +173,8 @@ class TypedValuesTest {
     @Test
     void aLiteralTildeWithDataStopsTheServer() throws Exception {
         assertThat(printConfig("data-dir: ~/data").out().lines())
-                .contains("data-dir: " + ConfigFileReader.yaml(home.resolve("data").toString()));
+                .contains("data-dir: "
+                        + ConfigFileReader.yaml(home.resolve("data").toString()));
         Path literal = Files.createDirectories(home.resolve(".config/claviger/~/data"));
         Files.createFile(literal.resolve("claviger.properties"));
         assertRefused(printConfig("data-dir: ~/data"), "'" + literal + "'", "'" + home.resolve("data") + "'");

@@ -105,7 +105,11 @@ final class AdminConnection implements Connector.Listener {
      * @param pingTimeoutNanos the timeout until the server shows that it runs
      */
     static AdminConnection open(
-            Connector connector, ServerAddress server, ClientSettings settings, long timeoutNanos, long pingTimeoutNanos)
+            Connector connector,
+            ServerAddress server,
+            ClientSettings settings,
+            long timeoutNanos,
+            long pingTimeoutNanos)
             throws ConnectionEndedException {
         AdminConnection connection = new AdminConnection(connector, server);
         connector.execute(() -> {
@@ -166,7 +170,8 @@ final class AdminConnection implements Connector.Listener {
      * @param requestFactory creates the request for its sequence number
      * @param pingTimeoutNanos the timeout for a ping during the wait
      */
-    Response request(LongFunction<Request> requestFactory, long timeoutNanos, long pingTimeoutNanos) throws ConnectionEndedException {
+    Response request(LongFunction<Request> requestFactory, long timeoutNanos, long pingTimeoutNanos)
+            throws ConnectionEndedException {
         CompletableFuture<Response> future = begin(requestFactory);
         await(future, timeoutNanos, pingTimeoutNanos);
         return future.join();
@@ -178,7 +183,8 @@ final class AdminConnection implements Connector.Listener {
      * @param timeoutNanos how long to wait after the request, and after each sign that it is in progress
      * @param isInProgress called once a second, and may block
      */
-    Response requestWhile(LongFunction<Request> requestFactory, long timeoutNanos, BooleanSupplier isInProgress) throws ConnectionEndedException {
+    Response requestWhile(LongFunction<Request> requestFactory, long timeoutNanos, BooleanSupplier isInProgress)
+            throws ConnectionEndedException {
         CompletableFuture<Response> future = begin(requestFactory);
         long end = System.nanoTime() + timeoutNanos;
         while (!awaitCompletion(future, POLL_NANOS)) {
@@ -227,10 +233,13 @@ final class AdminConnection implements Connector.Listener {
         await(future, pingTimeoutNanos, NO_PING_TIMEOUT);
     }
 
-    private void await(CompletableFuture<?> future, long timeoutNanos, long pingTimeoutNanos) throws ConnectionEndedException {
+    private void await(CompletableFuture<?> future, long timeoutNanos, long pingTimeoutNanos)
+            throws ConnectionEndedException {
         long silentNanos = 0;
         long seen = framesReceived.get();
-        for (long left = timeoutNanos; left > 0 && silentNanos <= pingTimeoutNanos; left -= ServerPingMonitor.TICK_NANOS) {
+        for (long left = timeoutNanos;
+                left > 0 && silentNanos <= pingTimeoutNanos;
+                left -= ServerPingMonitor.TICK_NANOS) {
             if (awaitCompletion(future, Math.min(ServerPingMonitor.TICK_NANOS, left))) {
                 return;
             }
@@ -253,7 +262,8 @@ final class AdminConnection implements Connector.Listener {
         return new ConnectionEndedException(reason, List.of(), true);
     }
 
-    private static boolean awaitCompletion(CompletableFuture<?> future, long timeoutNanos) throws ConnectionEndedException {
+    private static boolean awaitCompletion(CompletableFuture<?> future, long timeoutNanos)
+            throws ConnectionEndedException {
         try {
             future.get(timeoutNanos, TimeUnit.NANOSECONDS);
             return true;

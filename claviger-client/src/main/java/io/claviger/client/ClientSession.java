@@ -76,8 +76,8 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
         TimerHandler timers = new TimerHandler();
         this.heartbeats = new HeartbeatScheduler(ttlNanos, time, connector::execute, timers);
         this.pings = new ServerPingMonitor(settings, time, connector::execute, listener, timers);
-        this.queue =
-                new SendQueue(heartbeats::sent, connector.framesUnderWay(), new RequestBatchingPolicy(time, connector::isShared));
+        this.queue = new SendQueue(
+                heartbeats::sent, connector.framesUnderWay(), new RequestBatchingPolicy(time, connector::isShared));
         this.outage = new OutageTimeoutPolicy(settings, time, queue);
         this.reconnector = new ReconnectScheduler(settings, time, connector::execute, this);
     }
@@ -325,7 +325,8 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
                 request.handler.onResponse(response, sent);
             } catch (RuntimeException | Error broken) {
                 // The session does not resend a request that has its response, so the caller would wait forever.
-                request.handler.onFailure(request.failure(FailureCause.UNREACHABLE, "this client has failed: " + broken));
+                request.handler.onFailure(
+                        request.failure(FailureCause.UNREACHABLE, "this client has failed: " + broken));
                 throw broken;
             }
         }
@@ -641,7 +642,8 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
     }
 
     /** Acts on the timers of the heartbeats and the pings. */
-    private final class TimerHandler implements HeartbeatScheduler.HeartbeatListener, ServerPingMonitor.MonitoredSession {
+    private final class TimerHandler
+            implements HeartbeatScheduler.HeartbeatListener, ServerPingMonitor.MonitoredSession {
         @Override
         public boolean awaitsResponse() {
             return hasRequests() || heartbeats.isPending() || verification.isPending();

@@ -18,7 +18,8 @@ public final class CommandExit {
      */
     public static void report(LockClient client, String key, int exitStatus) {
         if (client.backend() instanceof RemoteBackend server) {
-            OwnerKey.parse(key).ifPresent(owner -> server.session().sendUnnumbered(new Request.ReportExit(owner, exitStatus)));
+            OwnerKey.parse(key)
+                    .ifPresent(owner -> server.session().sendUnnumbered(new Request.ReportExit(owner, exitStatus)));
         }
     }
 }

@@ -72,7 +72,9 @@ final class FailoverAdminConnection {
         for (int retries = 0; ; retries++) {
             try {
                 AdminConnection open = connection();
-                long left = retries == 0 ? timeoutNanos : Math.max(ClientSettings.PING_TIMEOUT_NANOS, end - System.nanoTime());
+                long left = retries == 0
+                        ? timeoutNanos
+                        : Math.max(ClientSettings.PING_TIMEOUT_NANOS, end - System.nanoTime());
                 return throwIfDenied(open.request(requestFactory, left, pingTimeoutNanos()));
             } catch (ConnectionEndedException failed) {
                 if (!mayRetry(failed, retries) || System.nanoTime() - end >= 0) {
@@ -89,18 +91,21 @@ final class FailoverAdminConnection {
      * @throws ConnectionEndedException if no response came. The change may have happened
      */
     Response change(LongFunction<Request> requestFactory, long timeoutNanos) throws ConnectionEndedException {
-        return throwIfDenied(verifiedConnection().request(requestFactory, timeoutNanos, AdminConnection.NO_PING_TIMEOUT));
+        return throwIfDenied(
+                verifiedConnection().request(requestFactory, timeoutNanos, AdminConnection.NO_PING_TIMEOUT));
     }
 
     /**
      * Sends a change like the other method, but on a connection of its own, because a server handles the requests of a
      * connection in their order. See {@link AdminConnection#requestWhile}.
      */
-    Response longChange(LongFunction<Request> requestFactory, long timeoutNanos, BooleanSupplier isInProgress) throws ConnectionEndedException {
+    Response longChange(LongFunction<Request> requestFactory, long timeoutNanos, BooleanSupplier isInProgress)
+            throws ConnectionEndedException {
         AdminConnection dedicated;
         try {
             long timeout = settings.connectTimeout().toNanos();
-            dedicated = AdminConnection.open(connector, verifiedConnection().server(), settings, timeout, AdminConnection.NO_PING_TIMEOUT);
+            dedicated = AdminConnection.open(
+                    connector, verifiedConnection().server(), settings, timeout, AdminConnection.NO_PING_TIMEOUT);
         } catch (ConnectionEndedException nothingSent) {
             throw nothingSent.toUserException();
         }
@@ -227,7 +232,9 @@ final class FailoverAdminConnection {
             return ClientSettings.PING_TIMEOUT_NANOS << Math.min(Math.max(doublings, servers.silences()), MAX_RETRIES);
         }
         // The servers may be too old to respond to pings, so the client leaves only one of them early.
-        return multipleServers && !servers.wasAnySilent() ? ClientSettings.PING_TIMEOUT_NANOS : AdminConnection.NO_PING_TIMEOUT;
+        return multipleServers && !servers.wasAnySilent()
+                ? ClientSettings.PING_TIMEOUT_NANOS
+                : AdminConnection.NO_PING_TIMEOUT;
     }
 
     private static void sleep(long millis) {

@@ -27,7 +27,8 @@ final class NodeListCarrierException extends Exception {
 
     static List<Response.Node> of(Throwable failure) {
         return Stream.of(failure.getSuppressed())
-                .flatMap(each -> each instanceof NodeListCarrierException carrier ? carrier.nodes.stream() : Stream.empty())
+                .flatMap(each ->
+                        each instanceof NodeListCarrierException carrier ? carrier.nodes.stream() : Stream.empty())
                 .toList();
     }
 }

@@ -1,7 +1,7 @@
 package io.claviger.client;
 
-import io.claviger.client.PendingRequest.FailureCause;
 import io.claviger.client.PendingRequest.Failure;
+import io.claviger.client.PendingRequest.FailureCause;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;

@@ -25,7 +25,8 @@ final class PendingQuery<T> implements PendingRequest.ResponseHandler {
      * @param subject the subject, for messages
      * @param requestFactory creates the query for a sequence number
      */
-    PendingQuery(RequestSender sender, String subject, LongFunction<Request> requestFactory, Function<Response, T> reader) {
+    PendingQuery(
+            RequestSender sender, String subject, LongFunction<Request> requestFactory, Function<Response, T> reader) {
         this.sender = sender;
         this.subject = subject;
         this.requestFactory = requestFactory;

@@ -33,7 +33,8 @@ final class PendingRecordWrite<T> implements PendingRequest.ReplyHandler {
      *
      * @param reader reads a response that is not a rejection
      */
-    PendingRecordWrite(RequestSender sender, Command command, String key, Optional<WriteGuard> guard, Function<Event, T> reader) {
+    PendingRecordWrite(
+            RequestSender sender, Command command, String key, Optional<WriteGuard> guard, Function<Event, T> reader) {
         this.sender = sender;
         this.command = command;
         this.key = key;
@@ -51,7 +52,9 @@ final class PendingRecordWrite<T> implements PendingRequest.ReplyHandler {
     public void onResponse(Event event, SendTime sent) {
         if (event instanceof Event.Rejected rejected) {
             result.completeExceptionally(
-                    rejected.denial().isEmpty() ? toException(rejected.reason()) : EngineErrorTranslator.denied(rejected));
+                    rejected.denial().isEmpty()
+                            ? toException(rejected.reason())
+                            : EngineErrorTranslator.denied(rejected));
         } else {
             result.complete(reader.apply(event));
         }

@@ -101,7 +101,11 @@ final class PendingRequest {
      *
      * @param requestFactory creates the request for a sequence number
      */
-    PendingRequest(@Nullable Command command, LongFunction<Request> requestFactory, ResponseHandler handler, SendTime submitted) {
+    PendingRequest(
+            @Nullable Command command,
+            LongFunction<Request> requestFactory,
+            ResponseHandler handler,
+            SendTime submitted) {
         this.command = command;
         this.requestFactory = requestFactory;
         this.handler = handler;

@@ -186,7 +186,8 @@ final class ReconnectScheduler {
             failures++;
             delay = failures % servers.size() != 0 ? 0 : backoffNanos(round(awaited));
         }
-        if (combined.refused() && (first || (!combined.stranger() && !session.isAlive() && !credential.mayHaveAnother()))) {
+        if (combined.refused()
+                && (first || (!combined.stranger() && !session.isAlive() && !credential.mayHaveAnother()))) {
             giveUp(ending.toException());
         } else if (first && leftNanos() <= delay) {
             giveUp(combined.toTimeout());

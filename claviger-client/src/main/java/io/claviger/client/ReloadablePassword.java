@@ -50,7 +50,9 @@ final class ReloadablePassword {
         String message = reason;
         try {
             // A pipe can be read only once.
-            password = file.filter(Files::isRegularFile).map(PasswordFileReader::read).orElse(password);
+            password = file.filter(Files::isRegularFile)
+                    .map(PasswordFileReader::read)
+                    .orElse(password);
         } catch (IllegalArgumentException unusable) {
             message += "; " + unusable.getMessage();
         }

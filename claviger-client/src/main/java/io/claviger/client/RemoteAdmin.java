@@ -6,15 +6,15 @@ import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
 import io.claviger.client.AdminConnection.ConnectionEndedException;
 import io.claviger.engine.Command;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.LockView;
 import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
-import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.AccessDenialReason;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Reasons;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.NativeProtocol;
@@ -302,7 +302,8 @@ public final class RemoteAdmin implements AutoCloseable {
      * @param limit the maximum number of events, 1 to {@value #MAX_PAGE}
      */
     public HistoryPage history(String name, long before, int limit) {
-        Response.History page = (Response.History) query(number -> new Request.ReadHistory(number, name, before, limit));
+        Response.History page =
+                (Response.History) query(number -> new Request.ReadHistory(number, name, before, limit));
         return new HistoryPage(page.events(), page.more());
     }
 
@@ -370,7 +371,8 @@ public final class RemoteAdmin implements AutoCloseable {
      * @throws RejectedException if the server is not a node of a cluster
      */
     public List<NodeDetails> nodeDetails() {
-        Response.Nodes result = (Response.Nodes) servers.query(ManageNodes::list, ClusterMembershipClient.TIMEOUT_NANOS);
+        Response.Nodes result =
+                (Response.Nodes) servers.query(ManageNodes::list, ClusterMembershipClient.TIMEOUT_NANOS);
         requireNoProblem(result.problem());
         return NodeDetails.of(result.nodes());
     }
@@ -391,7 +393,8 @@ public final class RemoteAdmin implements AutoCloseable {
         if (nodeDetails().stream().allMatch(node -> node.version().isEmpty())) {
             throw new RejectedException("the leader runs 0.1.0, which cannot compare states. Upgrade it first");
         }
-        Response.Comparison result = (Response.Comparison) servers.query(Request.CompareStates::new, COMPARE_TIMEOUT_NANOS);
+        Response.Comparison result =
+                (Response.Comparison) servers.query(Request.CompareStates::new, COMPARE_TIMEOUT_NANOS);
         requireNoProblem(result.problem());
         return StateComparison.of(result);
     }
@@ -486,8 +489,8 @@ public final class RemoteAdmin implements AutoCloseable {
         Command.Urgency when = urgency == Urgency.NOW ? Command.Urgency.NOW : Command.Urgency.WHEN_SAFE;
         Command command = new Command.Revoke(name, key, oldest, newest, when);
         try {
-            Response.EngineEvent eventResponse =
-                    (Response.EngineEvent) servers.change(number -> new Request.Apply(number, command), RESPONSE_TIMEOUT_NANOS);
+            Response.EngineEvent eventResponse = (Response.EngineEvent)
+                    servers.change(number -> new Request.Apply(number, command), RESPONSE_TIMEOUT_NANOS);
             return eventResponse.event() instanceof Event.Revoked revoked ? revoked.count() : 0;
         } catch (ConnectionEndedException lost) {
             if (lost.ending().reason() == ConnectFailure.RIGHTS) {

@@ -143,8 +143,9 @@ public final class RemoteConfig {
      * @throws IllegalArgumentException if a TLS file cannot be used
      */
     SocketConnector newConnector() {
-        return new SocketConnector(tls.map(files -> ClientTlsFactory.context(files.ca(), files.certificate(), files.key()))
-                .orElse(null));
+        return new SocketConnector(
+                tls.map(files -> ClientTlsFactory.context(files.ca(), files.certificate(), files.key()))
+                        .orElse(null));
     }
 
     /** Returns the servers, in the order in which the client tries them. */
@@ -286,7 +287,8 @@ public final class RemoteConfig {
          */
         public Builder sessionTtl(Duration ttl) {
             long nanos = ttl.compareTo(Duration.ofHours(1)) > 0 ? Long.MAX_VALUE : ttl.toNanos();
-            if (nanos != 0 && (nanos < EngineLimits.MIN_SESSION_TTL_NANOS || nanos > EngineLimits.MAX_SESSION_TTL_NANOS)) {
+            if (nanos != 0
+                    && (nanos < EngineLimits.MIN_SESSION_TTL_NANOS || nanos > EngineLimits.MAX_SESSION_TTL_NANOS)) {
                 throw new IllegalArgumentException(
                         "a session lives 1 s to 10 min without contact, or 0 s to end with its connection, but not "
                                 + ttl.toMillis() + " ms");

@@ -32,7 +32,12 @@ final class RemoteGrant implements Grant, ClaimHandle {
     private final BackendLease lease;
 
     RemoteGrant(
-            ClaimContext context, long number, AcquireRequest request, LeaseValidityTracker validity, OwnerKey key, long token) {
+            ClaimContext context,
+            long number,
+            AcquireRequest request,
+            LeaseValidityTracker validity,
+            OwnerKey key,
+            long token) {
         this.context = context;
         this.sender = context.sender();
         this.number = number;
@@ -212,8 +217,8 @@ final class RemoteGrant implements Grant, ClaimHandle {
                 done.completeExceptionally(
                         failure.cause() == FailureCause.CLOSED
                                 ? new LeaseLostException(request.name(), LossReason.CLIENT_CLOSED)
-                                : new IndeterminateException("the lease on '" + request.name() + "' was perhaps " + action
-                                        + ": " + failure.message()));
+                                : new IndeterminateException("the lease on '" + request.name() + "' was perhaps "
+                                        + action + ": " + failure.message()));
             }
         });
         return done;

@@ -4,9 +4,9 @@ import io.claviger.RejectedException;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
 import io.claviger.engine.RecordView;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.Page;
@@ -87,13 +87,15 @@ final class RemoteKeyValues implements KeyValueBackend {
     }
 
     private static Optional<RecordWriteGuard> guard(Optional<WriteGuard> guard) {
-        return guard.map(grant -> new RecordWriteGuard(grant.name(), grant.token().value()));
+        return guard.map(
+                grant -> new RecordWriteGuard(grant.name(), grant.token().value()));
     }
 
     @Override
     public CompletableFuture<Optional<Entry>> get(String key, ReadConsistency consistency) {
         return read(key, true)
-                .thenApply(found -> found.stream().map(ChangeEventTranslator::entry).findFirst());
+                .thenApply(found ->
+                        found.stream().map(ChangeEventTranslator::entry).findFirst());
     }
 
     @Override
@@ -121,7 +123,8 @@ final class RemoteKeyValues implements KeyValueBackend {
     }
 
     private static Page page(Response.Records listed) {
-        List<Entry> entries = listed.records().stream().map(ChangeEventTranslator::entry).toList();
+        List<Entry> entries =
+                listed.records().stream().map(ChangeEventTranslator::entry).toList();
         boolean more = listed.more() && !entries.isEmpty();
         return new Page(
                 entries, more ? Optional.of(entries.get(entries.size() - 1).key()) : Optional.empty());

@@ -194,7 +194,12 @@ final class RemoteLockRequest implements ClaimHandle {
         boolean resend;
         synchronized (this) {
             // The session itself repeats an acquire or a withdrawal that has no response yet.
-            resend = state == AcquireState.WAITING && queued && token == 0 && !timedOut && lastRequest != null && lastRequest.completed;
+            resend = state == AcquireState.WAITING
+                    && queued
+                    && token == 0
+                    && !timedOut
+                    && lastRequest != null
+                    && lastRequest.completed;
         }
         if (resend) {
             sendAcquire();

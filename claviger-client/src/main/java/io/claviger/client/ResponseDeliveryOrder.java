@@ -32,6 +32,8 @@ final class ResponseDeliveryOrder {
 
     /** Returns whether a request that had to wait was granted. */
     private static boolean isLateGrant(Response response) {
-        return response instanceof Response.EngineEvent eventResponse && eventResponse.sequence() == 0 && eventResponse.event() instanceof Event.Granted;
+        return response instanceof Response.EngineEvent eventResponse
+                && eventResponse.sequence() == 0
+                && eventResponse.event() instanceof Event.Granted;
     }
 }

@@ -71,7 +71,8 @@ final class ServerPingMonitor {
 
     private int timeoutTicks = TIMEOUT_TICKS;
 
-    ServerPingMonitor(ClientSettings settings, TimeSource time, Executor loop, SessionListener claims, MonitoredSession session) {
+    ServerPingMonitor(
+            ClientSettings settings, TimeSource time, Executor loop, SessionListener claims, MonitoredSession session) {
         this.bound = settings.sessionTtl().isZero();
         this.multipleServers = settings.servers().size() > 1;
         this.time = time;

@@ -52,6 +52,9 @@ public record StateComparison(long index, List<Node> nodes) {
             default -> Verdict.UNKNOWN;
         };
         return new Node(
-                nodeDigest.name(), verdict, Optional.of(nodeDigest.digest()).filter(text -> !text.isEmpty()), nodeDigest.reason());
+                nodeDigest.name(),
+                verdict,
+                Optional.of(nodeDigest.digest()).filter(text -> !text.isEmpty()),
+                nodeDigest.reason());
     }
 }

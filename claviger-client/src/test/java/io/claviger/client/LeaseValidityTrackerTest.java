@@ -52,7 +52,8 @@ class LeaseValidityTrackerTest implements HeartbeatScheduler.HeartbeatListener {
     }
 
     private LeaseValidityTracker grant(LockOptions options) {
-        LeaseValidityTracker lease = new LeaseValidityTracker(new AcquireRequest("a", 1, 1, options, Optional.empty()), time, heartbeats);
+        LeaseValidityTracker lease =
+                new LeaseValidityTracker(new AcquireRequest("a", 1, 1, options, Optional.empty()), time, heartbeats);
         lease.restart(SendTime.now(time));
         lease.begin();
         return lease;

@@ -15,8 +15,8 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.kv.RecordChange;
 import io.claviger.kv.Value;
 import io.claviger.spi.WatchRequest;
-import io.claviger.watch.WatchEventDispatcher;
 import io.claviger.watch.PollingChangeFeed;
+import io.claviger.watch.WatchEventDispatcher;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -163,7 +163,8 @@ class RemoteWatchesTest extends VirtualFixture {
         network.settle();
         assertThat(List.of(watch, quiet)).noneMatch(Watch::isCurrent);
         // These need two answers.
-        IntStream.range(0, 3).forEach(i -> b.locks.keyValues().put("k", Value.bytes(new byte[EngineLimits.MAX_VALUE_BYTES])));
+        IntStream.range(0, 3)
+                .forEach(i -> b.locks.keyValues().put("k", Value.bytes(new byte[EngineLimits.MAX_VALUE_BYTES])));
         passSeconds(4);
         assertThat(logged).isEmpty();
         passSeconds(60);

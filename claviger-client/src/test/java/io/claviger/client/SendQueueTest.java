@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 class SendQueueTest {
     @Test
     void S7_aRequestOfARefusedConnectionCountsFromItsNextSending() {
-        SendQueue queue = new SendQueue((frame, time) -> {}, 2, new RequestBatchingPolicy(new VirtualTime(), () -> false));
+        SendQueue queue =
+                new SendQueue((frame, time) -> {}, 2, new RequestBatchingPolicy(new VirtualTime(), () -> false));
         SendTime first = SendTime.now(SystemTimeSource.INSTANCE);
         queue.opening(new Request.Open("", 1, ""), first);
         queue.prepareResend(List.of());
@@ -36,7 +37,8 @@ class SendQueueTest {
     @Test
     void aThirdFrameWaitsForTheAnswerToTheFirst() {
         VirtualTime time = new VirtualTime();
-        SendQueue queue = new SendQueue((frame, sent) -> {}, 2, new RequestBatchingPolicy(new VirtualTime(), () -> false));
+        SendQueue queue =
+                new SendQueue((frame, sent) -> {}, 2, new RequestBatchingPolicy(new VirtualTime(), () -> false));
         queue.opening(new Request.Open("", 1, ""), SendTime.now(time));
         PendingRequest first = send(queue, time);
         assertThat(send(queue, time).sent).isNotNull();

@@ -41,7 +41,8 @@ class StrangersTest {
 
         Ending at(ServerAddress server) {
             return switch (this) {
-                case OTHER_PROTOCOL -> ConnectionErrors.otherProtocol(server, US_ASCII.encode("HTTP/1.1 503 Unavailable"));
+                case OTHER_PROTOCOL ->
+                    ConnectionErrors.otherProtocol(server, US_ASCII.encode("HTTP/1.1 503 Unavailable"));
                 case EXPIRED_CERTIFICATE ->
                     ConnectionErrors.broken(server, new SSLException(new CertificateExpiredException()));
                 case BROKEN_HANDSHAKE -> ConnectionErrors.broken(server, new SSLException("internal_error"));

@@ -11,9 +11,9 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.wire.NativeSessionRegistry;
-import io.claviger.server.wire.NativeProtocolStream;
 import io.claviger.server.wire.NativeFrameTransport;
+import io.claviger.server.wire.NativeProtocolStream;
+import io.claviger.server.wire.NativeSessionRegistry;
 import io.claviger.test.VirtualTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.wire.ClientFrame;
@@ -529,7 +529,9 @@ final class VirtualNetwork implements ContractBackend {
 
         private ByteReader body(ByteBuffer frame) {
             byte[] bytes = new byte[frame.remaining() - NativeProtocol.LENGTH_BYTES];
-            frame.duplicate().position(frame.position() + NativeProtocol.LENGTH_BYTES).get(bytes);
+            frame.duplicate()
+                    .position(frame.position() + NativeProtocol.LENGTH_BYTES)
+                    .get(bytes);
             return new ByteReader(bytes);
         }
 

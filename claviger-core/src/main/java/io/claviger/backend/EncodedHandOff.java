@@ -43,7 +43,8 @@ public record EncodedHandOff(String name, OwnerKey ticket, LockOptions options) 
         String whole = text.strip();
         String[] parts = whole.split("\\.", -1);
         if (!parts[0].equals(FORMAT_PREFIX)) {
-            throw new IllegalArgumentException("this is no handed-off lease: its text begins with '" + FORMAT_PREFIX + ".'");
+            throw new IllegalArgumentException(
+                    "this is no handed-off lease: its text begins with '" + FORMAT_PREFIX + ".'");
         }
         int end = whole.lastIndexOf('.');
         if (parts.length != PARTS || !checksum(whole.substring(0, end)).equals(parts[PARTS - 1])) {

@@ -3,8 +3,8 @@ package io.claviger.backend;
 import io.claviger.ClavigerException;
 import io.claviger.DeadlockException;
 import io.claviger.RejectedException;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
 import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
@@ -35,7 +35,8 @@ public final class EngineErrorTranslator {
     /** Returns the exception for a rejection with a denial: the client's identity lacks a role, or is at a limit. */
     public static RejectedException denied(Event.Rejected rejection) {
         return Reasons.attach(
-                new RejectedException(rejection.denial()), rejection.isAtLimit() ? AccessDenialReason.LIMIT : AccessDenialReason.ROLE);
+                new RejectedException(rejection.denial()),
+                rejection.isAtLimit() ? AccessDenialReason.LIMIT : AccessDenialReason.ROLE);
     }
 
     /** Returns the exception for a query for which the client's identity lacks a role. */

@@ -10,8 +10,8 @@ import io.claviger.internal.Reasons;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.WatchRequest;
-import io.claviger.watch.WatchEventDispatcher;
 import io.claviger.watch.PollingChangeFeed;
+import io.claviger.watch.WatchEventDispatcher;
 import io.claviger.watch.WatchFailureLogger;
 import java.time.Duration;
 import java.util.List;
@@ -44,8 +44,8 @@ public final class LeaderObservation implements AutoCloseable {
                 notifier.accept(change);
             }
         };
-        Watch watch =
-                WatchEventDispatcher.start(feed, backend.executor(), backend.time(), listener, failure -> failed(feed, failure));
+        Watch watch = WatchEventDispatcher.start(
+                feed, backend.executor(), backend.time(), listener, failure -> failed(feed, failure));
         var unused = closed.thenRun(watch::close);
     }
 

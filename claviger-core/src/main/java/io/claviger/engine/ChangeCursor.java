@@ -130,7 +130,8 @@ public final class ChangeCursor {
      */
     public boolean prepareSnapshot(KeyFilter<String> visible) {
         if (presorter == null) {
-            presorter = new SnapshotPresorter(IncrementalScan.ofNames(log.state().sortedLocks, selection.name(), "", visible));
+            presorter = new SnapshotPresorter(
+                    IncrementalScan.ofNames(log.state().sortedLocks, selection.name(), "", visible));
         }
         boolean isReady = presorter.advance();
         if (isReady) {

@@ -50,7 +50,8 @@ public final class ChangeLog {
     ChangeLog(MachineState state, int maxChanges, long maxBytes) {
         this.state = state;
         this.maxChanges = maxChanges;
-        this.records = new ChangeTopic(new ChangeRingBuffer(state.lastIndex, maxChanges, maxBytes / 2), new WaitingWatchIndex());
+        this.records = new ChangeTopic(
+                new ChangeRingBuffer(state.lastIndex, maxChanges, maxBytes / 2), new WaitingWatchIndex());
         this.locks = new ChangeTopic(
                 new ChangeRingBuffer(state.lastIndex, Math.min(maxChanges, UNWATCHED_LOCK_CHANGES), maxBytes / 2),
                 new WaitingWatchIndex());
@@ -156,14 +157,20 @@ public final class ChangeLog {
             case SESSION_CLOSED -> WatchedChange.Cause.SESSION_CLOSED;
             case SESSION_EXPIRED -> WatchedChange.Cause.SESSION_EXPIRED;
             case LEASE_EXPIRED ->
-                claim.session == state.kept ? WatchedChange.Cause.MINIMUM_TIME_ENDED : WatchedChange.Cause.LEASE_EXPIRED;
+                claim.session == state.kept
+                        ? WatchedChange.Cause.MINIMUM_TIME_ENDED
+                        : WatchedChange.Cause.LEASE_EXPIRED;
             case REVOKED -> WatchedChange.Cause.REVOKED;
         };
     }
 
     WatchedChange.Granted grantOf(Claim claim) {
         return new WatchedChange.Granted(
-                claim.lock.name, claim.number, claim.permits, ActorNameQualifier.unqualify(state.actors.of(claim)), claim.label());
+                claim.lock.name,
+                claim.number,
+                claim.permits,
+                ActorNameQualifier.unqualify(state.actors.of(claim)),
+                claim.label());
     }
 
     private ChangeRingBuffer.ChangeSlot add(ChangeTopic topic, WatchedChange change) {

@@ -293,7 +293,8 @@ public sealed interface Command {
      * @param expected the version that the record must have, {@link #ABSENT} or {@link #ANY_VERSION}
      * @param guard the grant that must be held; empty for none
      */
-    record PutRecord(Origin origin, String key, Bytes value, long ttlNanos, long expected, Optional<RecordWriteGuard> guard)
+    record PutRecord(
+            Origin origin, String key, Bytes value, long ttlNanos, long expected, Optional<RecordWriteGuard> guard)
             implements ClientCommand {
         @Override
         public Event.Reply applyTo(CommandApplier applier) {
@@ -308,7 +309,8 @@ public sealed interface Command {
      * @param expected the version that the record must have, or {@link #ANY_VERSION}
      * @param guard the grant that must be held; empty for none
      */
-    record DeleteRecord(Origin origin, String key, long expected, Optional<RecordWriteGuard> guard) implements ClientCommand {
+    record DeleteRecord(Origin origin, String key, long expected, Optional<RecordWriteGuard> guard)
+            implements ClientCommand {
         @Override
         public Event.Reply applyTo(CommandApplier applier) {
             return applier.deleteRecord(this);

@@ -238,7 +238,9 @@ final class CommandApplier {
                 boolean repeated = known.session == session
                         && known.holds()
                         && state.parking.find(state, command.ticket()) == null;
-                return repeated ? ReplyFactory.stateOf(known) : ReplyFactory.rejected(session.id, Rejection.KEY_MISMATCH);
+                return repeated
+                        ? ReplyFactory.stateOf(known)
+                        : ReplyFactory.rejected(session.id, Rejection.KEY_MISMATCH);
             }
             if (session.replies != null && session.replies.isWithdrawn(command.key())) {
                 return ReplyFactory.rejected(session.id, Rejection.KEY_WITHDRAWN);
@@ -284,7 +286,8 @@ final class CommandApplier {
     }
 
     Reply deleteRecord(Command.DeleteRecord command) {
-        return applyNumbered(command.origin(), session -> new RecordWriteApplier(state, index).delete(session, command));
+        return applyNumbered(
+                command.origin(), session -> new RecordWriteApplier(state, index).delete(session, command));
     }
 
     Reply limitMemory(Command.LimitMemory command) {
@@ -415,7 +418,8 @@ final class CommandApplier {
         }
         LockState lock = state.locks.find(command.name());
         long needed = MachineState.bytesOf(command, hasMinimumHold ? session.label : "");
-        if (!state.hasRoomFor(session.share, needed) || (hasMinimumHold && !state.hasRoomFor(state.kept.share, needed))) {
+        if (!state.hasRoomFor(session.share, needed)
+                || (hasMinimumHold && !state.hasRoomFor(state.kept.share, needed))) {
             return ReplyFactory.rejected(session.id, Rejection.NO_MEMORY);
         }
         if (lock == null) {

@@ -59,7 +59,8 @@ final class EngineStateQueries {
     }
 
     PageSearch<SessionView> sessions(long after, int limit) {
-        return new PageSearch<>(new IncrementalScan<>(state.sortedSessions, KeyFilter.all(), after, false), limit, this::view);
+        return new PageSearch<>(
+                new IncrementalScan<>(state.sortedSessions, KeyFilter.all(), after, false), limit, this::view);
     }
 
     Optional<SessionView> sessionWithMostClaims() {

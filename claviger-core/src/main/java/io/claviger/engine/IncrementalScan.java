@@ -38,7 +38,8 @@ final class IncrementalScan<K, E> {
     }
 
     /** Returns a scan of the names that have a prefix, and come after another name. */
-    static <E> IncrementalScan<String, E> ofNames(SortedIndex<String, E> order, String prefix, String after, KeyFilter<String> names) {
+    static <E> IncrementalScan<String, E> ofNames(
+            SortedIndex<String, E> order, String prefix, String after, KeyFilter<String> names) {
         boolean within = order.compare(after, prefix) >= 0;
         return new IncrementalScan<>(order, new PrefixFilter(prefix, names), within ? after : prefix, !within);
     }
@@ -67,7 +68,8 @@ final class IncrementalScan<K, E> {
      * @param visitor returns whether the scan continues
      */
     boolean advance(Predicate<E> visitor) {
-        QueryWorkBudget budget = new QueryWorkBudget(STEP_BYTES << Math.min(steps++ / STEPS_PER_DOUBLING, MAX_DOUBLINGS));
+        QueryWorkBudget budget =
+                new QueryWorkBudget(STEP_BYTES << Math.min(steps++ / STEPS_PER_DOUBLING, MAX_DOUBLINGS));
         Predicate<E> each = element -> visit(element, budget, visitor);
         while (!isFinished && budget.isLeft()) {
             K next = filter.ceiling(position);

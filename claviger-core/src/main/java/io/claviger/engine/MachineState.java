@@ -87,7 +87,8 @@ final class MachineState {
     }
 
     private static SessionState withoutClient(String address) {
-        return new SessionState(0, SessionKind.CONNECTION, 0, new OwnerKey(0, 0), "", new AddressMemoryShare(address), 0);
+        return new SessionState(
+                0, SessionKind.CONNECTION, 0, new OwnerKey(0, 0), "", new AddressMemoryShare(address), 0);
     }
 
     /**
@@ -158,7 +159,9 @@ final class MachineState {
 
     /** Returns the memory that the claim of a request will use, with its name. */
     static long bytesOf(Command.Acquire request, String label) {
-        return CLAIM_BYTES + EngineLimits.textBytes(request.actor().length() + label.length()) + lockBytes(request.name());
+        return CLAIM_BYTES
+                + EngineLimits.textBytes(request.actor().length() + label.length())
+                + lockBytes(request.name());
     }
 
     void add(SessionState session) {
@@ -278,8 +281,8 @@ final class MachineState {
     Claim successor(Claim claim, SessionState session, OwnerKey key, long leaseNanos) {
         if (claim instanceof MinimumHoldClaim minimumHold) {
             String label = session == parking ? minimumHold.label : session.label;
-            MinimumHoldClaim next =
-                    new MinimumHoldClaim(claim.lock, session, key, claim.permits, leaseNanos, minimumHold.minimumNanos, label);
+            MinimumHoldClaim next = new MinimumHoldClaim(
+                    claim.lock, session, key, claim.permits, leaseNanos, minimumHold.minimumNanos, label);
             next.takenUntilNanos = minimumHold.takenUntilNanos;
             return next;
         }

@@ -131,8 +131,11 @@ record MemoryAdmission(MachineState state) {
         if (parked == null) {
             return 0;
         }
-        int label = parked instanceof MinimumHoldClaim minimumHold ? session.label.length() - minimumHold.label.length() : 0;
-        return EngineLimits.textBytes(adopt.actor().length() + label) + (adopt.actor().isEmpty() ? 0 : ACTOR_BYTES);
+        int label = parked instanceof MinimumHoldClaim minimumHold
+                ? session.label.length() - minimumHold.label.length()
+                : 0;
+        return EngineLimits.textBytes(adopt.actor().length() + label)
+                + (adopt.actor().isEmpty() ? 0 : ACTOR_BYTES);
     }
 
     private boolean fits(AddressMemoryShare share, long more) {

@@ -46,7 +46,10 @@ final class SnapshotReader {
         check(isNumber(lastToken), "last token", lastToken);
         long nowNanos = readTime(in);
         long maxRecordBytes = in.readNumber();
-        check(maxRecordBytes >= 0 && maxRecordBytes <= EngineLimits.MAX_RECORD_BYTES, "room for records", maxRecordBytes);
+        check(
+                maxRecordBytes >= 0 && maxRecordBytes <= EngineLimits.MAX_RECORD_BYTES,
+                "room for records",
+                maxRecordBytes);
         long maxBytes = in.readNumber();
         check(maxBytes >= 0, "memory for everything", maxBytes);
         MachineState state = new MachineState(lastIndex, hashSeed, maxRecordBytes, maxBytes);
@@ -113,7 +116,10 @@ final class SnapshotReader {
         String label = in.readText();
         check(EngineLimits.isWellFormed(label, EngineLimits.MAX_LABEL_LENGTH), "length of a label", label.length());
         String address = in.readText();
-        check(EngineLimits.isWellFormed(address, EngineLimits.MAX_LABEL_LENGTH), "length of an address", address.length());
+        check(
+                EngineLimits.isWellFormed(address, EngineLimits.MAX_LABEL_LENGTH),
+                "length of an address",
+                address.length());
         SessionState session = new SessionState(id, kind, ttl, secret, label, state.shareOf(address), readTime(in));
         session.attachment = in.readInt();
         check(session.attachment >= 1, "attachment", session.attachment);
@@ -159,7 +165,10 @@ final class SnapshotReader {
 
     private void readClaim(SessionState session) {
         String name = names.read(in);
-        check(!name.isEmpty() && EngineLimits.isWellFormed(name, EngineLimits.MAX_NAME_LENGTH), "length of a name", name.length());
+        check(
+                !name.isEmpty() && EngineLimits.isWellFormed(name, EngineLimits.MAX_NAME_LENGTH),
+                "length of a name",
+                name.length());
         int capacity = in.readInt();
         check(capacity >= 1, "capacity", capacity);
         LockState lock = state.locks.find(name);
@@ -234,7 +243,10 @@ final class SnapshotReader {
         for (int i = 0; i < count; i++) {
             progress.run();
             String key = in.readText();
-            check(EngineLimits.isRecordKey(key) && state.records.find(key) == null, "length of a record's key", key.length());
+            check(
+                    EngineLimits.isRecordKey(key) && state.records.find(key) == null,
+                    "length of a record's key",
+                    key.length());
             Bytes value = in.readBytes();
             check(value.length() <= EngineLimits.MAX_VALUE_BYTES, "bytes of a value", value.length());
             long version = in.readNumber();

@@ -51,7 +51,8 @@ final class WaitingWatchIndex {
     }
 
     private static void wake(NavigableMap<CursorKey, ChangeCursor> table, String name) {
-        Map<CursorKey, ChangeCursor> matching = table.subMap(new CursorKey(name, 0), new CursorKey(name, Long.MAX_VALUE));
+        Map<CursorKey, ChangeCursor> matching =
+                table.subMap(new CursorKey(name, 0), new CursorKey(name, Long.MAX_VALUE));
         matching.values().forEach(ChangeCursor::changed);
         matching.clear();
     }

@@ -10,7 +10,8 @@ public record WatchSelection(boolean watchesLocks, String name, boolean isPrefix
     /** Returns whether the name is within the limits. Only a prefix may be empty. */
     public boolean isValid() {
         return (isPrefix || !name.isEmpty())
-                && EngineLimits.isWellFormed(name, watchesLocks ? EngineLimits.MAX_NAME_LENGTH : EngineLimits.MAX_RECORD_KEY_LENGTH);
+                && EngineLimits.isWellFormed(
+                        name, watchesLocks ? EngineLimits.MAX_NAME_LENGTH : EngineLimits.MAX_RECORD_KEY_LENGTH);
     }
 
     boolean contains(String other) {

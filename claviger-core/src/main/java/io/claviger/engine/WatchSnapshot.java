@@ -26,8 +26,8 @@ public final class WatchSnapshot {
         this.position = log.state().lastIndex;
         this.madeNanos = log.state().queryNanos;
         long minLeftNanos = entries.stream()
-                .mapToLong(
-                        entry -> entry instanceof WatchedChange.Put put ? put.record().leftNanos() : Long.MAX_VALUE)
+                .mapToLong(entry ->
+                        entry instanceof WatchedChange.Put put ? put.record().leftNanos() : Long.MAX_VALUE)
                 .min()
                 .orElse(Long.MAX_VALUE);
         this.maxAgeNanos = Math.max(TOLERATED_NANOS, minLeftNanos / TOLERANCE_DIVISOR);

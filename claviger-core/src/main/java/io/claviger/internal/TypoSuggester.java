@@ -17,8 +17,8 @@ public final class TypoSuggester {
     /** Returns the known word that is most like the typed one; empty if none is similar. */
     public static Optional<String> nearest(Collection<String> known, String typed) {
         return known.stream()
-                .filter(word ->
-                        distance(word, typed) <= Math.min(typed.length() <= SHORT_WORD_LENGTH ? 1 : MAX_DISTANCE, typed.length() - 1))
+                .filter(word -> distance(word, typed)
+                        <= Math.min(typed.length() <= SHORT_WORD_LENGTH ? 1 : MAX_DISTANCE, typed.length() - 1))
                 .min(Comparator.comparingInt(word -> distance(word, typed)));
     }
 

@@ -10,16 +10,16 @@ import io.claviger.LossReason;
 import io.claviger.RejectedException;
 import io.claviger.backend.EncodedHandOff;
 import io.claviger.engine.Command;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
 import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordView;
-import io.claviger.engine.WatchSelection;
 import io.claviger.engine.SessionKind;
+import io.claviger.engine.WatchSelection;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.ChangeFeed;
@@ -136,12 +136,14 @@ public final class LocalBackend implements LockBackend {
 
     @Override
     public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
-        return watches.feed(new WatchSelection(true, request.name(), request.isPrefix()), ChangeEventTranslator::ofLocks);
+        return watches.feed(
+                new WatchSelection(true, request.name(), request.isPrefix()), ChangeEventTranslator::ofLocks);
     }
 
     @Override
     public ChangeFeed<RecordChange> watchRecords(WatchRequest request) {
-        return watches.feed(new WatchSelection(false, request.name(), request.isPrefix()), ChangeEventTranslator::ofRecords);
+        return watches.feed(
+                new WatchSelection(false, request.name(), request.isPrefix()), ChangeEventTranslator::ofRecords);
     }
 
     /**

@@ -65,7 +65,8 @@ public final class LocalBackendProvider implements LockBackendProvider {
 
     private static LocalLockSpace newSpace() {
         long wallMicros = TimeUnit.MILLISECONDS.toMicros(System.currentTimeMillis());
-        return new LocalLockSpace(SystemTimeSource.INSTANCE, Math.max(wallMicros, highestNumber), new SecureRandom().nextLong());
+        return new LocalLockSpace(
+                SystemTimeSource.INSTANCE, Math.max(wallMicros, highestNumber), new SecureRandom().nextLong());
     }
 
     private static final class SharedSpace {

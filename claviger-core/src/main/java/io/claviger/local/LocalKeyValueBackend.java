@@ -5,8 +5,8 @@ import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.RecordView;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Rejection;
 import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
@@ -86,7 +86,8 @@ final class LocalKeyValueBackend implements KeyValueBackend {
                         .filter(read -> !read.isEmpty())
                         .map(read -> read.get(read.size() - 1).key())
                         .filter(key -> !machine.records(prefix, key, 1, 0).isEmpty());
-                return new Page(records.stream().map(ChangeEventTranslator::entry).toList(), last);
+                return new Page(
+                        records.stream().map(ChangeEventTranslator::entry).toList(), last);
             });
         });
     }
@@ -96,8 +97,8 @@ final class LocalKeyValueBackend implements KeyValueBackend {
     }
 
     private static Optional<RecordWriteGuard> guard(Optional<WriteGuard> guard) {
-        return guard.map(
-                condition -> new RecordWriteGuard(condition.name(), condition.token().value()));
+        return guard.map(condition ->
+                new RecordWriteGuard(condition.name(), condition.token().value()));
     }
 
     /** Throws an exception if the write was rejected. A version mismatch is an expected reply and does not throw. */
@@ -106,7 +107,8 @@ final class LocalKeyValueBackend implements KeyValueBackend {
             if (rejected.reason() == Rejection.NOT_HOLDING) {
                 throw guard.orElseThrow().refused(key);
             }
-            throw new RejectedException("'" + key + "' was refused: " + EngineErrorTranslator.describe(rejected.reason()));
+            throw new RejectedException(
+                    "'" + key + "' was refused: " + EngineErrorTranslator.describe(rejected.reason()));
         } else if (!(reply instanceof Event.VersionMismatch)) {
             throw new IllegalStateException("no reply to a write: " + reply.getClass());
         }

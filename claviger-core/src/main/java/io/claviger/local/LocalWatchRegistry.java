@@ -26,8 +26,8 @@ final class LocalWatchRegistry {
     }
 
     <C> ChangeFeed<C> feed(WatchSelection selection, Function<ChangeBatch, List<C>> events) {
-        return space.query(machine ->
-                new LocalChangeFeed<>(machine.keepChanges(ChangeLog.MAX_CHANGES, ChangeLog.MAX_BYTES), selection, events));
+        return space.query(machine -> new LocalChangeFeed<>(
+                machine.keepChanges(ChangeLog.MAX_CHANGES, ChangeLog.MAX_BYTES), selection, events));
     }
 
     /** Fails all watches, because the client is closed. */

@@ -28,7 +28,9 @@ public enum JobMetric {
 
     /** The gauges that count the jobs without gauges of their own. */
     public enum OmittedJobsMetric {
-        OMITTED("claviger.jobs.omitted", "Periodic jobs without metrics, beyond the first " + JobGaugeSelector.MAX_SLOTS),
+        OMITTED(
+                "claviger.jobs.omitted",
+                "Periodic jobs without metrics, beyond the first " + JobGaugeSelector.MAX_SLOTS),
         OMITTED_TROUBLED("claviger.jobs.omitted.troubled", "Overdue and failed jobs without metrics");
 
         private final String meter;

@@ -177,6 +177,8 @@ public final class Attempt implements Once.Turn {
     }
 
     private CompletableFuture<Void> write(RecordingContext context, Value state) {
-        return context.guarded().putAsync(run.recordKey(), state, context.retention()).thenAccept(written -> {});
+        return context.guarded()
+                .putAsync(run.recordKey(), state, context.retention())
+                .thenAccept(written -> {});
     }
 }

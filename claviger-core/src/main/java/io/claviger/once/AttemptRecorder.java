@@ -125,8 +125,8 @@ record AttemptRecorder(
                     })
                     .thenCompose(written -> {
                         JobSummaryWriter summary = summaries.apply(record);
-                        Attempt.RecordingContext records =
-                                new Attempt.RecordingContext(guarded, retention, stored.map(Entry::value), summary, notStarted);
+                        Attempt.RecordingContext records = new Attempt.RecordingContext(
+                                guarded, retention, stored.map(Entry::value), summary, notStarted);
                         return summary.begin().thenApply(summarized -> {
                             summary.lostLock().ifPresent(notHolding -> {
                                 notStarted.run();

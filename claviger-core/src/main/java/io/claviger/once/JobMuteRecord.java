@@ -13,15 +13,16 @@ record JobMuteRecord(Instant until) {
     /** Returns empty if the value is damaged or has a newer format. */
     static Optional<JobMuteRecord> of(Value value) {
         try {
-            return Optional.of(new JobMuteRecord(
-                    JobRecordFields.time(UrlEncodedFields.read(value.asBytes(), FORMAT).text(UNTIL))));
+            return Optional.of(new JobMuteRecord(JobRecordFields.time(
+                    UrlEncodedFields.read(value.asBytes(), FORMAT).text(UNTIL))));
         } catch (IllegalArgumentException unreadable) {
             return Optional.empty();
         }
     }
 
     Value encoded() {
-        return Value.text(
-                UrlEncodedFields.ofFormat(FORMAT).add(UNTIL, until.toEpochMilli()).encoded());
+        return Value.text(UrlEncodedFields.ofFormat(FORMAT)
+                .add(UNTIL, until.toEpochMilli())
+                .encoded());
     }
 }

@@ -30,11 +30,20 @@ public final class JobRecordGrouper {
      * @param found gets each job after its last record
      */
     public JobRecordGrouper(Instant now, boolean withAllJobs, Consumer<JobStatusEvaluator> found) {
-        this(now, withAllJobs, withAllJobs ? JobStatusEvaluator::isKnown : JobStatusEvaluator::isWatched, Integer.MAX_VALUE, found);
+        this(
+                now,
+                withAllJobs,
+                withAllJobs ? JobStatusEvaluator::isKnown : JobStatusEvaluator::isWatched,
+                Integer.MAX_VALUE,
+                found);
     }
 
     private JobRecordGrouper(
-            Instant now, boolean withAllRuns, Predicate<JobStatusEvaluator> filter, int maxOpen, Consumer<JobStatusEvaluator> found) {
+            Instant now,
+            boolean withAllRuns,
+            Predicate<JobStatusEvaluator> filter,
+            int maxOpen,
+            Consumer<JobStatusEvaluator> found) {
         this.now = now;
         this.withAllRuns = withAllRuns;
         this.filter = filter;
@@ -48,7 +57,8 @@ public final class JobRecordGrouper {
      * @param withAllRuns whether runs with a key of the caller's choice count too
      * @param maxOpen how many jobs it keeps, each with a name that continues the one before it
      */
-    public static JobRecordGrouper ofAllJobs(Instant now, boolean withAllRuns, int maxOpen, Consumer<JobStatusEvaluator> found) {
+    public static JobRecordGrouper ofAllJobs(
+            Instant now, boolean withAllRuns, int maxOpen, Consumer<JobStatusEvaluator> found) {
         return new JobRecordGrouper(now, withAllRuns, JobStatusEvaluator::isKnown, maxOpen, found);
     }
 

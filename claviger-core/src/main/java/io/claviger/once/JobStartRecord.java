@@ -51,7 +51,8 @@ record JobStartRecord(
 
     /** The fields {@code state} and {@code attempts} must stay absent, or older clients would take this for a run. */
     Value encoded() {
-        UrlEncodedFields fields = JobRecordFields.add(UrlEncodedFields.ofFormat(FORMAT).add("key", occurrence.key()), occurrence)
+        UrlEncodedFields fields = JobRecordFields.add(
+                        UrlEncodedFields.ofFormat(FORMAT).add("key", occurrence.key()), occurrence)
                 .add("host", host)
                 .add("started_ms", time.toEpochMilli());
         if (declared) {

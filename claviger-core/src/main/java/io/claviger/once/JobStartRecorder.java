@@ -3,8 +3,8 @@ package io.claviger.once;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.internal.ClientLabel;
-import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.Durations;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
@@ -44,7 +44,12 @@ public final class JobStartRecorder {
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
     JobStartRecorder(
-            LockClient client, String name, String runKey, Optional<Occurrence> occurrence, Instant time, AttemptRecorder recorder) {
+            LockClient client,
+            String name,
+            String runKey,
+            Optional<Occurrence> occurrence,
+            Instant time,
+            AttemptRecorder recorder) {
         this.client = client;
         this.name = name;
         this.runKey = runKey;
@@ -73,7 +78,8 @@ public final class JobStartRecorder {
      * will make the job known too.
      */
     public CompletableFuture<Void> begun() {
-        return writeIfPeriodic(false, own -> unlessKnown(() -> putFirst(client.keyValues(), JobAndPoolNames.onceStart(name), own)));
+        return writeIfPeriodic(
+                false, own -> unlessKnown(() -> putFirst(client.keyValues(), JobAndPoolNames.onceStart(name), own)));
     }
 
     /** Like {@link #begun}, for a start that has not got the lock. No run follows, so the role {@code lock} suffices. */
@@ -90,7 +96,8 @@ public final class JobStartRecorder {
     /** Records that the job could not start. */
     public CompletableFuture<Void> failed(String why, int status) {
         if (occurrence.isEmpty()) {
-            return inOrder(true, () -> unlessRun(new KeyedStartFailureRecord(runKey, ClientLabel.host(), time, why, status)));
+            return inOrder(
+                    true, () -> unlessRun(new KeyedStartFailureRecord(runKey, ClientLabel.host(), time, why, status)));
         }
         return writeIfPeriodic(
                 true,

@@ -92,7 +92,8 @@ public final class JobStatusEvaluator {
         } else if (record.key().equals(startKey) || record.key().equals(startNoteKey)) {
             JobStartRecord.of(record.value()).ifPresent(this::addStart);
         } else if (record.key().equals(muteKey)) {
-            mutedUntil = JobMuteRecord.of(record.value()).map(JobMuteRecord::until).filter(now::isBefore);
+            mutedUntil =
+                    JobMuteRecord.of(record.value()).map(JobMuteRecord::until).filter(now::isBefore);
         } else if (record.key().equals(keyedStartKey)) {
             keyedStart = withAllRuns ? KeyedStartFailureRecord.of(record.value()) : Optional.empty();
         } else if (owns(record.key())) {
@@ -130,7 +131,8 @@ public final class JobStatusEvaluator {
         if (isKeyOfStart(key)) {
             return start.map(JobStartRecord::occurrence);
         }
-        Optional<Occurrence> known = newest.flatMap(JobRunRecord::occurrence).or(() -> start.map(JobStartRecord::occurrence));
+        Optional<Occurrence> known =
+                newest.flatMap(JobRunRecord::occurrence).or(() -> start.map(JobStartRecord::occurrence));
         return known.flatMap(own -> own.withKey(key, maxGap(own)))
                 .filter(found -> !found.start().isAfter(now));
     }
@@ -168,8 +170,9 @@ public final class JobStatusEvaluator {
 
     /** The copy keeps its occurrence, which an older client or a repetition with {@code --once} does not record. */
     private void addStored(JobRunRecord stored) {
-        Optional<Occurrence> occurrence =
-                newest.filter(stored::hasKeyOf).flatMap(JobRunRecord::occurrence).or(stored::occurrence);
+        Optional<Occurrence> occurrence = newest.filter(stored::hasKeyOf)
+                .flatMap(JobRunRecord::occurrence)
+                .or(stored::occurrence);
         addRun(stored.in(occurrence));
     }
 
@@ -192,7 +195,8 @@ public final class JobStatusEvaluator {
         }
     }
 
-    private static Optional<JobRunRecord> later(Optional<JobRunRecord> known, JobRunRecord other, Comparator<JobRunRecord> order) {
+    private static Optional<JobRunRecord> later(
+            Optional<JobRunRecord> known, JobRunRecord other, Comparator<JobRunRecord> order) {
         return known.filter(run -> !run.hasKeyOf(other) && order.compare(run, other) > 0)
                 .or(() -> Optional.of(other));
     }
@@ -246,8 +250,8 @@ public final class JobStatusEvaluator {
 
     /** Returns the state of a job that has a run or a start. */
     public JobStatus status() {
-        JobStatus.Evaluation found =
-                evaluate(lastRuns.size() == FAILING_RUNS && lastRuns.stream().noneMatch(JobStatusEvaluator::hasSucceeded));
+        JobStatus.Evaluation found = evaluate(
+                lastRuns.size() == FAILING_RUNS && lastRuns.stream().noneMatch(JobStatusEvaluator::hasSucceeded));
         Optional<Instant> overdue = openStart()
                 .filter(open -> open.error().isEmpty() && setsSchedule(open) && !now.isBefore(open.runDue()))
                 .map(open -> open.occurrence().isScheduled() ? open.occurrence().start() : open.runDue())

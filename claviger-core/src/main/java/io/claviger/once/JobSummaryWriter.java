@@ -40,7 +40,8 @@ final class JobSummaryWriter {
     private volatile @Nullable NotHoldingException lostLock;
 
     /** Starts to read the summary. {@code first} is the run as this caller has begun or found it. */
-    JobSummaryWriter(LockBackend backend, KeyValueStore guarded, JobRunRecord first, Instant now, Consumer<String> warn) {
+    JobSummaryWriter(
+            LockBackend backend, KeyValueStore guarded, JobRunRecord first, Instant now, Consumer<String> warn) {
         this.backend = backend;
         this.guarded = guarded;
         this.first = first;
@@ -135,8 +136,10 @@ final class JobSummaryWriter {
     }
 
     private CompletableFuture<?> put(JobStatusEvaluator job) {
-        Instant due =
-                job.newest().flatMap(JobRunRecord::occurrence).map(Occurrence::due).orElse(now);
+        Instant due = job.newest()
+                .flatMap(JobRunRecord::occurrence)
+                .map(Occurrence::due)
+                .orElse(now);
         return guarded.putAsync(key, job.summary(), retention(due, now));
     }
 

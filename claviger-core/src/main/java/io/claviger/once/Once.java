@@ -129,14 +129,16 @@ public final class Once {
      * @param current returns the occurrence that a call belongs to, given {@linkplain #withClock the job's clock}
      */
     public static Once recurring(LockClient client, String name, Function<Clock, Occurrence> current) {
-        return create(client, name, current.andThen(occurrence -> new RunKey(occurrence.key(), Optional.of(occurrence))));
+        return create(
+                client, name, current.andThen(occurrence -> new RunKey(occurrence.key(), Optional.of(occurrence))));
     }
 
     private static Once create(LockClient client, String name, Function<Clock, RunKey> key) {
         return create(client, client.lock(name), key, AttemptRecorder.defaults());
     }
 
-    private static Once create(LockClient client, DistributedLock lock, Function<Clock, RunKey> key, AttemptRecorder recorder) {
+    private static Once create(
+            LockClient client, DistributedLock lock, Function<Clock, RunKey> key, AttemptRecorder recorder) {
         Once once = new Once(client, lock, key, recorder);
         check(lock.name(), once.key());
         // Throws on a backend without records, before a lock is taken.
@@ -362,7 +364,12 @@ public final class Once {
     JobStartRecorder start(Optional<Instant> time) {
         RunKey current = key.apply(recorder.clock());
         return new JobStartRecorder(
-                client, name(), current.text(), current.occurrence(), time.orElseGet(recorder.clock()::instant), recorder);
+                client,
+                name(),
+                current.text(),
+                current.occurrence(),
+                time.orElseGet(recorder.clock()::instant),
+                recorder);
     }
 
     static String describe(String name, String key) {
@@ -377,8 +384,8 @@ public final class Once {
     private <R, E extends Exception> R perform(Function<Done, R> ifDone, AttemptBody<R, E> work)
             throws InterruptedException, E {
         JobStartRecorder start = JobStartRecorder.of(this);
-        OutageRetrySleeper sleeper =
-                new OutageRetrySleeper(describe(name(), key()), start, client.backend().time(), recorder.log());
+        OutageRetrySleeper sleeper = new OutageRetrySleeper(
+                describe(name(), key()), start, client.backend().time(), recorder.log());
         AtomicBoolean mayRetry = new AtomicBoolean(recorder.retriesOutages());
         while (true) {
             try {

@@ -61,8 +61,9 @@ public final class OutageRetryPolicy {
         lastFailure = elapsed;
         Duration lasted = elapsed.minus(outageStart);
         Duration backoff = Occurrence.min(MAX_BACKOFF, Occurrence.max(MIN_BACKOFF, lasted.dividedBy(10)));
-        Duration end =
-                untilNext.map(next -> Occurrence.min(next, outageStart.plus(MAX_OUTAGE))).orElse(outageStart.plus(MAX_OUTAGE));
+        Duration end = untilNext
+                .map(next -> Occurrence.min(next, outageStart.plus(MAX_OUTAGE)))
+                .orElse(outageStart.plus(MAX_OUTAGE));
         return Optional.of(backoff).filter(time -> elapsed.plus(time).compareTo(end) < 0);
     }
 }

@@ -15,7 +15,8 @@ final class OutageRetrySleeper {
     private final long startNanos;
     private boolean isLogged;
 
-    OutageRetrySleeper(String job, JobStartRecorder start, TimeSource time, BiConsumer<System.Logger.Level, String> log) {
+    OutageRetrySleeper(
+            String job, JobStartRecorder start, TimeSource time, BiConsumer<System.Logger.Level, String> log) {
         this.job = job;
         this.policy = new OutageRetryPolicy(start.untilNext());
         this.time = time;

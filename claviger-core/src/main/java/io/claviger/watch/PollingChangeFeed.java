@@ -77,7 +77,8 @@ public final class PollingChangeFeed<C> implements ChangeFeed<C> {
     }
 
     /** Returns a feed of the holders of locks, for a backend that handles failed polls itself. */
-    public static ChangeFeed<LockChange> ofLocks(LockBackend backend, WatchRequest request, PollFailureHandler failureHandler) {
+    public static ChangeFeed<LockChange> ofLocks(
+            LockBackend backend, WatchRequest request, PollFailureHandler failureHandler) {
         String name = request.name();
         return new PollingChangeFeed<>(
                 backend.time(),
@@ -92,7 +93,8 @@ public final class PollingChangeFeed<C> implements ChangeFeed<C> {
 
     private static LockChange snapshot(Map<String, List<Holder>> locks) {
         WatchSnapshotLimiter size = new WatchSnapshotLimiter();
-        locks.forEach((name, holders) -> holders.forEach(holder -> count(size, SnapshotSizeMonitor.lengthOf(name, holder))));
+        locks.forEach(
+                (name, holders) -> holders.forEach(holder -> count(size, SnapshotSizeMonitor.lengthOf(name, holder))));
         return new LockChange.Snapshot(locks);
     }
 
@@ -102,7 +104,8 @@ public final class PollingChangeFeed<C> implements ChangeFeed<C> {
     }
 
     /** Returns a feed of records, for a backend that handles failed polls itself. */
-    public static ChangeFeed<RecordChange> ofRecords(LockBackend backend, WatchRequest request, PollFailureHandler failureHandler) {
+    public static ChangeFeed<RecordChange> ofRecords(
+            LockBackend backend, WatchRequest request, PollFailureHandler failureHandler) {
         KeyValueBackend store = backend.keyValues();
         Supplier<CompletableFuture<List<Entry>>> entries = request.isPrefix()
                 ? () -> list(store, request.name(), "", new ArrayList<>(), new WatchSnapshotLimiter())

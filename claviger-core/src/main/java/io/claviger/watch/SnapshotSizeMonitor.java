@@ -77,8 +77,9 @@ final class SnapshotSizeMonitor {
         if (lengths.size() > WatchSnapshotLimiter.MAX_ENTRIES || total > WatchSnapshotLimiter.MAX_BYTES) {
             reset();
             hasWarned = true;
-            WatchFailureLogger.warn(watch + " has grown beyond 10,000 entries or 4 MiB. It will fail at its next snapshot,"
-                    + " as after a restart. Use a longer prefix");
+            WatchFailureLogger.warn(
+                    watch + " has grown beyond 10,000 entries or 4 MiB. It will fail at its next snapshot,"
+                            + " as after a restart. Use a longer prefix");
         }
     }
 

@@ -2,10 +2,10 @@ package io.claviger.wire;
 
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.ByteWriter;
-import io.claviger.engine.WatchedChange;
 import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.engine.WatchSelection;
+import io.claviger.engine.WatchedChange;
 
 /** Writes and reads the fields of the messages of watches. Each change is a part, to which later versions may append fields. */
 final class WatchCodec {
@@ -92,7 +92,8 @@ final class WatchCodec {
             case REMOVED -> new WatchedChange.Removed(in.readText(), in.readFlag());
             case GRANTED -> readGrant(in);
             case ENDED ->
-                new WatchedChange.Ended(readGrant(in), in.readEnum(WatchedChange.Cause.values()), in.readNumber(), in.readFlag());
+                new WatchedChange.Ended(
+                        readGrant(in), in.readEnum(WatchedChange.Cause.values()), in.readNumber(), in.readFlag());
             default -> throw new CorruptDataException("unknown change type " + type);
         };
     }

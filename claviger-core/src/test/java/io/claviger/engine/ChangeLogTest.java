@@ -145,7 +145,9 @@ class ChangeLogTest {
         bench.apply(new Command.Adopt(FIRST, Bench.key(2), Bench.key(3), 0, Command.Renewing.BY_KEY, ""));
         bench.revoke("lock", Command.Urgency.WHEN_SAFE);
         assertThat(ends(start)).containsExactly("HANDED_OFF false");
-        assertThat(((WatchedChange.Ended) after(LOCKS, start).changes().get(0)).grant().label())
+        assertThat(((WatchedChange.Ended) after(LOCKS, start).changes().get(0))
+                        .grant()
+                        .label())
                 .isEqualTo("client 1");
         bench.release(1, 3);
         assertThat(ends(now() - 1)).containsExactly("REVOKED true");

@@ -57,7 +57,9 @@ class ClientHoldingsViewTest {
         bench.acquire(3, "y", 30);
         bench.acquire(3, "x", 31);
         assertThat(holdings().waiters(9)).isEmpty();
-        assertThat(holdings().waiters(3)).extracting(ClientHoldingsView.Waiter::name).containsExactly("x");
+        assertThat(holdings().waiters(3))
+                .extracting(ClientHoldingsView.Waiter::name)
+                .containsExactly("x");
         assertThat(bench.apply(holdings().waiters(3).get(0).withdrawal())).isEqualTo(new Event.Withdrawn(3, key(31)));
     }
 
@@ -134,7 +136,12 @@ class ClientHoldingsViewTest {
     @Test
     void A6_theSessionOfAWriteCountsApart() {
         bench.apply(new Command.OpenSession(
-                4, SessionKind.TIMED, AuxiliarySessionMarker.WRITE_NANOS, AuxiliarySessionMarker.secret(4, 1), "", "@a"));
+                4,
+                SessionKind.TIMED,
+                AuxiliarySessionMarker.WRITE_NANOS,
+                AuxiliarySessionMarker.secret(4, 1),
+                "",
+                "@a"));
         assertThat(holdings().writes("@a")).isOne();
         assertThat(holdings().sessions("@a")).isEqualTo(2);
         bench.end(4);

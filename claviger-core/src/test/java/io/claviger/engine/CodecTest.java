@@ -35,7 +35,12 @@ class CodecTest {
             new Command.Adopt(ORIGIN, key(9), key(10), 0, Renewing.BY_SESSION, ""),
             new Command.Adopt(ORIGIN, key(9), key(10), Long.MAX_VALUE, Renewing.BY_KEY, "job"),
             new Command.PutRecord(
-                    ORIGIN, "a/b", bytes(0, 255), 17, Command.ABSENT, Optional.of(new RecordWriteGuard("lock", 1L << 52))),
+                    ORIGIN,
+                    "a/b",
+                    bytes(0, 255),
+                    17,
+                    Command.ABSENT,
+                    Optional.of(new RecordWriteGuard("lock", 1L << 52))),
             new Command.PutRecord(ORIGIN, "", Bytes.EMPTY, -1, Command.ANY_VERSION, Optional.empty()),
             new Command.DeleteRecord(ORIGIN, "Zo\u00eb", 9, Optional.of(new RecordWriteGuard("", -1))),
             new Command.DeleteRecord(ORIGIN, "a", Command.ANY_VERSION, Optional.empty()),

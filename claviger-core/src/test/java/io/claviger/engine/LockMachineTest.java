@@ -300,7 +300,8 @@ class LockMachineTest {
         assertThatThrownBy(() -> machine.apply(EngineLimits.MAX_NUMBER, 0, new Command.Tick()))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> new LockMachine(-1, 0)).isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> new LockMachine(EngineLimits.MAX_NUMBER, 0)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> new LockMachine(EngineLimits.MAX_NUMBER, 0))
+                .isInstanceOf(IllegalArgumentException.class);
     }
 
     private Event acquire(long session, String name, long key, int permits, int capacity) {

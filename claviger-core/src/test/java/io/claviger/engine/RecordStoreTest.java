@@ -234,7 +234,12 @@ class RecordStoreTest {
 
     private Event.Reply guarded(String key, String name, long token) {
         return bench.apply(new Command.PutRecord(
-                Origin.unnumbered(1), key, Bytes.EMPTY, 0, Command.ANY_VERSION, Optional.of(new RecordWriteGuard(name, token))));
+                Origin.unnumbered(1),
+                key,
+                Bytes.EMPTY,
+                0,
+                Command.ANY_VERSION,
+                Optional.of(new RecordWriteGuard(name, token))));
     }
 
     private Event.Reply delete(String key, long expected) {

@@ -107,7 +107,13 @@ class SafetyEdgesTest {
         put(2, "largest", EngineLimits.MAX_VALUE_BYTES, longest);
         assertThat(lease(2, "longest", 1, longest)).isInstanceOf(Event.Granted.class);
         assertThat(bench.apply(new Command.Acquire(
-                        new Origin(1, 1, EngineLimits.MAX_UNACKNOWLEDGED, 0), "longest", key(2), 1, 1, 0, Waiting.NEVER)))
+                        new Origin(1, 1, EngineLimits.MAX_UNACKNOWLEDGED, 0),
+                        "longest",
+                        key(2),
+                        1,
+                        1,
+                        0,
+                        Waiting.NEVER)))
                 .isInstanceOf(Event.NotGranted.class);
         bench.apply(new Command.LimitMemory(0, 0));
         byte[] before = bench.machine().snapshot();

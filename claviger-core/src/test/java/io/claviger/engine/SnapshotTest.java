@@ -149,7 +149,9 @@ class SnapshotTest {
         assertNamed(broken, content -> content.park().parkedNumber = -4);
         assertNamed("minimum time 0", content -> content.park().minimum = 0);
         assertNamed("end of a minimum time -1", content -> content.park().takenUntil = -1);
-        assertNamed("length of a label", content -> content.park().lastLabel = "x".repeat(EngineLimits.MAX_LABEL_LENGTH + 1));
+        assertNamed(
+                "length of a label",
+                content -> content.park().lastLabel = "x".repeat(EngineLimits.MAX_LABEL_LENGTH + 1));
     }
 
     @Test

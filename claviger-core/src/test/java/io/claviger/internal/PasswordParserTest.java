@@ -16,12 +16,14 @@ class PasswordParserTest {
         String text = form.replace("%s", "open sesame");
         assertThat(PasswordParser.parse(text)).isEqualTo("open sesame");
         assertThat(PasswordParser.ofClientFile(text.getBytes(UTF_8))).isEqualTo("open sesame");
-        assertThat(PasswordParser.ofClientFile(("\uFEFF" + text).getBytes(UTF_16LE))).isEqualTo("open sesame");
+        assertThat(PasswordParser.ofClientFile(("\uFEFF" + text).getBytes(UTF_16LE)))
+                .isEqualTo("open sesame");
     }
 
     @Test
     void onlyAClientIgnoresFurtherLines() {
-        assertThat(PasswordParser.ofClientFile("sesame\nnote\n".getBytes(UTF_8))).isEqualTo("sesame");
+        assertThat(PasswordParser.ofClientFile("sesame\nnote\n".getBytes(UTF_8)))
+                .isEqualTo("sesame");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> PasswordParser.acceptedForms("# note\nsesame\n"))
                 .withMessageContaining("a line break")

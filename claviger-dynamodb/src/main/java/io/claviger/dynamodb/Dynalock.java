@@ -8,8 +8,8 @@ import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
-import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.records.DynalockPayloadCodec;
+import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.records.RecordMutation;
 import io.claviger.dynamodb.records.RetryingRecordWrite;
 import io.claviger.dynamodb.sdk.AttributeValueConverter;
@@ -224,13 +224,15 @@ public final class Dynalock implements AutoCloseable {
         CombinedWriteOptions combined = combine(options);
         long expected = combined.previous.map(KVPair::version).orElse(KeyValueStore.ABSENT);
         Optional<Duration> timeToLive = combined.effectiveTtl(backend.time().wallMillis());
-        OptionalLong version = write(key, OptionalLong.of(expected), new RecordMutation.RawPut(combined.payload, timeToLive));
+        OptionalLong version =
+                write(key, OptionalLong.of(expected), new RecordMutation.RawPut(combined.payload, timeToLive));
         if (version.isEmpty()) {
             throw combined.previous.isEmpty() ? new KeyExistsException(key) : new KeyModifiedException(key);
         }
         Optional<Object> payload = combined.payload.or(() -> combined.previous.flatMap(previous -> previous.payload));
-        long ends =
-                timeToLive.map(ttl -> backend.time().wallMillis() + ttl.toMillis()).orElse(Long.MAX_VALUE);
+        long ends = timeToLive
+                .map(ttl -> backend.time().wallMillis() + ttl.toMillis())
+                .orElse(Long.MAX_VALUE);
         return new KVPair(partition, key, version.getAsLong(), ends, payload);
     }
 
@@ -306,7 +308,8 @@ public final class Dynalock implements AutoCloseable {
     private OptionalLong write(String key, OptionalLong expected, RecordMutation change) {
         requireOpen();
         DynamoKeyValueBackend.checkKey(key);
-        return UserCallbacks.join(new RetryingRecordWrite(table, backend, key, expected, change, Optional.empty()).begin());
+        return UserCallbacks.join(
+                new RetryingRecordWrite(table, backend, key, expected, change, Optional.empty()).begin());
     }
 
     private Optional<KVPair> find(String key, ReadOption... options) {

@@ -6,10 +6,10 @@ import io.claviger.LeaseLostException;
 import io.claviger.LockOptions;
 import io.claviger.UnavailableException;
 import io.claviger.dynamodb.items.AttributeChange;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoGrant;
 import io.claviger.dynamodb.records.DynamoKeyValueBackend;
@@ -210,7 +210,9 @@ public final class DynalockLocker {
     /** Writes the value of the lock's record. The version stays the same, so no conditional write of another client fails because of it. */
     private void writePayload(Lease lease, String payload) {
         ConditionalItemWrite write = ConditionalItemWrite.update(
-                key, List.of(AttributeChange.set(DynalockRecord.PAYLOAD, payload)), DynalockItemLayout.isHeld(lease.key()));
+                key,
+                List.of(AttributeChange.set(DynalockRecord.PAYLOAD, payload)),
+                DynalockItemLayout.isHeld(lease.key()));
         DynamoOutcome outcome = DynamoKeyValueBackend.tableOf(backend)
                 .write(write, backend.queryNanos())
                 .join();

@@ -22,6 +22,7 @@ final class DynamoDependencyChecker {
         if (readsJson) {
             required.add(RequiredModule.GSON);
         }
-        RequiredModule.check("claviger-dynamodb", DynamoDependencyChecker.class, required.toArray(new RequiredModule[0]));
+        RequiredModule.check(
+                "claviger-dynamodb", DynamoDependencyChecker.class, required.toArray(new RequiredModule[0]));
     }
 }

@@ -3,20 +3,20 @@ package io.claviger.dynamodb;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.aws.AwsOptions;
 import io.claviger.dynamodb.aws.AwsDestinationResolver;
+import io.claviger.dynamodb.aws.AwsOptions;
 import io.claviger.dynamodb.aws.AwsSetting;
 import io.claviger.dynamodb.items.DynalockItemLayout;
-import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.KeyValueTable;
+import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
-import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.sdk.NetworkErrorFormatter;
 import io.claviger.dynamodb.sdk.SdkExceptionClassifier;
@@ -98,7 +98,9 @@ final class DynamoTableConnector {
     }
 
     private static PrimaryKeyMapper keyMapper(DynamoConfig config) {
-        return config.layout() == DynamoLayout.DYNALOCK ? PrimaryKeyMapper.locks(config.partition()) : PrimaryKeyMapper.singleAttribute();
+        return config.layout() == DynamoLayout.DYNALOCK
+                ? PrimaryKeyMapper.locks(config.partition())
+                : PrimaryKeyMapper.singleAttribute();
     }
 
     private static LockItemLayout layout(DynamoConfig config) {
@@ -145,14 +147,15 @@ final class DynamoTableConnector {
 
     private static void checkTable(DynamoConfig config, @Nullable TableDescription table) {
         if (table == null) {
-            throw new RejectedException(
-                    SdkExceptionClassifier.notDynamoDbMessage("it does not describe the table '" + config.table() + "'"));
+            throw new RejectedException(SdkExceptionClassifier.notDynamoDbMessage(
+                    "it does not describe the table '" + config.table() + "'"));
         }
         String key = TableSchema.key(table);
         String requiredKey = TableSchema.of(config.layout()).keyText();
         if (!key.equals(requiredKey)) {
-            throw new RejectedException("the table '" + config.table() + "' has the key " + key
-                    + ", but locks in the layout " + TableSchema.layoutName(config.layout()) + " need the key " + requiredKey);
+            throw new RejectedException(
+                    "the table '" + config.table() + "' has the key " + key + ", but locks in the layout "
+                            + TableSchema.layoutName(config.layout()) + " need the key " + requiredKey);
         }
         if (table.tableStatus() == TableStatus.CREATING || table.tableStatus() == TableStatus.DELETING) {
             throw new RejectedException("the table '" + config.table() + "' is " + table.tableStatus()

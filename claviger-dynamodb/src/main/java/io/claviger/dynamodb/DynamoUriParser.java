@@ -33,11 +33,13 @@ final class DynamoUriParser {
         }
         String rest = uri.substring(start.length());
         int queryStart = rest.indexOf('?');
-        UrlOptions options =
-                queryStart < 0 ? UrlOptions.none() : UrlOptions.parse(rest.substring(queryStart + 1), "a table", OPTIONS);
+        UrlOptions options = queryStart < 0
+                ? UrlOptions.none()
+                : UrlOptions.parse(rest.substring(queryStart + 1), "a table", OPTIONS);
         return apply(
                         options,
-                        DynamoConfig.builder(StrayCharacters.remove(queryStart < 0 ? rest : rest.substring(0, queryStart))))
+                        DynamoConfig.builder(
+                                StrayCharacters.remove(queryStart < 0 ? rest : rest.substring(0, queryStart))))
                 .build();
     }
 

@@ -95,7 +95,8 @@ final class GoStructCodec {
             // As text, because gson does not check the range of numbers in a tree.
             return GSON.fromJson(normalized.toString(), type);
         } catch (RuntimeException invalid) {
-            throw new IllegalArgumentException("this is no " + type.getSimpleName() + ": " + invalid.getMessage(), invalid);
+            throw new IllegalArgumentException(
+                    "this is no " + type.getSimpleName() + ": " + invalid.getMessage(), invalid);
         }
     }
 

@@ -2,13 +2,13 @@ package io.claviger.dynamodb;
 
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.dynamodb.aws.AwsEnvironment;
-import io.claviger.dynamodb.aws.AwsOptions;
-import io.claviger.dynamodb.aws.BlockingHttpClient;
 import io.claviger.dynamodb.aws.AwsCredentialsResolver;
 import io.claviger.dynamodb.aws.AwsDestinationResolver;
-import io.claviger.dynamodb.aws.ProxyRoutingHttpClient;
+import io.claviger.dynamodb.aws.AwsEnvironment;
+import io.claviger.dynamodb.aws.AwsOptions;
 import io.claviger.dynamodb.aws.AwsSetting;
+import io.claviger.dynamodb.aws.BlockingHttpClient;
+import io.claviger.dynamodb.aws.ProxyRoutingHttpClient;
 import io.claviger.dynamodb.sdk.SdkLockTable;
 import io.netty.channel.EventLoopGroup;
 import java.net.URI;
@@ -78,7 +78,8 @@ record OwnedSdkClient(DynamoDbAsyncClient client, AwsCredentialsResolver credent
         AwsEnvironment environment = AwsEnvironment.ofProcess();
         AwsDestinationResolver destination = new AwsDestinationResolver(environment, options);
         EventLoopGroup threads = SdkEventLoopFactory.create();
-        ProxyRoutingHttpClient http = new ProxyRoutingHttpClient(environment, options.warnings(), () -> connections(threads));
+        ProxyRoutingHttpClient http =
+                new ProxyRoutingHttpClient(environment, options.warnings(), () -> connections(threads));
         AwsCredentialsResolver credentials = null;
         try {
             // This loads much of the SDK. If many programs start at once, it takes seconds, which do not count towards
@@ -89,7 +90,8 @@ record OwnedSdkClient(DynamoDbAsyncClient client, AwsCredentialsResolver credent
             Duration left = timeout.minusNanos(System.nanoTime() - began);
             Optional<URI> endpoint = destination.endpoint().map(OwnedSdkClient::endpoint);
             http.prepare(endpoint.orElseGet(() -> URI.create("https://dynamodb." + region.id() + ".amazonaws.com")));
-            credentials = new AwsCredentialsResolver(destination, region, () -> credentialsHttpClient(environment, options));
+            credentials =
+                    new AwsCredentialsResolver(destination, region, () -> credentialsHttpClient(environment, options));
             lookUp(credentials.provider()::resolveCredentials, left, credentials::explain);
             options.endpoint().ifPresent(builder::endpointOverride);
             return new OwnedSdkClient(
@@ -118,17 +120,20 @@ record OwnedSdkClient(DynamoDbAsyncClient client, AwsCredentialsResolver credent
         Optional<String> arnRegion = table.flatMap(AwsDestinationResolver::regionOfArn);
         AwsSetting found = destination.region().orElseGet(() -> instanceRegion(arnRegion, timeout));
         if (!DynamoConfig.isRegion(found.value())) {
-            throw new RejectedException(
-                    DynamoConfig.invalidRegionMessage(found.value()) + "; see AWS_REGION, AWS_DEFAULT_REGION and the profile");
+            throw new RejectedException(DynamoConfig.invalidRegionMessage(found.value())
+                    + "; see AWS_REGION, AWS_DEFAULT_REGION and the profile");
         }
         table.ifPresent(name -> AwsDestinationResolver.checkRegionOfArn(name, found));
         return Region.of(found.value());
     }
 
     private static AwsSetting instanceRegion(Optional<String> otherwise, Duration timeout) {
-        Duration wait = otherwise.isEmpty() ? timeout : Collections.min(List.of(METADATA_TIMEOUT_WITH_ARN, timeout.dividedBy(2)));
+        Duration wait = otherwise.isEmpty()
+                ? timeout
+                : Collections.min(List.of(METADATA_TIMEOUT_WITH_ARN, timeout.dividedBy(2)));
         try {
-            Region region = lookUp(() -> new InstanceProfileRegionProvider().getRegion(), wait, none -> missingRegionMessage());
+            Region region =
+                    lookUp(() -> new InstanceProfileRegionProvider().getRegion(), wait, none -> missingRegionMessage());
             return new AwsSetting("the region of this machine", region.id());
         } catch (RejectedException none) {
             return new AwsSetting("the ARN", otherwise.orElseThrow(() -> none));

@@ -54,7 +54,9 @@ final class StrictScalarAdapterFactory implements TypeAdapterFactory {
         if (type == Boolean.class) {
             return strict(delegate, "true or false", StrictScalarAdapterFactory::readBoolean);
         }
-        return type.isEnum() ? strict(delegate, "one of " + Arrays.toString(type.getEnumConstants()), delegate::read) : delegate;
+        return type.isEnum()
+                ? strict(delegate, "one of " + Arrays.toString(type.getEnumConstants()), delegate::read)
+                : delegate;
     }
 
     private static <T> TypeAdapter<T> strict(TypeAdapter<T> delegate, String expected, ScalarReader reader) {

@@ -19,8 +19,9 @@ import software.amazon.awssdk.services.dynamodb.model.TableDescription;
 /** Sends requests that manage tables to DynamoDB, and waits for each response. */
 final class TableAdminClient {
     /** The failure for a response without the requested part. The SDK returns null in that case. */
-    private static final DynamoOutcome.Failed NOT_DYNAMODB =
-            new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.HOPELESS, SdkExceptionClassifier.notDynamoDbMessage("its response lacks the requested data"));
+    private static final DynamoOutcome.Failed NOT_DYNAMODB = new DynamoOutcome.Failed(
+            DynamoOutcome.WriteEffect.HOPELESS,
+            SdkExceptionClassifier.notDynamoDbMessage("its response lacks the requested data"));
 
     private final DynamoDbAsyncClient client;
     private final AwsRequestOverrideConfiguration timeouts;
@@ -49,7 +50,8 @@ final class TableAdminClient {
     record AdminResponse<T>(Optional<T> value, String code, DynamoOutcome.Failed failure) {
         private static final Set<String> DENIALS =
                 Set.of("AccessDeniedException", "AccessDenied", "UnauthorizedOperation");
-        private static final DynamoOutcome.Failed NONE = new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.NOT_DONE, "");
+        private static final DynamoOutcome.Failed NONE =
+                new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.NOT_DONE, "");
 
         /** Whether the request failed because a permission is missing. */
         boolean isDenied() {
@@ -90,7 +92,8 @@ final class TableAdminClient {
     }
 
     private <T> AdminResponse<T> send(
-            Function<DynamoDbAsyncClient, CompletableFuture<T>> call, Function<Throwable, DynamoOutcome.Failed> classifier) {
+            Function<DynamoDbAsyncClient, CompletableFuture<T>> call,
+            Function<Throwable, DynamoOutcome.Failed> classifier) {
         try {
             T value = call.apply(client).join();
             return value == null
@@ -119,8 +122,7 @@ final class TableAdminClient {
     AdminResponse<TableDescription> tryDescribe(String table) {
         return send(
                 table,
-                sdk -> sdk.describeTable(
-                                request -> request.tableName(table).overrideConfiguration(timeouts))
+                sdk -> sdk.describeTable(request -> request.tableName(table).overrideConfiguration(timeouts))
                         .thenApply(response -> response.table()));
     }
 }

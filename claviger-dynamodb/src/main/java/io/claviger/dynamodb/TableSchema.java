@@ -1,7 +1,7 @@
 package io.claviger.dynamodb;
 
-import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

@@ -89,7 +89,8 @@ final class TableSettingsUpdater {
 
     private boolean areTagsPending() {
         TableTagClient.TagReadResult current = new TableTagClient(admin).read(name, table.tableArn());
-        return current.state() == TableEntry.Tags.READ && !current.tags().entrySet().containsAll(writtenTags.entrySet());
+        return current.state() == TableEntry.Tags.READ
+                && !current.tags().entrySet().containsAll(writtenTags.entrySet());
     }
 
     /** Switches time to live on: the table deletes an item when the time in this attribute has passed. */
@@ -100,7 +101,9 @@ final class TableSettingsUpdater {
                                 request -> request.tableName(name).overrideConfiguration(admin.timeouts()))
                         .thenApply(result -> result.timeToLiveDescription()));
         if (response.value().isEmpty()) {
-            recordResult("", Optional.of(ttlFailurePrefix(attribute) + response.failure().message()));
+            recordResult(
+                    "",
+                    Optional.of(ttlFailurePrefix(attribute) + response.failure().message()));
             return;
         }
         TimeToLiveDescription now = response.value().get();
@@ -110,7 +113,9 @@ final class TableSettingsUpdater {
             return;
         }
         if (on) {
-            recordResult("", Optional.of(ttlFailurePrefix(attribute) + "it deletes by the attribute " + now.attributeName()));
+            recordResult(
+                    "",
+                    Optional.of(ttlFailurePrefix(attribute) + "it deletes by the attribute " + now.attributeName()));
             return;
         }
         TimeToLiveSpecification requested = TimeToLiveSpecification.builder()

@@ -49,7 +49,8 @@ final class TableTagClient {
                 return TagReadResult.NONE;
             }
             if (response.value().isEmpty() && response.failure().effect() == DynamoOutcome.WriteEffect.HOPELESS) {
-                return new TagReadResult(Map.of(), response.isDenied() ? TableEntry.Tags.DENIED : TableEntry.Tags.UNSUPPORTED);
+                return new TagReadResult(
+                        Map.of(), response.isDenied() ? TableEntry.Tags.DENIED : TableEntry.Tags.UNSUPPORTED);
             }
             response.orThrow().tags().forEach(tag -> tags.put(tag.key(), tag.value()));
             from = Optional.ofNullable(response.orThrow().nextToken()).filter(next -> !next.isEmpty());

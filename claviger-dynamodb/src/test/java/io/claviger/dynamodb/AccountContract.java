@@ -60,8 +60,8 @@ final class AccountContract {
             Optional<URI> endpoint = Arrays.stream(words).findFirst().map(URI::create);
             AwsOptions options =
                     new AwsOptions(Optional.empty(), Optional.empty(), endpoint, false, System.err::println);
-            status = new AccountContract(
-                            OwnedSdkClient.open(options, DynamoTableConnector.MAX_ATTEMPTS, DynamoConfig.DEFAULT_CONNECT_TIMEOUT))
+            status = new AccountContract(OwnedSdkClient.open(
+                            options, DynamoTableConnector.MAX_ATTEMPTS, DynamoConfig.DEFAULT_CONNECT_TIMEOUT))
                     .run();
         } catch (ClavigerException | IllegalArgumentException failed) {
             System.err.println("lab/aws-contract: " + failed.getMessage());

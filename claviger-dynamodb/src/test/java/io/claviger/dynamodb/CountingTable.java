@@ -1,8 +1,8 @@
 package io.claviger.dynamodb;
 
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 

@@ -80,7 +80,8 @@ class DynamoTablesE2eTest {
     @Test
     void create_givesATableThatFitsWhatItLacks_andItemsStay() {
         String name = Emulator.running().newTable();
-        client.putItem(item -> item.tableName(name).item(AttributeValueConverter.of(new DynamoItem(Map.of(DynamoLockTable.KEY, "mine")))))
+        client.putItem(item -> item.tableName(name)
+                        .item(AttributeValueConverter.of(new DynamoItem(Map.of(DynamoLockTable.KEY, "mine")))))
                 .join();
         assertThat(tables.find(name).orElseThrow().layout()).isEmpty();
         assertThat(tables.create(name, TableOptions.of(DynamoLayout.LYNK).withDeletionProtection()))

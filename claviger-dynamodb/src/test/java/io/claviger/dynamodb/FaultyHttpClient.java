@@ -170,7 +170,8 @@ public final class FaultyHttpClient implements SdkAsyncHttpClient {
 
         @Override
         public void onStream(Publisher<ByteBuffer> stream) {
-            read(stream).thenAccept(body -> response.complete(new Answer(head.join(), AsyncRequestBody.fromBytes(body))));
+            read(stream)
+                    .thenAccept(body -> response.complete(new Answer(head.join(), AsyncRequestBody.fromBytes(body))));
         }
 
         @Override

@@ -48,8 +48,8 @@ public final class RoughWire implements AutoCloseable {
                 ? emulator.newTable(DynalockRecord.ID, DynalockRecord.NAME)
                 : emulator.newTable();
         this.faults = new FaultyHttpClient(OwnedSdkClient.connections(THREADS).build());
-        this.faulty =
-                emulator.client(OwnedSdkClient.builder(DynamoTableConnector.MAX_ATTEMPTS, THREADS).httpClientBuilder(defaults -> faults));
+        this.faulty = emulator.client(OwnedSdkClient.builder(DynamoTableConnector.MAX_ATTEMPTS, THREADS)
+                .httpClientBuilder(defaults -> faults));
     }
 
     /** Opens a client whose requests get the faults. Its SDK client has the settings that Claviger uses by default. */

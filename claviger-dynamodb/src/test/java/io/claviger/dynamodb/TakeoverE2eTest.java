@@ -9,17 +9,17 @@ import io.claviger.LockOptions;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LynkItemLayout;
-import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.items.MultiPermitItemLayout;
-import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.locks.DyingTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
-import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.sdk.SdkLockTable;
 import io.claviger.local.SystemTimeSource;
 import java.time.Duration;
@@ -46,11 +46,12 @@ class TakeoverE2eTest {
     private LockClient client(DynamoLockTable wire, LockItemLayout layout) {
         DynamoSettings settings = new DynamoSettings(
                 "client", LEASE.toNanos(), DynamoConfig.DEFAULT_REQUESTS_PER_SECOND, UserCallbacks.defaultExecutor());
-        return LockClient.over(
-                new DynamoBackend(settings, wire, layout, SystemTimeSource.INSTANCE, new DaemonThreadEventLoop(), RandomSource.REAL));
+        return LockClient.over(new DynamoBackend(
+                settings, wire, layout, SystemTimeSource.INSTANCE, new DaemonThreadEventLoop(), RandomSource.REAL));
     }
 
-    private void assertFollowed(LockItemLayout layout, Function<LockClient, DistributedLock> lock) throws InterruptedException {
+    private void assertFollowed(LockItemLayout layout, Function<LockClient, DistributedLock> lock)
+            throws InterruptedException {
         DyingTable dying = new DyingTable(new SdkLockTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         Lease lost = lock.apply(dead).acquire();
@@ -163,7 +164,8 @@ class TakeoverE2eTest {
                 client -> client.lock("x", MINIMUM));
     }
 
-    private void assertTakenForAWhile(LockItemLayout layout, DynamoLockTable wire, Function<LockClient, DistributedLock> lock) {
+    private void assertTakenForAWhile(
+            LockItemLayout layout, DynamoLockTable wire, Function<LockClient, DistributedLock> lock) {
         long start = System.nanoTime();
         try (LockClient first = client(wire, layout)) {
             lock.apply(first).tryAcquire().orElseThrow().release();

@@ -217,7 +217,8 @@ final class FenceRowClaimer {
         return claim != null && claim.map(claims::isOpen).orElse(true);
     }
 
-    private Optional<RowClaim> findOrClaim(Fence fence, TransactionProgress progress, int timeoutSeconds) throws SQLException {
+    private Optional<RowClaim> findOrClaim(Fence fence, TransactionProgress progress, int timeoutSeconds)
+            throws SQLException {
         List<Fence> earlier = used.stream()
                 .filter(other -> other.name().equals(fence.name())
                         && fence.token().isNewerThan(other.token())
@@ -248,13 +249,15 @@ final class FenceRowClaimer {
         return Optional.empty();
     }
 
-    private Optional<RowClaim> claim(Fence fence, TransactionProgress progress, int timeoutSeconds) throws SQLException {
+    private Optional<RowClaim> claim(Fence fence, TransactionProgress progress, int timeoutSeconds)
+            throws SQLException {
         if (used.contains(fence) && FenceTable.isPostgres(connection)) {
             // A later holder may wait for the rows of this transaction. Waiting for it in turn would be a deadlock.
             FenceTable.compare(connection, fence);
         }
         String database = database(connection);
-        Optional<RowClaim> claim = FenceTable.claim(connection, fence, timeoutSeconds, progress != TransactionProgress.EMPTY)
+        Optional<RowClaim> claim = FenceTable.claim(
+                        connection, fence, timeoutSeconds, progress != TransactionProgress.EMPTY)
                 .map(lock -> new RowClaim(database, fence, lock, this, Thread.currentThread()));
         claim.ifPresent(claims::add);
         if (claim.isEmpty() && progress == TransactionProgress.UNKNOWN && connection.isReadOnly()) {

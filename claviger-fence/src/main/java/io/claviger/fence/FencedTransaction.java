@@ -240,7 +240,8 @@ final class FencedTransaction {
     }
 
     /** Checks the fences for a text that begins before a claim is possible, and commits by itself. */
-    private void claimAfterOpening(SqlTransactionEffects text, List<Fence> fences, int timeoutSeconds) throws SQLException {
+    private void claimAfterOpening(SqlTransactionEffects text, List<Fence> fences, int timeoutSeconds)
+            throws SQLException {
         started = true;
         try (Statement statement = connection.createStatement()) {
             for (String sql : text.opening()) {

@@ -14,7 +14,8 @@ import java.util.regex.Pattern;
  */
 final class SqlTransactionEffects {
     /** Stands for a change of a row through its result set. */
-    static final SqlTransactionEffects ROW_CHANGE = new SqlTransactionEffects(List.of(new ClassifiedStatement(StatementKind.WORK, "")), false);
+    static final SqlTransactionEffects ROW_CHANGE =
+            new SqlTransactionEffects(List.of(new ClassifiedStatement(StatementKind.WORK, "")), false);
 
     private static final Pattern WORD = Pattern.compile("[A-Za-z]*");
     private static final Pattern LOCK_TABLES = Pattern.compile("(?i)LOCK\\s+TABLES?\\b");
@@ -71,7 +72,8 @@ final class SqlTransactionEffects {
                 from = nextSemicolon(text, from) + 1;
             }
         }
-        return new SqlTransactionEffects(parts, texts.stream().anyMatch(text -> text.contains("--") || text.contains("#")));
+        return new SqlTransactionEffects(
+                parts, texts.stream().anyMatch(text -> text.contains("--") || text.contains("#")));
     }
 
     /** Adds a table to {@code LOCK TABLES} of MariaDB and MySQL. Returns any other text unchanged. */
@@ -91,7 +93,9 @@ final class SqlTransactionEffects {
         // PostgreSQL runs the statements after a ROLLBACK in auto-commit mode.
         return has(StatementKind.COMMIT)
                 || has(StatementKind.WORK_AND_COMMIT)
-                || parts.stream().dropWhile(part -> part.kind != StatementKind.ROLLBACK).anyMatch(part -> part.kind.works());
+                || parts.stream()
+                        .dropWhile(part -> part.kind != StatementKind.ROLLBACK)
+                        .anyMatch(part -> part.kind.works());
     }
 
     boolean mayDropClaims() {

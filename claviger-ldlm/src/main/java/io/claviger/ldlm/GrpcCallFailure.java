@@ -27,7 +27,8 @@ record GrpcCallFailure(boolean refused, String message) {
             case UNAVAILABLE, UNKNOWN, INTERNAL -> ofConnection(server, status);
             default ->
                 new GrpcCallFailure(
-                        false, server + " ended the stream: " + status.getCode() + " " + firstLine(status.getDescription()));
+                        false,
+                        server + " ended the stream: " + status.getCode() + " " + firstLine(status.getDescription()));
         };
     }
 
@@ -42,7 +43,8 @@ record GrpcCallFailure(boolean refused, String message) {
         }
         Throwable tls = find(cause, SSLException.class);
         if (tls != null) {
-            return new GrpcCallFailure(true, server + ": TLS failed: " + describeTls(tls) + RequiredModule.adviceForTls());
+            return new GrpcCallFailure(
+                    true, server + ": TLS failed: " + describeTls(tls) + RequiredModule.adviceForTls());
         }
         Throwable http = find(cause, Http2Exception.class);
         String detail = http == null ? text : firstLine(http.getMessage());
@@ -50,7 +52,8 @@ record GrpcCallFailure(boolean refused, String message) {
         String how = broken == null ? text : firstLine(broken.getMessage());
         return switch (TransportFailure.of(detail, how)) {
             case OTHER_PROTOCOL ->
-                new GrpcCallFailure(true, server + " does not speak gRPC; is that the port of something else, or of TLS?");
+                new GrpcCallFailure(
+                        true, server + " does not speak gRPC; is that the port of something else, or of TLS?");
             case BROKEN ->
                 new GrpcCallFailure(false, server + " broke the connection; if it speaks TLS, so must this client");
             case OTHER ->

@@ -92,7 +92,8 @@ final class GrpcChannelFactory {
             }
             return builder.build();
         } catch (SSLException | IllegalArgumentException bad) {
-            throw new IllegalArgumentException("TLS cannot be used with " + describeFiles(tls) + ": " + reason(bad), bad);
+            throw new IllegalArgumentException(
+                    "TLS cannot be used with " + describeFiles(tls) + ": " + reason(bad), bad);
         }
     }
 

@@ -206,12 +206,15 @@ final class HeldLdlmLock {
             }
             isRenewing = true;
             timeout = validity.requestedTimeout();
-            long third = RenewalRule.EVERY_THIRD.interval(validity.lockTimeout()).toNanos();
+            long third =
+                    RenewalRule.EVERY_THIRD.interval(validity.lockTimeout()).toNanos();
             long limit = mayBeFreed() ? Math.min(third, RECONNECT_RENEWAL_NANOS) : third;
             deadline = Duration.ofNanos(Math.max(1, Math.min(limit, leftNanos())));
         }
         // The call has no retries of its own: {@link #renewLater} retries the renewal while time remains.
-        send(new PendingLdlmRenewal(PendingLdlmRenewal.Initiator.TIMER, timeout), RpcSpec.renew(key, timeout, Optional.of(deadline), 0));
+        send(
+                new PendingLdlmRenewal(PendingLdlmRenewal.Initiator.TIMER, timeout),
+                RpcSpec.renew(key, timeout, Optional.of(deadline), 0));
     }
 
     /** Renews the lock for the user. The future completes in a thread that must not be blocked. */
@@ -237,8 +240,9 @@ final class HeldLdlmLock {
         }
         CompletableFuture<Void> done = new CompletableFuture<>();
         locks.calls().start(rpc).whenComplete((response, failure) -> {
-            RuntimeException refused =
-                    failure != null ? LdlmLockOperations.unwrapped(failure) : LdlmLockOperations.errorOf(response.message());
+            RuntimeException refused = failure != null
+                    ? LdlmLockOperations.unwrapped(failure)
+                    : LdlmLockOperations.errorOf(response.message());
             renewalCompleted(renewal, response, refused);
             if (refused == null) {
                 done.complete(null);
@@ -249,7 +253,10 @@ final class HeldLdlmLock {
         return done;
     }
 
-    private void renewalCompleted(PendingLdlmRenewal renewal, @Nullable RpcResponse<LockResponse> response, @Nullable RuntimeException refused) {
+    private void renewalCompleted(
+            PendingLdlmRenewal renewal,
+            @Nullable RpcResponse<LockResponse> response,
+            @Nullable RuntimeException refused) {
         LossReason lost = null;
         synchronized (this) {
             renewals.remove(renewal);

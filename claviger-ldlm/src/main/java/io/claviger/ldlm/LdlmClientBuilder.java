@@ -172,7 +172,8 @@ public final class LdlmClientBuilder {
                 RequiredModule.NETTY_EPOLL);
         LdlmClientSettings settings = settings();
         LdlmClient.warnOfPlainTextPassword(settings);
-        return new LdlmClient(settings, new LdlmLockOperations(settings, new GrpcLdlmTransport(settings), SystemTimeSource.INSTANCE));
+        return new LdlmClient(
+                settings, new LdlmLockOperations(settings, new GrpcLdlmTransport(settings), SystemTimeSource.INSTANCE));
     }
 
     LdlmClientSettings settings() {

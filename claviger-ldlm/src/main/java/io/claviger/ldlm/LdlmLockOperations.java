@@ -76,7 +76,8 @@ final class LdlmLockOperations {
 
     private <Q, L extends LdlmLock> CompletableFuture<L> acquire(
             String name, RpcSpec<Q, LockResponse> rpc, Duration lockTimeout, LockFactory<L> factory) {
-        CompletableFuture<RpcResponse<LockResponse>> source = calls.start(rpc, (key, late) -> releaseAbandoned(name, key, late));
+        CompletableFuture<RpcResponse<LockResponse>> source =
+                calls.start(rpc, (key, late) -> releaseAbandoned(name, key, late));
         CompletableFuture<L> target = new CompletableFuture<>();
         source.whenComplete((response, failure) -> {
             if (failure != null) {
@@ -94,7 +95,11 @@ final class LdlmLockOperations {
     }
 
     private <L extends LdlmLock> void onLockResponse(
-            String name, RpcResponse<LockResponse> response, Duration lockTimeout, LockFactory<L> factory, CompletableFuture<L> target) {
+            String name,
+            RpcResponse<LockResponse> response,
+            Duration lockTimeout,
+            LockFactory<L> factory,
+            CompletableFuture<L> target) {
         LockResponse message = response.message();
         if (message.getLocked()) {
             granted(name, response, lockTimeout, factory, target);
@@ -106,7 +111,11 @@ final class LdlmLockOperations {
     }
 
     private <L extends LdlmLock> void granted(
-            String name, RpcResponse<LockResponse> response, Duration lockTimeout, LockFactory<L> factory, CompletableFuture<L> target) {
+            String name,
+            RpcResponse<LockResponse> response,
+            Duration lockTimeout,
+            LockFactory<L> factory,
+            CompletableFuture<L> target) {
         LockNameAndKey key = new LockNameAndKey(name, response.message().getKey());
         HeldLdlmLock held = new HeldLdlmLock(this, key, response.message().getFencingToken());
         L lock = factory.apply(name, held);

@@ -62,7 +62,8 @@ final class ServerLivenessProber {
 
     /** Sends a probe now. The future completes in a thread that must not be blocked. */
     CompletableFuture<RpcResponse<LockResponse>> send() {
-        return calls.start(RpcSpec.renew(NO_LOCK, Duration.ofSeconds(1), Optional.of(BoundSessionTimeouts.SILENCE_LIMIT), 0))
+        return calls.start(RpcSpec.renew(
+                        NO_LOCK, Duration.ofSeconds(1), Optional.of(BoundSessionTimeouts.SILENCE_LIMIT), 0))
                 .thenApply(this::recordResponse);
     }
 

@@ -27,8 +27,9 @@ enum TransportFailure {
                 || http.contains("http status code")) {
             return OTHER_PROTOCOL;
         }
-        boolean broken =
-                socketMessage.startsWith("Network closed") || socketMessage.contains("reset") || socketMessage.contains("roken");
+        boolean broken = socketMessage.startsWith("Network closed")
+                || socketMessage.contains("reset")
+                || socketMessage.contains("roken");
         return broken ? BROKEN : OTHER;
     }
 }

@@ -46,7 +46,8 @@ class LdlmRetriesTest extends ScriptedFixture {
         LdlmClient.warnOfPlainTextPassword(
                 LdlmClient.builder("h").password("sesame").tls(LdlmTls.SYSTEM).settings());
         assertThat(logged()).isEmpty();
-        LdlmClient.warnOfPlainTextPassword(LdlmClient.builder("h").password("sesame").settings());
+        LdlmClient.warnOfPlainTextPassword(
+                LdlmClient.builder("h").password("sesame").settings());
         assertThat(logged()).containsExactly("WARNING the password for h:3144 is sent in plain text; use TLS");
     }
 

@@ -103,7 +103,8 @@ final class DatabaseConnection implements AutoCloseable {
         pooled = announced
                 != run("SELECT pg_backend_pid(), pg_is_in_recovery()", row -> {
                     if (row.next() && row.getBoolean(2)) {
-                        throw new PostgresErrorClassifier.ClassifiedSqlException(ConnectFailure.STANDBY, PostgresErrorClassifier.STANDBY);
+                        throw new PostgresErrorClassifier.ClassifiedSqlException(
+                                ConnectFailure.STANDBY, PostgresErrorClassifier.STANDBY);
                     }
                     return row.getInt(1);
                 });

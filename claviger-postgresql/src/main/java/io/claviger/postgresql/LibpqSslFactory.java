@@ -63,7 +63,8 @@ public final class LibpqSslFactory extends WrappedFactory {
     public Socket createSocket(Socket plain, String host, int port, boolean autoClose) throws IOException {
         SSLSocket socket = (SSLSocket) super.createSocket(plain, host, port, autoClose);
         socket.setEnabledProtocols(Arrays.stream(socket.getEnabledProtocols())
-                .filter(version -> LibpqTlsSettings.rank(version) >= minRank && LibpqTlsSettings.rank(version) <= maxRank)
+                .filter(version ->
+                        LibpqTlsSettings.rank(version) >= minRank && LibpqTlsSettings.rank(version) <= maxRank)
                 .toArray(String[]::new));
         return socket;
     }

@@ -102,7 +102,8 @@ record LibpqTlsSettings(Optional<String> home) {
                 settings.remove("sslcert");
                 settings.remove("sslkey");
             }
-        } else if (settings.remove("sslcert") != null && !TlsClientKeyLoader.isKeyStore(settings.getProperty("sslkey", ""))) {
+        } else if (settings.remove("sslcert") != null
+                && !TlsClientKeyLoader.isKeyStore(settings.getProperty("sslkey", ""))) {
             // libpq goes on without a certificate.
             settings.remove("sslkey");
         }

@@ -55,7 +55,8 @@ final class PostgresAdminHandler {
             return new Response.Nodes(
                     sequence, List.of(), "a database has no nodes. Only a cluster of Claviger servers has");
         }
-        throw new PostgresErrorClassifier.ClassifiedSqlException(ConnectFailure.OTHER, "a database keeps no history. Only a Claviger server does");
+        throw new PostgresErrorClassifier.ClassifiedSqlException(
+                ConnectFailure.OTHER, "a database keeps no history. Only a Claviger server does");
     }
 
     private int unlock(Command.Revoke revoke) throws SQLException {

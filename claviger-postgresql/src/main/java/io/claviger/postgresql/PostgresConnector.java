@@ -28,7 +28,8 @@ final class PostgresConnector implements Connector {
     private final AtomicReference<@Nullable Thread> runner = new AtomicReference<>();
     private volatile @Nullable PostgresRequestStream current;
 
-    private PostgresConnector(DatabaseConnection.Settings settings, boolean lazy, @Nullable PooledConnectionReservation reservation) {
+    private PostgresConnector(
+            DatabaseConnection.Settings settings, boolean lazy, @Nullable PooledConnectionReservation reservation) {
         this.settings = settings;
         this.sessionState = new PostgresSessionState(lazy);
         this.reservation = reservation;
@@ -38,7 +39,9 @@ final class PostgresConnector implements Connector {
     static PostgresConnector ofClient(DatabaseConnection.Settings settings, boolean lazy) {
         ConnectionSource source = settings.source();
         return new PostgresConnector(
-                settings, lazy, source instanceof ConnectionSource.DataSourceAdapter ? new PooledConnectionReservation(source) : null);
+                settings,
+                lazy,
+                source instanceof ConnectionSource.DataSourceAdapter ? new PooledConnectionReservation(source) : null);
     }
 
     /** Returns the connector of an administrator, which connects only for a call. */
@@ -99,7 +102,8 @@ final class PostgresConnector implements Connector {
     @Override
     public Stream open(ServerAddress server, Listener listener) {
         ConnectionSource source = reservation == null ? settings.source() : reservation;
-        PostgresRequestStream stream = new PostgresRequestStream(settings, source, sessionState, this::execute, listener);
+        PostgresRequestStream stream =
+                new PostgresRequestStream(settings, source, sessionState, this::execute, listener);
         current = stream;
         stream.start();
         return stream;

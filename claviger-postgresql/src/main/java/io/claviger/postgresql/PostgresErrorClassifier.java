@@ -104,7 +104,8 @@ final class PostgresErrorClassifier {
             Ending ending = new Ending(!isTransient, line(known), known.reason, isTransient);
             return known.reason == ConnectFailure.PAUSED ? ending.with(new ConnectDetails(false, line(known))) : ending;
         }
-        Optional<String> missingModule = RequiredModule.explain("the JDBC driver", PostgresErrorClassifier.class, failed);
+        Optional<String> missingModule =
+                RequiredModule.explain("the JDBC driver", PostgresErrorClassifier.class, failed);
         if (missingModule.isPresent()) {
             return new Ending(true, missingModule.get());
         }

@@ -25,13 +25,15 @@ final class PostgresNotificationListener {
     private volatile @Nullable DatabaseConnection database;
     private volatile boolean receiving;
 
-    private PostgresNotificationListener(DatabaseConnection.Settings settings, long session, PostgresRequestQueue queue) {
+    private PostgresNotificationListener(
+            DatabaseConnection.Settings settings, long session, PostgresRequestQueue queue) {
         this.settings = settings;
         this.session = session;
         this.queue = queue;
     }
 
-    static PostgresNotificationListener start(DatabaseConnection.Settings settings, long session, PostgresRequestQueue queue) {
+    static PostgresNotificationListener start(
+            DatabaseConnection.Settings settings, long session, PostgresRequestQueue queue) {
         PostgresNotificationListener notifications = new PostgresNotificationListener(settings, session, queue);
         notifications.thread.setDaemon(true);
         notifications.thread.start();

@@ -42,7 +42,8 @@ final class PostgresQueryHandler {
 
     static Response handle(DatabaseConnection database, Request query) throws SQLException {
         if (query instanceof Request.FindHolders find) {
-            return new Response.Holders(find.sequence(), database.query("holders", PostgresQueryHandler::claims, utf8(find.name())));
+            return new Response.Holders(
+                    find.sequence(), database.query("holders", PostgresQueryHandler::claims, utf8(find.name())));
         }
         KeyRange range = query instanceof Request.ListRecords list
                 ? KeyRange.ofPage(list.prefix(), list.after())

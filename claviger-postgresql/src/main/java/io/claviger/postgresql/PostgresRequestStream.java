@@ -53,7 +53,8 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
 
     @Override
     public void send(ByteBuffer frame) {
-        queue.add(ClientFrame.read(new ByteReader(frame.position(frame.position() + NativeProtocol.LENGTH_BYTES)), 0, 0));
+        queue.add(
+                ClientFrame.read(new ByteReader(frame.position(frame.position() + NativeProtocol.LENGTH_BYTES)), 0, 0));
     }
 
     /** With a URL, the driver has its own timeout for the port. Loading the driver and logging in may take longer. */
@@ -66,7 +67,8 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
     public void end() {
         if (ended.compareAndSet(false, true)) {
             queue.close();
-            var unused = SystemTimeSource.INSTANCE.schedule(this::abortInBackground, database == null ? 0 : LAST_CALLS_NANOS);
+            var unused = SystemTimeSource.INSTANCE.schedule(
+                    this::abortInBackground, database == null ? 0 : LAST_CALLS_NANOS);
         }
     }
 
@@ -136,7 +138,8 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
         } else if (opening != null && settings.reads()) {
             new ReadOnlySessionHandler(opened, sessionState, queue, this).serve(opening);
         } else if (opening != null) {
-            try (PostgresSessionHandler session = new PostgresSessionHandler(opened, settings, sessionState, queue, this)) {
+            try (PostgresSessionHandler session =
+                    new PostgresSessionHandler(opened, settings, sessionState, queue, this)) {
                 session.serve(opening);
             }
         }
@@ -144,7 +147,8 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
 
     @Override
     public void requestsFailed(SQLException failed) {
-        notifyListener(() -> listener.requestsFailed(PostgresErrorClassifier.describe(failed, settings).message()));
+        notifyListener(() -> listener.requestsFailed(
+                PostgresErrorClassifier.describe(failed, settings).message()));
     }
 
     @Override

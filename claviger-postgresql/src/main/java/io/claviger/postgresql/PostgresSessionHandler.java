@@ -82,7 +82,12 @@ final class PostgresSessionHandler implements AutoCloseable {
     private long callNanos;
     private boolean sessionEnded;
 
-    PostgresSessionHandler(DatabaseConnection database, DatabaseConnection.Settings settings, PostgresSessionState sessionState, PostgresRequestQueue queue, ResponseSink sink) {
+    PostgresSessionHandler(
+            DatabaseConnection database,
+            DatabaseConnection.Settings settings,
+            PostgresSessionState sessionState,
+            PostgresRequestQueue queue,
+            ResponseSink sink) {
         this.database = database;
         this.settings = settings;
         this.sessionState = sessionState;
@@ -99,7 +104,11 @@ final class PostgresSessionHandler implements AutoCloseable {
             secret = attach.secret();
             attachment = attach.attachment();
             database.resume(session, secret.text(), sessionState.lastCommitted(session));
-            exchange("heartbeat", List.of(), false, List.of(new Response.Accepted(NativeProtocol.LEVEL_WITHOUT_WATCHES)));
+            exchange(
+                    "heartbeat",
+                    List.of(),
+                    false,
+                    List.of(new Response.Accepted(NativeProtocol.LEVEL_WITHOUT_WATCHES)));
         } else {
             open((Request.Open) opening, listens);
         }
@@ -107,7 +116,8 @@ final class PostgresSessionHandler implements AutoCloseable {
             notifications = PostgresNotificationListener.start(settings, session, queue);
         }
         while (!sessionEnded) {
-            PostgresRequestQueue.WorkBatch work = queue.take(idleNanos(), expected, Math.min(callNanos / 2, MAX_GATHER_NANOS));
+            PostgresRequestQueue.WorkBatch work =
+                    queue.take(idleNanos(), expected, Math.min(callNanos / 2, MAX_GATHER_NANOS));
             if (work == null) {
                 return;
             }
@@ -240,7 +250,8 @@ final class PostgresSessionHandler implements AutoCloseable {
             }
         }
         if (!commands.isEmpty()) {
-            sessionState.recordSuccess(session, commands.get(commands.size() - 1).sequence());
+            sessionState.recordSuccess(
+                    session, commands.get(commands.size() - 1).sequence());
         }
         responses.addAll(confirmations);
         expected = queue.size() + (waiting.isEmpty() ? commands.size() : 0);

@@ -26,7 +26,11 @@ import org.postgresql.PGProperty;
  * @param options Claviger's own options
  */
 record PostgresUrl(
-        List<ServerAddress> hosts, String dbname, Map<String, String> properties, UrlOptions options, LibpqTlsSettings tls) {
+        List<ServerAddress> hosts,
+        String dbname,
+        Map<String, String> properties,
+        UrlOptions options,
+        LibpqTlsSettings tls) {
     private static final int DEFAULT_PORT = 5432;
     private static final String FORM = "postgresql://USER@HOST:PORT/DATABASE?OPTION=VALUE";
     private static final Pattern START = Pattern.compile("(jdbc:postgresql|postgresql|postgres)://");
@@ -122,7 +126,8 @@ record PostgresUrl(
         values.keySet().removeAll(PARTS);
         values.remove("service");
         LibpqTlsSettings.check(values);
-        LibpqTlsSettings tls = new LibpqTlsSettings(jdbc ? Optional.empty() : Optional.of(LibpqDefaults.home(environment)));
+        LibpqTlsSettings tls =
+                new LibpqTlsSettings(jdbc ? Optional.empty() : Optional.of(LibpqDefaults.home(environment)));
         return new PostgresUrl(hosts, dbname, Map.copyOf(values), options, tls);
     }
 
@@ -171,7 +176,8 @@ record PostgresUrl(
             }
             if (!jdbc && pair.equals("ssl=true")) {
                 // In libpq, the later option wins.
-                values.computeIfPresent("sslmode", (key, mode) -> LibpqTlsSettings.allowsPlainText(mode) ? "require" : mode);
+                values.computeIfPresent(
+                        "sslmode", (key, mode) -> LibpqTlsSettings.allowsPlainText(mode) ? "require" : mode);
             }
             mayBePassword |= name.endsWith("password");
         }

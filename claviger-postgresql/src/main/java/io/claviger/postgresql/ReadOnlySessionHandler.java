@@ -18,7 +18,11 @@ final class ReadOnlySessionHandler {
     private final PostgresRequestQueue queue;
     private final PostgresSessionHandler.ResponseSink sink;
 
-    ReadOnlySessionHandler(DatabaseConnection database, PostgresSessionState sessionState, PostgresRequestQueue queue, PostgresSessionHandler.ResponseSink sink) {
+    ReadOnlySessionHandler(
+            DatabaseConnection database,
+            PostgresSessionState sessionState,
+            PostgresRequestQueue queue,
+            PostgresSessionHandler.ResponseSink sink) {
         this.database = database;
         this.sessionState = sessionState;
         this.queue = queue;

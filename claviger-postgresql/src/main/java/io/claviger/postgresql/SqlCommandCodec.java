@@ -2,8 +2,8 @@ package io.claviger.postgresql;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Rejection;
 import io.claviger.wire.Request;
 import java.nio.charset.StandardCharsets;

@@ -49,7 +49,8 @@ final class TlsClientKeyLoader {
     static KeyManager[] load(Properties settings)
             throws BadSecurityFileException, GeneralSecurityException, IOException, SQLException {
         String key = settings.getProperty("sslkey", LibpqSslFactory.driverDefaultFile("postgresql.pk8"));
-        Path certificate = Path.of(settings.getProperty("sslcert", LibpqSslFactory.driverDefaultFile("postgresql.crt")));
+        Path certificate =
+                Path.of(settings.getProperty("sslcert", LibpqSslFactory.driverDefaultFile("postgresql.crt")));
         char[] password = settings.getProperty("sslpassword", "").toCharArray();
         CallbackHandler passwordCallback = passwordSource(settings, password);
         if (isKeyStore(key)) {

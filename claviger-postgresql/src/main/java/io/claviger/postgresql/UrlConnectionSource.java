@@ -162,7 +162,8 @@ final class UrlConnectionSource implements ConnectionSource {
             ResultSet row = statement.executeQuery();
             if (row.next() && (row.getBoolean(1) || row.getBoolean(2))) {
                 throw new PostgresErrorClassifier.ClassifiedSqlException(
-                        ConnectFailure.STANDBY, row.getBoolean(2) ? PostgresErrorClassifier.STANDBY : PostgresErrorClassifier.READ_ONLY);
+                        ConnectFailure.STANDBY,
+                        row.getBoolean(2) ? PostgresErrorClassifier.STANDBY : PostgresErrorClassifier.READ_ONLY);
             }
             return connection;
         } catch (SQLException failed) {

@@ -89,7 +89,8 @@ class DataSourceTest {
             }
         };
 
-        try (DatabaseConnection database = DatabaseConnection.open(server.settings(schema), new ConnectionSource.DataSourceAdapter(pool))) {
+        try (DatabaseConnection database =
+                DatabaseConnection.open(server.settings(schema), new ConnectionSource.DataSourceAdapter(pool))) {
             database.abort();
             assertThat(real.isClosed()).isTrue();
         }

@@ -111,9 +111,10 @@ class LikePsqlTest {
         UrlConnectionSource source = new UrlConnectionSource(PostgresUrl.parse(url, environment), Optional.empty());
         DatabaseConnection.Settings settings =
                 new DatabaseConnection.Settings(source, "unused", Optional.empty(), TestServer.PATIENCE, false);
-        assertThat(Optional.ofNullable(
-                                catchThrowable(() -> DatabaseConnection.open(settings).close()))
-                        .map(failure -> PostgresErrorClassifier.describe(failure, settings).message())
+        assertThat(Optional.ofNullable(catchThrowable(
+                                () -> DatabaseConnection.open(settings).close()))
+                        .map(failure -> PostgresErrorClassifier.describe(failure, settings)
+                                .message())
                         .orElse("connected"))
                 .contains(refusal == null ? "connected" : refusal);
     }

@@ -90,9 +90,14 @@ class ShortRoutinesTest {
     private List<ReplyRow> exchange(Call call) {
         CallingSession caller = call.caller();
         String batch = SqlCommandCodec.encodeCommands(List.of(new Request.Apply(call.sequence(), call.command())));
-        return SqlCommandCodec.parseReplies(sql("SELECT array_to_string(exchange(%d, '%s', %d, %d, '', '%s', '{}', '{}'), ' ')"
-                .formatted(
-                        caller.session(), caller.secret().text(), caller.attachment(), caller.acknowledged(), batch)));
+        return SqlCommandCodec.parseReplies(
+                sql("SELECT array_to_string(exchange(%d, '%s', %d, %d, '', '%s', '{}', '{}'), ' ')"
+                        .formatted(
+                                caller.session(),
+                                caller.secret().text(),
+                                caller.attachment(),
+                                caller.acknowledged(),
+                                batch)));
     }
 
     private @Nullable ReplyRow attempt(Call call) throws SQLException {
@@ -147,7 +152,8 @@ class ShortRoutinesTest {
     /** Sessions that compete for a few names, with repeated and stale calls, expiries and revocations. */
     private final class Walk {
         private final Random random;
-        private final List<CallingSession> callers = new ArrayList<>(List.of(openSession(), openSession(), openSession()));
+        private final List<CallingSession> callers =
+                new ArrayList<>(List.of(openSession(), openSession(), openSession()));
         private final long[] sequences = new long[callers.size()];
         private final List<Claim> claims = new ArrayList<>();
         private final Map<String, Integer> outcomes = new HashMap<>();

@@ -203,7 +203,8 @@ final class TestServer implements AutoCloseable {
     DatabaseConnection.Settings settings(String schema) {
         PGSimpleDataSource source = new PGSimpleDataSource();
         source.setUrl(jdbcUrl());
-        return new DatabaseConnection.Settings(new ConnectionSource.DataSourceAdapter(source), schema, Optional.empty(), PATIENCE, false);
+        return new DatabaseConnection.Settings(
+                new ConnectionSource.DataSourceAdapter(source), schema, Optional.empty(), PATIENCE, false);
     }
 
     Connection connect() throws SQLException {

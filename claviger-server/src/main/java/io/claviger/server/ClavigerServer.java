@@ -4,10 +4,10 @@ import io.claviger.engine.EngineObserver;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.durable.LogRecovery;
-import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.history.HistoryFlushTask;
-import io.claviger.server.limits.MemoryPlan;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.limits.ClientNetworkKey;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.log.UserFacingIOException;
 import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.ConnectionSecurityGuard;
@@ -63,7 +63,8 @@ public final class ClavigerServer implements AutoCloseable {
         CommandSequencer create(EventExecutor machineLoop) throws IOException;
     }
 
-    private ClavigerServer(ConnectionSecurityGuard guard, EventLoopGroup loops, ServiceFactory serviceFactory) throws IOException {
+    private ClavigerServer(ConnectionSecurityGuard guard, EventLoopGroup loops, ServiceFactory serviceFactory)
+            throws IOException {
         this.guard = guard;
         this.loops = loops;
         this.service = serviceFactory.create(guard, loops, this::shutdownRequested);
@@ -72,7 +73,8 @@ public final class ClavigerServer implements AutoCloseable {
     /** Creates the service of a server. */
     @FunctionalInterface
     private interface ServiceFactory {
-        ClientFacingService create(ConnectionSecurityGuard guard, EventLoopGroup loops, Runnable shutdown) throws IOException;
+        ClientFacingService create(ConnectionSecurityGuard guard, EventLoopGroup loops, Runnable shutdown)
+                throws IOException;
     }
 
     /**
@@ -116,16 +118,19 @@ public final class ClavigerServer implements AutoCloseable {
         return start(config, MemoryPlan.OF_PROCESS, new LockEventHistory(), sequencerFactory);
     }
 
-    private static ClavigerServer start(ServerConfig config, MemoryPlan memory, LockEventHistory history, SequencerFactory sequencerFactory)
+    private static ClavigerServer start(
+            ServerConfig config, MemoryPlan memory, LockEventHistory history, SequencerFactory sequencerFactory)
             throws ServerStartException {
         return open(config, memory, history, (guard, loops, shutdown) -> {
             EventExecutor machineLoop = loops.next();
             CommandSequencer sequencer = sequencerFactory.create(machineLoop);
-            return new ProtocolListeners(config, guard, loops, machineLoop, sequencer, shutdown, history, ClusterControl.NONE);
+            return new ProtocolListeners(
+                    config, guard, loops, machineLoop, sequencer, shutdown, history, ClusterControl.NONE);
         });
     }
 
-    private static ClavigerServer open(ServerConfig config, MemoryPlan memory, LockEventHistory history, ServiceFactory serviceFactory)
+    private static ClavigerServer open(
+            ServerConfig config, MemoryPlan memory, LockEventHistory history, ServiceFactory serviceFactory)
             throws ServerStartException {
         ConnectionSecurityGuard guard = openGuard(config, memory);
         EventLoopGroup loops = NettyTransport.newLoops(config.eventLoops(), "claviger");
@@ -157,7 +162,8 @@ public final class ClavigerServer implements AutoCloseable {
     }
 
     private static CommandSequencer openState(
-            ServerConfig config, MemoryPlan memory, EventExecutor machineLoop, LockEventHistory history) throws IOException {
+            ServerConfig config, MemoryPlan memory, EventExecutor machineLoop, LockEventHistory history)
+            throws IOException {
         EngineObserver observer = config.console() ? history : EngineObserver.NONE;
         Optional<Path> directory = config.dataDirectory();
         return directory.isEmpty()
@@ -172,7 +178,8 @@ public final class ClavigerServer implements AutoCloseable {
     }
 
     private void startHistory(LockEventHistory history, ServerConfig config) {
-        guard.authenticator().ifPresent(check -> check.onWrongPassword(address -> history.refused(ClientNetworkKey.of(address))));
+        guard.authenticator()
+                .ifPresent(check -> check.onWrongPassword(address -> history.refused(ClientNetworkKey.of(address))));
         String node = config.cluster().map(ClusterConfig::node).orElse("");
         history.started(node, "version " + Version.number() + ", " + ProtocolListeners.durability(config));
         historyTask = HistoryFlushTask.start(history, config.dataDirectory(), service.nodes());
@@ -243,7 +250,8 @@ public final class ClavigerServer implements AutoCloseable {
         terminated.join();
     }
 
-    private static ConnectionSecurityGuard openGuard(ServerConfig config, MemoryPlan memory) throws ServerStartException {
+    private static ConnectionSecurityGuard openGuard(ServerConfig config, MemoryPlan memory)
+            throws ServerStartException {
         try {
             return ConnectionSecurityGuard.open(config.security(), config.maxConnections(), memory);
         } catch (BadSecurityFileException bad) {

@@ -6,21 +6,21 @@ import io.claviger.server.cluster.ClusterNode;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.NodeAddress;
 import io.claviger.server.cluster.port.PeerTransport;
-import io.claviger.server.cluster.relay.RoutingClientPort;
-import io.claviger.server.cluster.relay.LeaderRoute;
 import io.claviger.server.cluster.relay.AdvertisedClientPorts;
 import io.claviger.server.cluster.relay.ClientPortRole;
 import io.claviger.server.cluster.relay.LeaderEndpoint;
-import io.claviger.server.history.LockEventHistory;
+import io.claviger.server.cluster.relay.LeaderRoute;
+import io.claviger.server.cluster.relay.RoutingClientPort;
 import io.claviger.server.history.HistoryReplicator;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.net.Front;
 import io.claviger.server.net.JdkSocketListener;
 import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.NodeSecurityGuard;
 import io.claviger.server.security.NodeTls;
-import io.claviger.server.sequencer.LeaderlessSequencer;
 import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.LeaderlessSequencer;
 import io.claviger.tls.BadSecurityFileException;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.EventLoopGroup;
@@ -123,7 +123,9 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
         if (nodeGuard.requiresClientCertificate()) {
             return AdvertisedClientPorts.HttpTlsMode.CLIENT_CERTIFICATES;
         }
-        return config.security().encrypts() ? AdvertisedClientPorts.HttpTlsMode.TLS : AdvertisedClientPorts.HttpTlsMode.PLAIN;
+        return config.security().encrypts()
+                ? AdvertisedClientPorts.HttpTlsMode.TLS
+                : AdvertisedClientPorts.HttpTlsMode.PLAIN;
     }
 
     private void bind(String name, ListenAddress where, Supplier<ServerBootstrap> bootstrap, boolean forwardsCalls)
@@ -133,14 +135,17 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
             ProtocolListeners.listen(
                     name,
                     where,
-                    address -> ports.add(new RoutingClientPort(name, guard.connections(), bootstrap.get(), address, route)));
+                    address -> ports.add(
+                            new RoutingClientPort(name, guard.connections(), bootstrap.get(), address, route)));
         }
     }
 
-    private ClusterNode join(NodeSecurityGuard nodeGuard, AdvertisedClientPorts.HttpTlsMode httpTlsMode) throws ServerStartException {
+    private ClusterNode join(NodeSecurityGuard nodeGuard, AdvertisedClientPorts.HttpTlsMode httpTlsMode)
+            throws ServerStartException {
         try {
             NodeAddress address = NodeAddress.of(cluster);
-            portList = new AdvertisedClientPorts(address, guard.relayed().orElseThrow().key(), httpTlsMode);
+            portList = new AdvertisedClientPorts(
+                    address, guard.relayed().orElseThrow().key(), httpTlsMode);
             String announcement = portList.announce(ports);
             return new ClusterNode(
                     cluster,
@@ -183,8 +188,8 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
             leaderFronts.openBehind(
                     ports,
                     (port, front) -> port.route()
-                            .switchTo(
-                                    new ClientPortRole.Leading(front, new LeaderEndpoint(port.address(), key, true, Optional.empty()))));
+                            .switchTo(new ClientPortRole.Leading(
+                                    front, new LeaderEndpoint(port.address(), key, true, Optional.empty()))));
         } catch (ServerStartException | RuntimeException failed) {
             follow("");
             throw new IOException(failed.getMessage(), failed);
@@ -206,7 +211,8 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
         ClusterNode member = Objects.requireNonNull(node);
         for (RoutingClientPort port : ports) {
             port.route()
-                    .switchTo(Objects.requireNonNull(portList).roleUnder(leader, port, () -> member.tunnel(port.name())));
+                    .switchTo(
+                            Objects.requireNonNull(portList).roleUnder(leader, port, () -> member.tunnel(port.name())));
         }
     }
 

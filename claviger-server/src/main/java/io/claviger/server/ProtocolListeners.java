@@ -3,10 +3,10 @@ package io.claviger.server;
 import io.claviger.internal.Reasons;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.access.AccessRules;
-import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.AdminConsoleService;
-import io.claviger.server.admin.SessionLabelFormat;
+import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
+import io.claviger.server.admin.SessionLabelFormat;
 import io.claviger.server.cluster.relay.RoutingClientPort;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.grpc.GrpcFront;
@@ -16,19 +16,19 @@ import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.metrics.MeasuredSequencer;
 import io.claviger.server.net.BindFailure;
 import io.claviger.server.net.Front;
-import io.claviger.server.net.VirtualServerChannel;
 import io.claviger.server.net.ListenerProtocol;
 import io.claviger.server.net.NettyTransport;
+import io.claviger.server.net.VirtualServerChannel;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.NodeSecurityGuard;
-import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.SessionIdGenerator;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.text.TextFront;
-import io.claviger.server.wire.UnixSocketServer;
 import io.claviger.server.wire.NativeSessionRegistry;
 import io.claviger.server.wire.SocketFileException;
+import io.claviger.server.wire.UnixSocketServer;
 import io.claviger.wire.ProtocolTexts.Durability;
 import io.claviger.wire.Version;
 import io.netty.channel.Channel;
@@ -114,7 +114,8 @@ final class ProtocolListeners implements ClientFacingService {
                 guard.node().flatMap(NodeSecurityGuard::warning).stream().toList());
         this.nativeSessions = new NativeSessionRegistry(
                 gate, sessions::next, new BulkOwnerKeyGenerator()::next, machineLoop, machine::runAfterIo, status);
-        this.ldlm = new LdlmSessionRegistry(gate, machine, sessions::next, new BulkOwnerKeyGenerator()::next, config.ldlm());
+        this.ldlm = new LdlmSessionRegistry(
+                gate, machine, sessions::next, new BulkOwnerKeyGenerator()::next, config.ldlm());
     }
 
     @Override
@@ -248,7 +249,8 @@ final class ProtocolListeners implements ClientFacingService {
         }
     }
 
-    private record ClientPortSource(List<RoutingClientPort> ports, BiConsumer<RoutingClientPort, Consumer<Channel>> started)
+    private record ClientPortSource(
+            List<RoutingClientPort> ports, BiConsumer<RoutingClientPort, Consumer<Channel>> started)
             implements SocketSource {
         @Override
         public void open(Front front, ListenAddress where, NettyFrontStarter starter) throws ServerStartException {
@@ -291,8 +293,11 @@ final class ProtocolListeners implements ClientFacingService {
     }
 
     private Optional<AdminConsoleService> console() {
-        SessionLabelFormat labels = guard.access().isPresent() ? SessionLabelFormat.WITH_IDENTITY : SessionLabelFormat.PLAIN;
-        return config.console() ? Optional.of(new AdminConsoleService(gate, machine, status, labels)) : Optional.empty();
+        SessionLabelFormat labels =
+                guard.access().isPresent() ? SessionLabelFormat.WITH_IDENTITY : SessionLabelFormat.PLAIN;
+        return config.console()
+                ? Optional.of(new AdminConsoleService(gate, machine, status, labels))
+                : Optional.empty();
     }
 
     /** Returns how durable the state of a server is in a crash, as text for display. */
@@ -319,7 +324,9 @@ final class ProtocolListeners implements ClientFacingService {
             case OTHER -> {
                 String message = failed.getMessage() == null ? failed.getClass().getSimpleName() : failed.getMessage();
                 yield new ServerStartException(
-                        Reason.OTHER, messagePrefix + message.lines().findFirst().orElse(""), failed);
+                        Reason.OTHER,
+                        messagePrefix + message.lines().findFirst().orElse(""),
+                        failed);
             }
         };
     }

@@ -2,8 +2,8 @@ package io.claviger.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.security.Security;
 import io.claviger.wire.Request;

@@ -1,8 +1,8 @@
 package io.claviger.server;
 
 import io.claviger.engine.Command;
-import io.claviger.engine.EngineObserver;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.EngineObserver;
 import io.claviger.server.durable.DiskFaults;
 import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.limits.MemoryPlan;

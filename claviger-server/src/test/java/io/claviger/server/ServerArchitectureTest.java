@@ -15,8 +15,8 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.ConnectionLimiter;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.CommandSequencer;
 import java.util.List;
 import java.util.stream.Stream;
@@ -48,8 +48,8 @@ class ServerArchitectureTest {
             FrontAddress.class);
 
     /** The classes that start a server. They share the root package with the settings, and may use every package. */
-    private static final DescribedPredicate<JavaClass> START =
-            belongToAnyOf(ClavigerServer.class, ProtocolListeners.class, ClusterNodeService.class, ClientFacingService.class);
+    private static final DescribedPredicate<JavaClass> START = belongToAnyOf(
+            ClavigerServer.class, ProtocolListeners.class, ClusterNodeService.class, ClientFacingService.class);
 
     private static final JavaClasses SERVER = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())

@@ -83,7 +83,9 @@ public final class ClavigerLockProvider implements ExtensibleLockProvider {
 
     private SimpleLock hold(Lease lease, LockConfiguration config) {
         LockedJobMonitor job = new LockedJobMonitor(config.getName());
-        LockHoldStrategy hold = parks ? new HandOffHoldStrategy(client, lease, config.getLockAtMostFor(), job) : new SessionHoldStrategy(lease, job);
+        LockHoldStrategy hold = parks
+                ? new HandOffHoldStrategy(client, lease, config.getLockAtMostFor(), job)
+                : new SessionHoldStrategy(lease, job);
         return new HeldShedLock(hold, job, client.backend(), config, Duration.ZERO);
     }
 

@@ -32,7 +32,12 @@ final class HeldShedLock implements SimpleLock {
      * @param minHoldTime how long the lock stays taken from now on, even if it is unlocked earlier. The minimum time of the
      *     first configuration does not count here, because it is part of the grant
      */
-    HeldShedLock(LockHoldStrategy hold, LockedJobMonitor job, LockBackend backend, LockConfiguration config, Duration minHoldTime) {
+    HeldShedLock(
+            LockHoldStrategy hold,
+            LockedJobMonitor job,
+            LockBackend backend,
+            LockConfiguration config,
+            Duration minHoldTime) {
         this.hold = hold;
         this.job = job;
         this.backend = backend;

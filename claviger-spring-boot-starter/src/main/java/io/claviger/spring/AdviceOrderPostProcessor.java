@@ -109,7 +109,8 @@ final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartInitiali
                             ? restricted(
                                     advisor,
                                     advisor.getAdvice(),
-                                    (method, type) -> positionOf(advisor, inside, method, type) != AdvicePosition.BEFORE)
+                                    (method, type) ->
+                                            positionOf(advisor, inside, method, type) != AdvicePosition.BEFORE)
                             : advisor);
         }
         return arranged;
@@ -135,12 +136,16 @@ final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartInitiali
             // Aspects on both sides need it, and the lock may continue in another thread.
             case EXPOSED_INVOCATION -> AdvicePosition.BOTH;
             // The application may rely on a denial of the result to roll back.
-            case AUTHORIZATION -> isEnclosed(advisor, inside, method, type) ? AdvicePosition.BOTH : AdvicePosition.BEFORE;
-            case EARLY_ASPECT -> isEnclosed(advisor, inside, method, type) ? AdvicePosition.INSIDE : AdvicePosition.BEFORE;
+            case AUTHORIZATION ->
+                isEnclosed(advisor, inside, method, type) ? AdvicePosition.BOTH : AdvicePosition.BEFORE;
+            case EARLY_ASPECT ->
+                isEnclosed(advisor, inside, method, type) ? AdvicePosition.INSIDE : AdvicePosition.BEFORE;
             // An invalid result must roll back, and must not be stored.
             case VALIDATION -> hasConstrainedResult(specific) ? AdvicePosition.BOTH : AdvicePosition.BEFORE;
             case RETRY, SPRING_RETRY, RESILIENCE4J_RETRY ->
-                retryDetector.namesBusyLock(kindOf(advisor), specific, type) ? AdvicePosition.BEFORE : AdvicePosition.INSIDE;
+                retryDetector.namesBusyLock(kindOf(advisor), specific, type)
+                        ? AdvicePosition.BEFORE
+                        : AdvicePosition.INSIDE;
             case CONCURRENCY_LIMIT, TRANSACTION_OR_CACHE, OTHER -> AdvicePosition.INSIDE;
         };
     }

@@ -58,7 +58,8 @@ class ClavigerAutoConfiguration {
     }
 
     @Bean
-    static AdviceOrderPostProcessor clavigerAdviceOrder(LockedPostProcessor locks, ConfigurableListableBeanFactory beans) {
+    static AdviceOrderPostProcessor clavigerAdviceOrder(
+            LockedPostProcessor locks, ConfigurableListableBeanFactory beans) {
         return new AdviceOrderPostProcessor(locks, beans);
     }
 
@@ -112,18 +113,23 @@ class ClavigerAutoConfiguration {
         @Conditional(DatabaseBackendDetector.OnDatabaseCondition.class)
         @DependsOnDatabaseInitialization
         LockClient lockClientOfDatabase(
-                ClavigerProperties settings, ConfigurableApplicationContext context, List<LockListenerRegistration> listeners) {
+                ClavigerProperties settings,
+                ConfigurableApplicationContext context,
+                List<LockListenerRegistration> listeners) {
             Environment environment = context.getEnvironment();
-            String url = DatabaseBackendDetector.url(environment, context.getClassLoader()).orElseThrow();
+            String url = DatabaseBackendDetector.url(environment, context.getClassLoader())
+                    .orElseThrow();
             return LockListenerRegistration.addAll(
-                    PostgresClientFactory.open(url, settings, program(environment), context.getBeanFactory()), listeners);
+                    PostgresClientFactory.open(url, settings, program(environment), context.getBeanFactory()),
+                    listeners);
         }
 
         /** Never lazy: the first lock may be needed at shutdown, when Spring creates no beans. */
         @Bean(CLIENT)
         @Lazy(false)
         @Conditional(DatabaseBackendDetector.OnNoDatabaseCondition.class)
-        LockClient lockClient(ClavigerProperties settings, Environment environment, List<LockListenerRegistration> listeners) {
+        LockClient lockClient(
+                ClavigerProperties settings, Environment environment, List<LockListenerRegistration> listeners) {
             // Tests may replace only the URL of a database, by local:.
             if (settings.username() != null && !isLocal(settings)) {
                 throw new InvalidSettingException(

@@ -76,7 +76,8 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
     private void renew(String name, Optional<Duration> timeToLive) {
         RegistryLockHold newest = find(name);
         newest.renew(timeToLive);
-        ThreadHolds.find(RegistryLockHold.class, hold -> hold.encloses(newest)).forEach(outer -> outer.renew(timeToLive));
+        ThreadHolds.find(RegistryLockHold.class, hold -> hold.encloses(newest))
+                .forEach(outer -> outer.renew(timeToLive));
     }
 
     /** Returns the newest hold of this thread. An expired one counts only if there is no other. */
@@ -115,10 +116,12 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
 
         private <E extends Exception> boolean take(Optional<Duration> timeToLive, AcquireCall<E> request) throws E {
             releaseExpired();
-            RegistryLockHold.RegistryLockKey key = new RegistryLockHold.RegistryLockKey(ClavigerLockRegistry.this, name);
+            RegistryLockHold.RegistryLockKey key =
+                    new RegistryLockHold.RegistryLockKey(ClavigerLockRegistry.this, name);
             LockTarget requested = targetOf(client.lock(name, LockOptions.DEFAULT), LockOptions.DEFAULT);
             List<RegistryLockHold> own = ThreadHolds.find(
-                    RegistryLockHold.class, hold -> hold.key().equals(key) && hold.isOf(requested) && !hold.hasExpired());
+                    RegistryLockHold.class,
+                    hold -> hold.key().equals(key) && hold.isOf(requested) && !hold.hasExpired());
             RegistryLockHold newest = own.isEmpty() ? null : own.get(own.size() - 1);
             // A call without a time to live must not expire with the time to live of an earlier call.
             if (newest != null && (timeToLive.isPresent() || !newest.hasTimeToLive())) {
@@ -127,13 +130,13 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
             }
             Optional<SharedLease> threadLease = LockedMethodHold.share(requested);
             Optional<SharedLease> held = threadLease.isPresent() ? threadLease : acquire(timeToLive, request);
-            held.ifPresent(shared ->
-                    new RegistryLockHold(key, requested, shared, timeToLive, client.backend()).begin(threadLease.isPresent()));
+            held.ifPresent(shared -> new RegistryLockHold(key, requested, shared, timeToLive, client.backend())
+                    .begin(threadLease.isPresent()));
             return held.isPresent();
         }
 
-        private <E extends Exception> Optional<SharedLease> acquire(Optional<Duration> timeToLive, AcquireCall<E> request)
-                throws E {
+        private <E extends Exception> Optional<SharedLease> acquire(
+                Optional<Duration> timeToLive, AcquireCall<E> request) throws E {
             LockOptions options = timeToLive.map(LockOptions::manualLease).orElse(LockOptions.DEFAULT);
             io.claviger.DistributedLock lock = client.lock(name, options);
             LockTarget target = targetOf(lock, options);

@@ -53,7 +53,8 @@ final class CoroutineLockAdapter {
         return ReactiveFlowKt.asFlow(Flux.deferContextual(context -> {
             action.accept(context);
             return ReactorFlowKt.asFlux(
-                    (Flow<Object>) flow, new CoroutineTracker(InFlightReactiveWork.of(context).orElseGet(InFlightReactiveWork::new)));
+                    (Flow<Object>) flow,
+                    new CoroutineTracker(InFlightReactiveWork.of(context).orElseGet(InFlightReactiveWork::new)));
         }));
     }
 

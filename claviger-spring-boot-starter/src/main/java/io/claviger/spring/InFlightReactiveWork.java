@@ -78,7 +78,8 @@ final class InFlightReactiveWork {
         synchronized (this) {
             // A nested work may deliver its signal in this thread, and cannot end before that.
             while (!runners.stream()
-                    .allMatch(runner -> runner.equals(self) || runner instanceof InFlightReactiveWork || isDone(runner))) {
+                    .allMatch(runner ->
+                            runner.equals(self) || runner instanceof InFlightReactiveWork || isDone(runner))) {
                 wait();
             }
         }

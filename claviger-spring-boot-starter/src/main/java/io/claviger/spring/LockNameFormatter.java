@@ -80,7 +80,8 @@ final class LockNameFormatter {
                     .toList();
             return new CompositeValue(entries, texts -> texts.stream().collect(Collectors.joining(", ", "{", "}")));
         } else if (value instanceof Map.Entry<?, ?> entry) {
-            return new CompositeValue(Arrays.asList(entry.getKey(), entry.getValue()), texts -> String.join("=", texts));
+            return new CompositeValue(
+                    Arrays.asList(entry.getKey(), entry.getValue()), texts -> String.join("=", texts));
         } else if (value instanceof Optional<?> optional && optional.isPresent()) {
             return new CompositeValue(List.of(optional.get()), texts -> "Optional" + texts);
         }
@@ -109,7 +110,8 @@ final class LockNameFormatter {
     }
 
     /** A part of a set or a map, and the key that decides its position. */
-    private record SortableElement(@Nullable Object value, @Nullable Object key, String text) {}
+    private record SortableElement(
+            @Nullable Object value, @Nullable Object key, String text) {}
 
     private static List<String> sortedTexts(
             List<?> values, boolean areEntries, Function<@Nullable Object, String> text) {
@@ -135,8 +137,9 @@ final class LockNameFormatter {
     /** Sorts as a {@code TreeSet} does. Parts without a natural order are sorted by their texts. */
     @SuppressWarnings("unchecked") // A wrong type causes the ClassCastException below.
     private static List<SortableElement> sorted(List<SortableElement> parts) {
-        List<SortableElement> byText =
-                parts.stream().sorted(Comparator.comparing(SortableElement::text)).toList();
+        List<SortableElement> byText = parts.stream()
+                .sorted(Comparator.comparing(SortableElement::text))
+                .toList();
         if (!parts.stream().allMatch(part -> part.key() instanceof Comparable)) {
             return byText;
         }

@@ -96,7 +96,9 @@ final class LockNameTemplate {
     private static TypeConverter converter() {
         DefaultConversionService service = new DefaultConversionService();
         service.addConverter(
-                Set.class, String.class, set -> String.valueOf(service.convert(LockNameFormatter.sorted(set), String.class)));
+                Set.class,
+                String.class,
+                set -> String.valueOf(service.convert(LockNameFormatter.sorted(set), String.class)));
         service.addConverter(Map.class, String.class, LockNameFormatter::of);
         service.addConverter(Record.class, String.class, LockNameFormatter::of);
         return new StandardTypeConverter(service);
@@ -169,7 +171,9 @@ final class LockNameTemplate {
             return;
         }
         Class<?> type = ClassUtils.resolvePrimitiveIfNecessary(method.getParameterTypes()[parameter]);
-        if (Modifier.isFinal(type.getModifiers()) && !type.isArray() && !SpelPropertyFinder.has(type, property.getName())) {
+        if (Modifier.isFinal(type.getModifiers())
+                && !type.isArray()
+                && !SpelPropertyFinder.has(type, property.getName())) {
             throw new IllegalArgumentException("{" + node.toStringAST() + "}: " + ClassUtils.getShortName(type)
                     + " has no property '" + property.getName() + "'");
         }

@@ -90,7 +90,8 @@ final class LockedFutureWrapper {
 
     private static boolean isStateless(Class<?> future) {
         return future.getSuperclass() == CompletableFuture.class
-                && Arrays.stream(future.getDeclaredConstructors()).anyMatch(constructor -> constructor.getParameterCount() == 0)
+                && Arrays.stream(future.getDeclaredConstructors())
+                        .anyMatch(constructor -> constructor.getParameterCount() == 0)
                 && Arrays.stream(future.getDeclaredFields()).allMatch(field -> Modifier.isStatic(field.getModifiers()));
     }
 }

@@ -57,8 +57,8 @@ final class LockedInterceptor implements MethodInterceptor {
         return ClassUtils.isPresent(type, LockedInterceptor.class.getClassLoader());
     }
 
-    private static @Nullable Object direct(MethodLockRequest request, Optional<StandByJob> scheduled, ProxyMethodInvocation call)
-            throws Exception {
+    private static @Nullable Object direct(
+            MethodLockRequest request, Optional<StandByJob> scheduled, ProxyMethodInvocation call) throws Exception {
         Optional<RunOnceJobCall> job = request.newJob();
         job.ifPresent(started -> started.announce(scheduled.isPresent()));
         Optional<SharedLease> threadLease = LockedMethodHold.share(request.target());
@@ -113,7 +113,8 @@ final class LockedInterceptor implements MethodInterceptor {
         }
     }
 
-    private static @Nullable Object notGranted(MethodLockRequest request, Optional<RunOnceJobCall> job, ProxyMethodInvocation call) {
+    private static @Nullable Object notGranted(
+            MethodLockRequest request, Optional<RunOnceJobCall> job, ProxyMethodInvocation call) {
         if (UserCallbacks.join(request.method().isDoneWithoutLock(job))) {
             return job.orElseThrow().earlierResult();
         }
@@ -139,8 +140,8 @@ final class LockedInterceptor implements MethodInterceptor {
     }
 
     /** Runs the work of an attempt, and reports its end. A future reports its own. */
-    private static @Nullable Object attempt(RunOnceJobCall job, ProxyMethodInvocation call, Callable<@Nullable Object> work)
-            throws Exception {
+    private static @Nullable Object attempt(
+            RunOnceJobCall job, ProxyMethodInvocation call, Callable<@Nullable Object> work) throws Exception {
         Object result;
         try {
             if (HAS_TRANSACTIONS) {

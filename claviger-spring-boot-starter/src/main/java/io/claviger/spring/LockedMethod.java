@@ -79,7 +79,9 @@ final class LockedMethod {
                     location() + " returns a " + result.getSimpleName() + ", which does not tell when it is complete.",
                     "Return a CompletableFuture. The lock is then held until the result is complete.");
         }
-        if (kind == ReturnTypeKind.DIRECT && !CompletionStage.class.isAssignableFrom(result) && isAsynchronous(result)) {
+        if (kind == ReturnTypeKind.DIRECT
+                && !CompletionStage.class.isAssignableFrom(result)
+                && isAsynchronous(result)) {
             throw new InvalidSettingException(
                     location() + " returns a " + result.getSimpleName()
                             + ", an asynchronous result of a kind that cannot be locked.",
@@ -212,10 +214,12 @@ final class LockedMethod {
     }
 
     private LockTarget targetOf(LockClient client, DistributedLock lock) {
-        int capacity = settings.mode() == Locked.Mode.EXCLUSIVE ? settings.capacity() : EngineLimits.READ_WRITE_CAPACITY;
+        int capacity =
+                settings.mode() == Locked.Mode.EXCLUSIVE ? settings.capacity() : EngineLimits.READ_WRITE_CAPACITY;
         int permits = settings.mode() == Locked.Mode.WRITE ? capacity : settings.permits();
         return LockTargets.of(lock)
-                .orElseGet(() -> new LockTarget(new CustomClientNamespace(client), lock.name(), permits, capacity, options));
+                .orElseGet(() ->
+                        new LockTarget(new CustomClientNamespace(client), lock.name(), permits, capacity, options));
     }
 
     private DistributedLock lock(LockClient client, String lockName) {
@@ -225,7 +229,8 @@ final class LockedMethod {
             case EXCLUSIVE ->
                 settings.capacity() == 1
                         ? client.lock(lockName, options)
-                        : client.semaphore(lockName, settings.capacity(), options).permits(settings.permits());
+                        : client.semaphore(lockName, settings.capacity(), options)
+                                .permits(settings.permits());
         };
     }
 

@@ -30,7 +30,8 @@ final class LockedMethodHold extends ThreadHold {
         ThreadHolds.find(
                         requested,
                         ThreadHold.class,
-                        hold -> (hold instanceof LockedMethodHold || hold instanceof RegistryLockHold) && !hold.hasExpired())
+                        hold -> (hold instanceof LockedMethodHold || hold instanceof RegistryLockHold)
+                                && !hold.hasExpired())
                 .forEach(outer -> outer.checkNested(requested));
         return ThreadHolds.share(requested);
     }
@@ -40,7 +41,9 @@ final class LockedMethodHold extends ThreadHold {
     @Nullable
     Object run(Callable<@Nullable Object> method) throws Exception {
         if (!ThreadHolds.find(
-                        shared.target(), LockedMethodHold.class, outer -> outer.interruptsOnLoss && outer.shared.equals(shared))
+                        shared.target(),
+                        LockedMethodHold.class,
+                        outer -> outer.interruptsOnLoss && outer.shared.equals(shared))
                 .isEmpty()) {
             return method.call();
         }

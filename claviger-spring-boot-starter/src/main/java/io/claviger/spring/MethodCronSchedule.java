@@ -1,8 +1,8 @@
 package io.claviger.spring;
 
 import io.claviger.once.CalendarPeriod;
-import io.claviger.once.Occurrence;
 import io.claviger.once.CronTimetable;
+import io.claviger.once.Occurrence;
 import java.lang.reflect.Method;
 import java.time.Clock;
 import java.time.Duration;
@@ -61,7 +61,8 @@ final class MethodCronSchedule {
                 add(resolver.apply(schedule.cron()), zone, schedule.scheduler());
             } catch (IllegalArgumentException | BeansException invalid) {
                 if (required) {
-                    throw new IllegalArgumentException("'cron' of @Scheduled is wrong: " + invalid.getMessage(), invalid);
+                    throw new IllegalArgumentException(
+                            "'cron' of @Scheduled is wrong: " + invalid.getMessage(), invalid);
                 }
             }
         }

@@ -58,7 +58,8 @@ final class PreLockCheckInterceptor implements MethodInterceptor {
         public @Nullable Object proceed() throws Throwable {
             // The copies of a call share its attributes.
             Object result = call.invocableClone().proceed();
-            if (call.getUserAttribute(SKIPPED) instanceof CallSkippedException skipped && skipped.placeholder == result) {
+            if (call.getUserAttribute(SKIPPED) instanceof CallSkippedException skipped
+                    && skipped.placeholder == result) {
                 throw skipped;
             }
             return result;

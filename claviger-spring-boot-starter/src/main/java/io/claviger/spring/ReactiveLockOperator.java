@@ -109,8 +109,9 @@ final class ReactiveLockOperator {
     private Flux<Object> start(ContextView caller) {
         LeaseQueueKey key = new LeaseQueueKey(target.namespace(), target.name());
         Optional<NestedCallLeaseQueue> enclosing = caller.getOrEmpty(key);
-        NestedCallLeaseQueue leaseQueue = enclosing.orElseGet(
-                () -> LockedInterceptor.HAS_TRANSACTIONS ? ReactiveTransactionBridge.leaseQueue(caller, key) : new NestedCallLeaseQueue());
+        NestedCallLeaseQueue leaseQueue = enclosing.orElseGet(() -> LockedInterceptor.HAS_TRANSACTIONS
+                ? ReactiveTransactionBridge.leaseQueue(caller, key)
+                : new NestedCallLeaseQueue());
         Consumer<SharedLease> transaction =
                 LockedInterceptor.HAS_TRANSACTIONS ? ReactiveTransactionBridge.keeper(caller) : shared -> {};
         InFlightReactiveWork.of(caller)
@@ -119,8 +120,8 @@ final class ReactiveLockOperator {
         CompletableFuture<Optional<SharedLease>> granted = new CompletableFuture<>();
         predecessor().thenRun(() -> take(leaseQueue, granted));
         return Mono.fromFuture(granted, true)
-                .flatMapMany(
-                        acquired -> acquired.map(shared -> granted(shared, transaction)).orElseGet(this::notGranted));
+                .flatMapMany(acquired ->
+                        acquired.map(shared -> granted(shared, transaction)).orElseGet(this::notGranted));
     }
 
     private Flux<Object> notGranted() {
@@ -152,8 +153,9 @@ final class ReactiveLockOperator {
 
     private void take(NestedCallLeaseQueue leaseQueue, CompletableFuture<Optional<SharedLease>> granted) {
         job.ifPresent(started -> started.announce(scheduled.isPresent()));
-        CompletableFuture<Optional<SharedLease>> acquired =
-                scheduled.map(this::acquireForStandBy).orElseGet(() -> leaseQueue.take(target, lock, method.maxWait(job)));
+        CompletableFuture<Optional<SharedLease>> acquired = scheduled
+                .map(this::acquireForStandBy)
+                .orElseGet(() -> leaseQueue.take(target, lock, method.maxWait(job)));
         CompletableFuture<Optional<SharedLease>> ready = acquired.thenCompose(this::beginJob);
         work.whenEnded().thenRun(() -> {
             acquired.cancel(true);
@@ -241,10 +243,12 @@ final class ReactiveLockOperator {
                         .put(InFlightReactiveWork.class, work)
                         .put(Lease.class, lease)
                         .put(new LeaseQueueKey(target.namespace(), target.name()), inner)
-                        .putAllMap(job.map(call -> Map.of(RunOnceJobCall.class, call)).orElse(Map.of()));
+                        .putAllMap(job.map(call -> Map.of(RunOnceJobCall.class, call))
+                                .orElse(Map.of()));
                 ReactorTrackingHooks.run(
                         context,
-                        () -> call(context, shared, transaction).subscribe(new CallerSubscriber(caller, context, shared)));
+                        () -> call(context, shared, transaction)
+                                .subscribe(new CallerSubscriber(caller, context, shared)));
             }
         };
         // The loss is signalled as a value, because takeUntilOther propagates an error without cancelling its source.

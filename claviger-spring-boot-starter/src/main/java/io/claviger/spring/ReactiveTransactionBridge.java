@@ -26,7 +26,8 @@ final class ReactiveTransactionBridge {
         }
         // The context is not thread-safe, and calls can run in parallel.
         synchronized (context.get()) {
-            return (NestedCallLeaseQueue) context.get().getResources().computeIfAbsent(key, absent -> new NestedCallLeaseQueue());
+            return (NestedCallLeaseQueue)
+                    context.get().getResources().computeIfAbsent(key, absent -> new NestedCallLeaseQueue());
         }
     }
 
@@ -41,7 +42,8 @@ final class ReactiveTransactionBridge {
         return ReactorTrackingHooks.mark()
                 .flatMap(context -> InFlightReactiveWork.of(context)
                         .filter(work -> !work.isCancelled())
-                        .map(work -> () -> register(context, new InnerTransactionListener(work, context.get(Lease.class)))));
+                        .map(work ->
+                                () -> register(context, new InnerTransactionListener(work, context.get(Lease.class)))));
     }
 
     /** Returns a {@code Mono} or a {@code Flux} whose subscriptions begin with {@link #joinJob}. */

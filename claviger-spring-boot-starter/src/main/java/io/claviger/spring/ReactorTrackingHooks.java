@@ -62,7 +62,8 @@ final class ReactorTrackingHooks {
     /** Runs code as a part of the work in a context. If there is none, or if it has ended, the code runs all the same. */
     static void run(ContextView context, Runnable part) {
         Thread thread = Thread.currentThread();
-        Optional<InFlightReactiveWork> entered = InFlightReactiveWork.of(context).filter(work -> work.enterWith(thread));
+        Optional<InFlightReactiveWork> entered =
+                InFlightReactiveWork.of(context).filter(work -> work.enterWith(thread));
         ContextView before = MARK.get();
         MARK.set(entered.isPresent() ? context : null);
         try {
@@ -217,7 +218,8 @@ final class ReactorTrackingHooks {
 
         @Override
         public void cancel() {
-            InFlightReactiveWork work = InFlightReactiveWork.of(currentContext()).orElseThrow();
+            InFlightReactiveWork work =
+                    InFlightReactiveWork.of(currentContext()).orElseThrow();
             if (!work.isCancelled()) {
                 super.cancel();
                 return;

@@ -39,7 +39,11 @@ final class RegistryLockHold extends ThreadHold {
 
     /** Takes over a share of a lease. */
     RegistryLockHold(
-            RegistryLockKey key, LockTarget requested, SharedLease shared, Optional<Duration> timeToLive, LockBackend backend) {
+            RegistryLockKey key,
+            LockTarget requested,
+            SharedLease shared,
+            Optional<Duration> timeToLive,
+            LockBackend backend) {
         super(shared);
         this.key = key;
         this.requested = requested;
@@ -120,7 +124,9 @@ final class RegistryLockHold extends ThreadHold {
         Duration remaining = timer == null
                 ? lease().validity()
                 : Duration.ofNanos(timerEndNanos - backend.time().nanoTime());
-        if (timeToLive.isPresent() && requestedTtl.isPresent() && requestedTtl.get().compareTo(remaining) > 0) {
+        if (timeToLive.isPresent()
+                && requestedTtl.isPresent()
+                && requestedTtl.get().compareTo(remaining) > 0) {
             renew(requestedTtl);
         }
         calls++;

@@ -64,7 +64,8 @@ final class StandByJob {
      * @param scheduler runs the task again
      * @param isInShutdown whether the scheduler has started the task after the shutdown began
      */
-    StandByJob(MethodLockRequest request, StandByRegistry standBys, Consumer<StandByJob> scheduler, boolean isInShutdown) {
+    StandByJob(
+            MethodLockRequest request, StandByRegistry standBys, Consumer<StandByJob> scheduler, boolean isInShutdown) {
         this.job = request.newJob().orElseThrow();
         this.request = request.with(job);
         this.id = new StandByKey(request.method(), request.lock().name(), job.key());
@@ -73,7 +74,8 @@ final class StandByJob {
         this.scheduler = scheduler;
         this.maxWait = request.method().maxWait(Optional.of(job));
         this.startNanos = backend.time().nanoTime();
-        this.outage = request.method().hasMaxWait() ? Optional.empty() : Optional.of(new OutageRetryPolicy(job.untilNext()));
+        this.outage =
+                request.method().hasMaxWait() ? Optional.empty() : Optional.of(new OutageRetryPolicy(job.untilNext()));
         this.endsAtShutdown = isInShutdown;
     }
 
@@ -88,8 +90,8 @@ final class StandByJob {
 
     /** Returns whether a later call is for this job. The calendar may have moved on, but any other key is another job. */
     boolean isSameJobAs(StandByJob later) {
-        return id.equals(
-                new StandByKey(later.id.method(), later.id.name(), id.method().hasPeriod() ? id.key() : later.id.key()));
+        return id.equals(new StandByKey(
+                later.id.method(), later.id.name(), id.method().hasPeriod() ? id.key() : later.id.key()));
     }
 
     /** Makes this call do nothing, because the scheduler runs its task only for another job. */
@@ -267,7 +269,9 @@ final class StandByJob {
             offered = Optional.of(lease);
         }
         backend.time()
-                .schedule(() -> UserCallbacks.run(backend.executor(), () -> releaseIfUnclaimed(lease)), HANDOVER_TIME.toNanos());
+                .schedule(
+                        () -> UserCallbacks.run(backend.executor(), () -> releaseIfUnclaimed(lease)),
+                        HANDOVER_TIME.toNanos());
     }
 
     /** The task stays in the scheduler's queue, and requests the lock when it runs. */

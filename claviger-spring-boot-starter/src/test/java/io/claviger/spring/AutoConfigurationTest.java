@@ -78,7 +78,9 @@ class AutoConfigurationTest {
                     assertThat(held.name()).isEqualTo("a");
                     assertThat(held.token()).isEqualTo(lease.token().value());
                 });
-                assertThat(locks.waiting()).extracting(ProcessLockTracker.WaitingRequest::name).containsExactly("a");
+                assertThat(locks.waiting())
+                        .extracting(ProcessLockTracker.WaitingRequest::name)
+                        .containsExactly("a");
                 waiting.cancel(true);
             }
             assertThat(endpoint.locks().held()).isEmpty();

@@ -245,7 +245,8 @@ class LockNameTemplateTest {
         // The JDK is compiled without -parameters.
         Method method = ClassUtils.getMethod(Objects.class, "isNull", Object.class);
         assertThatThrownBy(() -> template("order/#id", method)).hasMessageContaining("#id is outside of braces");
-        assertThat(template("room#general/{#p0}", method).evaluate(new Object[] {7})).isEqualTo("room#general/7");
+        assertThat(template("room#general/{#p0}", method).evaluate(new Object[] {7}))
+                .isEqualTo("room#general/7");
     }
 
     static class Application {

@@ -125,6 +125,7 @@ class RefusedMethodsTest {
                 .withConfiguration(AutoConfigurations.of(ClavigerAutoConfiguration.class))
                 .withPropertyValues("claviger.url=local:")
                 .withBean(Mistakes.class)
-                .run(context -> assertThat(context.getStartupFailure()).hasRootCauseInstanceOf(InvalidSettingException.class));
+                .run(context ->
+                        assertThat(context.getStartupFailure()).hasRootCauseInstanceOf(InvalidSettingException.class));
     }
 }

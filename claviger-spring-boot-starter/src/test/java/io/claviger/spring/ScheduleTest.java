@@ -161,7 +161,8 @@ class ScheduleTest {
     void O8_aCallGivesUpShortlyBeforeTheNextScheduledTime() throws InterruptedException {
         // The clock of TestLocks also advances by itself.
         VirtualTime time = new VirtualTime();
-        try (LockClient exact = LockClient.over(new LocalBackend(new LocalLockSpace(time, 0, 0), Runnable::run, () -> {}));
+        try (LockClient exact =
+                        LockClient.over(new LocalBackend(new LocalLockSpace(time, 0, 0), Runnable::run, () -> {}));
                 var application = LockedBeans.start(exact, Jobs.class, Beans.class)) {
             exact.lock("job").acquire();
             CompletableFuture<?> waiting =

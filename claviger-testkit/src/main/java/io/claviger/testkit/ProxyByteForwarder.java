@@ -129,7 +129,8 @@ final class ProxyByteForwarder extends ChannelInboundHandlerAdapter {
             forward(queue.remove());
         }
         boolean full = waitingBytes >= FaultProxy.MAX_WAITING_BYTES;
-        boolean mayRead = faults.mode != ForwardingMode.HELD && !full && (target.isWritable() || connection.isStopped());
+        boolean mayRead =
+                faults.mode != ForwardingMode.HELD && !full && (target.isWritable() || connection.isStopped());
         source.config().setAutoRead(mayRead || connection.isStopped());
     }
 

@@ -13,6 +13,7 @@ import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.CalendarPeriod;
+import io.claviger.once.CronTimetable;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
 import io.claviger.once.JobStartRecorder;
@@ -20,7 +21,6 @@ import io.claviger.once.JobStatus;
 import io.claviger.once.JobStatus.State;
 import io.claviger.once.Once;
 import io.claviger.once.OutageRetryPolicy;
-import io.claviger.once.CronTimetable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -116,7 +116,9 @@ class JobStartsTest {
     @Test
     void O19_aHostThatCannotStartTheCommandIsShownBesideTheSuccessOfAnother() throws InterruptedException {
         nightly(MONDAY).run(NOTHING);
-        JobStartRecorder.of(nightly(MONDAY.plusSeconds(1))).failed("not found", 127).join();
+        JobStartRecorder.of(nightly(MONDAY.plusSeconds(1)))
+                .failed("not found", 127)
+                .join();
         assertThat(status(MONDAY.plus(HOUR)).state()).isEqualTo(State.OK);
         assertThat(status(MONDAY.plus(HOUR)).failedStart()).isPresent();
     }
@@ -147,10 +149,14 @@ class JobStartsTest {
     @Test
     void O19_theNewestScheduleReplacesTheEarlierOne_alsoAfterARollback() throws InterruptedException {
         nightly(MONDAY).run(NOTHING);
-        JobStartRecorder.of(cron(22, MONDAY.plus(HOUR.multipliedBy(5)))).declared().join();
+        JobStartRecorder.of(cron(22, MONDAY.plus(HOUR.multipliedBy(5))))
+                .declared()
+                .join();
         assertThat(status(day(1).plus(HOUR)).state()).isEqualTo(State.OK);
         assertThat(status(day(1).plus(HOUR)).schedules()).containsExactly("30 22 * * *");
-        JobStartRecorder.of(nightly(MONDAY.plus(HOUR.multipliedBy(6)))).declared().join();
+        JobStartRecorder.of(nightly(MONDAY.plus(HOUR.multipliedBy(6))))
+                .declared()
+                .join();
         assertThat(status(day(1).plus(HOUR)).state()).isEqualTo(State.OVERDUE);
     }
 
@@ -203,12 +209,18 @@ class JobStartsTest {
 
     @Test
     void O21_aStartOutlastsAnHour_orUntilItsNextTime_butNoWrongPassword() {
-        assertThat(lastTry(new OutageRetryPolicy(Optional.of(Duration.ofDays(1))), 0)).isBetween(3_590L, 3_599L);
-        assertThat(lastTry(new OutageRetryPolicy(Optional.of(Duration.ofDays(1))), 7_200)).isBetween(10_790L, 10_799L);
-        assertThat(lastTry(new OutageRetryPolicy(Optional.of(Duration.ofMinutes(5))), 0)).isBetween(290L, 299L);
-        assertThat(OutageRetryPolicy.isTransient(new UnavailableException("refused"))).isTrue();
-        assertThat(OutageRetryPolicy.isTransient(new RejectedException("wrong password"))).isFalse();
-        assertThat(OutageRetryPolicy.isTransient(ConnectFailure.UNTRUSTED_CERTIFICATE.attachTo(new UnavailableException("one node"))))
+        assertThat(lastTry(new OutageRetryPolicy(Optional.of(Duration.ofDays(1))), 0))
+                .isBetween(3_590L, 3_599L);
+        assertThat(lastTry(new OutageRetryPolicy(Optional.of(Duration.ofDays(1))), 7_200))
+                .isBetween(10_790L, 10_799L);
+        assertThat(lastTry(new OutageRetryPolicy(Optional.of(Duration.ofMinutes(5))), 0))
+                .isBetween(290L, 299L);
+        assertThat(OutageRetryPolicy.isTransient(new UnavailableException("refused")))
+                .isTrue();
+        assertThat(OutageRetryPolicy.isTransient(new RejectedException("wrong password")))
+                .isFalse();
+        assertThat(OutageRetryPolicy.isTransient(
+                        ConnectFailure.UNTRUSTED_CERTIFICATE.attachTo(new UnavailableException("one node"))))
                 .isFalse();
     }
 

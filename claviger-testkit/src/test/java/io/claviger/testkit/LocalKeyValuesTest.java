@@ -50,7 +50,8 @@ class LocalKeyValuesTest {
     void whatExceedsTheRoomForRecordsIsRefusedAndSaysWhatIsRight() {
         try (LockClient client = LockClient.connect(SPACE)) {
             KeyValueStore store = client.keyValues();
-            long most = EngineLimits.MAX_RECORD_BYTES / (KeyValueStore.MAX_VALUE_BYTES + EngineLimits.RECORD_OVERHEAD_BYTES + 12L);
+            long most = EngineLimits.MAX_RECORD_BYTES
+                    / (KeyValueStore.MAX_VALUE_BYTES + EngineLimits.RECORD_OVERHEAD_BYTES + 12L);
             for (int i = 0; i < most; i++) {
                 store.put(String.format("%06d", i), LARGEST);
             }

@@ -10,11 +10,11 @@ import io.claviger.engine.Command.Urgency;
 import io.claviger.engine.Command.Waiting;
 import io.claviger.engine.CommandCodec;
 import io.claviger.engine.Event;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordView;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.SessionKind;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -299,8 +299,8 @@ class MachineModelTest {
         long version = random.nextInt(3) == 0 ? START + Gen.ints(1, 40).next(random) : 0;
         long expected = random.nextInt(3) == 0 ? version : Command.ANY_VERSION;
         Optional<RecordWriteGuard> guard = random.nextInt(3) == 0
-                ? Optional.of(
-                        new RecordWriteGuard(NAMES.next(random), START + Gen.ints(1, 6).next(random)))
+                ? Optional.of(new RecordWriteGuard(
+                        NAMES.next(random), START + Gen.ints(1, 6).next(random)))
                 : Optional.empty();
         Origin origin = origin(random, sequences);
         if (random.nextInt(4) == 0) {

@@ -5,15 +5,15 @@ import io.claviger.engine.Command.Acquire;
 import io.claviger.engine.Command.OpenSession;
 import io.claviger.engine.Command.Renewing;
 import io.claviger.engine.EndReason;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Event;
 import io.claviger.engine.Event.NotHeld;
 import io.claviger.engine.Event.Rejected;
 import io.claviger.engine.Event.Reply;
-import io.claviger.engine.RecordWriteGuard;
-import io.claviger.engine.EngineLimits;
 import io.claviger.engine.LossReason;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
 import java.util.ArrayList;
@@ -117,7 +117,9 @@ final class NaiveMachine {
     private Reply open(OpenSession open) {
         boolean connection = open.kind() != SessionKind.TIMED;
         long ttl = open.ttlNanos();
-        if (connection ? ttl != 0 : ttl < EngineLimits.MIN_SESSION_TTL_NANOS || ttl > EngineLimits.MAX_SESSION_TTL_NANOS) {
+        if (connection
+                ? ttl != 0
+                : ttl < EngineLimits.MIN_SESSION_TTL_NANOS || ttl > EngineLimits.MAX_SESSION_TTL_NANOS) {
             return new Rejected(open.session(), Rejection.INVALID_TIME_TO_LIVE);
         }
         if (open.session() == 0 || sessions.containsKey(open.session())) {

@@ -1,9 +1,9 @@
 package io.claviger.testkit;
 
 import io.claviger.engine.Command;
+import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Event;
 import io.claviger.engine.Event.Reply;
-import io.claviger.engine.EngineLimits;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.Rejection;
 import java.util.ArrayList;

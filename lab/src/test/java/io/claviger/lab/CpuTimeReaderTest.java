@@ -13,6 +13,7 @@ class CpuTimeReaderTest {
 
     @Test
     void cpuTimeOfTheMachineLeavesOutIdleTime() {
-        assertThat(CpuTimeReader.machineNanosOf("cpu  1 2 3 1000 2000 4 5 6 0 0")).isEqualTo(210_000_000L);
+        assertThat(CpuTimeReader.machineNanosOf("cpu  1 2 3 1000 2000 4 5 6 0 0"))
+                .isEqualTo(210_000_000L);
     }
 }

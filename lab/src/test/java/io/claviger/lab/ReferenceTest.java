@@ -90,7 +90,8 @@ class ReferenceTest {
     @Test
     void aDerivedLimitFollowsFromItsConstants() throws Exception {
         String vanished = "a text client whose machine";
-        long probing = value("server.net.NettyTransport#KEEP_PROBES") * value("server.net.NettyTransport#KEEP_INTERVAL_SECONDS");
+        long probing = value("server.net.NettyTransport#KEEP_PROBES")
+                * value("server.net.NettyTransport#KEEP_INTERVAL_SECONDS");
         assertLimit(vanished, "%d seconds;", value("server.net.NettyTransport#KEEP_IDLE_SECONDS") + probing);
         Duration pinging = LdlmConfig.DEFAULT.keepAliveEvery().plus(LdlmConfig.DEFAULT.keepAliveWithin());
         assertLimit(vanished, "%d seconds with gRPC", pinging.toSeconds());

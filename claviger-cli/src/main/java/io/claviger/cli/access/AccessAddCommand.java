@@ -143,8 +143,9 @@ final class AccessAddCommand extends AccessFileCommand {
 
     /** The shell empties the file of a redirection before this command starts. */
     private void warnOfTruncatedFile(Path output) {
-        printNotice("WARNING: " + output + " is empty now. If it had the password, restore it from a copy, or repeat the"
-                + " command with --new-password. The access file has only the hash");
+        printNotice(
+                "WARNING: " + output + " is empty now. If it had the password, restore it from a copy, or repeat the"
+                        + " command with --new-password. The access file has only the hash");
     }
 
     /** Hexadecimal digits need no escape in any protocol, URL or shell. */
@@ -156,7 +157,10 @@ final class AccessAddCommand extends AccessFileCommand {
 
     private Identity identity(List<String> passwords) {
         Credentials credentials = new Credentials(
-                passwords, IdentityOptionParser.names("certificate", certificates), IdentityOptionParser.names("user", users));
-        return new Identity(name, credentials, IdentityOptionParser.permissions(allow), IdentityOptionParser.limits(limits));
+                passwords,
+                IdentityOptionParser.names("certificate", certificates),
+                IdentityOptionParser.names("user", users));
+        return new Identity(
+                name, credentials, IdentityOptionParser.permissions(allow), IdentityOptionParser.limits(limits));
     }
 }

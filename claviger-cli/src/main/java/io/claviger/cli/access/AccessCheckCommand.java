@@ -7,12 +7,12 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.output.LibraryLogSilencer;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.server.access.ReloadingAccessFile;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.AccessRole;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.gate.Operation;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
@@ -55,8 +55,9 @@ final class AccessCheckCommand extends AccessFileCommand {
         Identity identity = identityName.equals(Identity.SHARED)
                 ? rules.shared()
                 : rules.byName(identityName)
-                        .orElseThrow(() -> new BadOptionException(
-                                unknownIdentityMessage(identityName, file, rules.identities()) + " To list them: claviger access ls"));
+                        .orElseThrow(() ->
+                                new BadOptionException(unknownIdentityMessage(identityName, file, rules.identities())
+                                        + " To list them: claviger access ls"));
         // Roles only add up, so one permission alone must be enough.
         for (Permission permission : identity.permissions()) {
             Identity reduced =

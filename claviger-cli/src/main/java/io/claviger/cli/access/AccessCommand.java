@@ -15,6 +15,11 @@ import io.claviger.cli.options.CommandDefinition;
             ""
         },
         usage = "claviger access COMMAND",
-        subcommands = {AccessAddCommand.class, AccessRemoveCommand.class, AccessListCommand.class, AccessCheckCommand.class},
+        subcommands = {
+            AccessAddCommand.class,
+            AccessRemoveCommand.class,
+            AccessListCommand.class,
+            AccessCheckCommand.class
+        },
         footer = "A server with --access-file follows the changes of the file within 5 seconds.")
 public final class AccessCommand extends GroupCommand {}

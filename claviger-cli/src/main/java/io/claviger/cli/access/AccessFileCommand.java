@@ -8,8 +8,8 @@ import io.claviger.cli.options.Option;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.TypoSuggester;
-import io.claviger.server.access.Identity;
 import io.claviger.server.access.AccessPatternLinter;
+import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.IOException;
@@ -68,7 +68,8 @@ abstract class AccessFileCommand extends CliCommand {
     final void warnOfPatterns(Identity identity) {
         for (Permission permission : identity.permissions()) {
             String line = permission.line() == 0 ? "" : "line " + permission.line() + ": ";
-            AccessPatternLinter.of(permission.pattern()).ifPresent(mistake -> printNotice("WARNING: " + line + mistake));
+            AccessPatternLinter.of(permission.pattern())
+                    .ifPresent(mistake -> printNotice("WARNING: " + line + mistake));
         }
     }
 

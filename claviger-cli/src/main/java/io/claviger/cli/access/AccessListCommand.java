@@ -12,12 +12,12 @@ import io.claviger.cli.output.JsonPrinter;
 import io.claviger.cli.output.TablePrinter;
 import io.claviger.cli.output.TablePrinter.Align;
 import io.claviger.cli.output.TablePrinter.Column;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Identity.Credentials;
 import io.claviger.server.access.Identity.Limits;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.AccessRole;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -48,7 +48,8 @@ final class AccessListCommand extends AccessFileCommand {
         List<Identity> identities = AccessRules.read(file, true).identities();
         identities.forEach(this::warnOfPatterns);
         if (format.json) {
-            JsonPrinter.printList(out(), "identities", list -> identities.forEach(identity -> list.accept(json(identity))));
+            JsonPrinter.printList(
+                    out(), "identities", list -> identities.forEach(identity -> list.accept(json(identity))));
             return 0;
         }
         TablePrinter table = new TablePrinter(COLUMNS, columns());

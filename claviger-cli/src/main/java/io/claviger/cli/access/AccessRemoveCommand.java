@@ -8,12 +8,12 @@ import io.claviger.cli.options.Option;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.TypoSuggester;
 import io.claviger.server.access.AccessFileEditor;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Identity.Credentials;
 import io.claviger.server.access.Identity.Limits;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.AccessRole;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -79,7 +79,8 @@ final class AccessRemoveCommand extends AccessFileCommand {
             AccessFileEditor editor = new AccessFileEditor(file, locked.read(AccessRules.MAX_BYTES + 1));
             Optional<Identity> identity = editor.identity(name);
             if (identity.isEmpty()) {
-                printNotice(unknownIdentityMessage(name, file, editor.identities()) + " To list them: claviger access ls");
+                printNotice(
+                        unknownIdentityMessage(name, file, editor.identities()) + " To list them: claviger access ls");
                 return NOTHING;
             }
             // Also with --old-passwords=false, a script does not intend to remove the whole identity.

@@ -2,10 +2,10 @@ package io.claviger.cli.access;
 
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.internal.StrayCharacters;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Identity.Credentials;
 import io.claviger.server.access.Identity.Limits;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.AccessRole;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;

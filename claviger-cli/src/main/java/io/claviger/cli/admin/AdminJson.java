@@ -26,7 +26,8 @@ final class AdminJson {
         JsonObject json = new JsonObject();
         json.addProperty("name", lock.name());
         json.addProperty(
-                "kind", LockFormatter.isReaderWriter(lock) ? "reader-writer" : lock.capacity() == 1 ? "lock" : "semaphore");
+                "kind",
+                LockFormatter.isReaderWriter(lock) ? "reader-writer" : lock.capacity() == 1 ? "lock" : "semaphore");
         json.addProperty("capacity", lock.capacity());
         json.addProperty("available", lock.available());
         json.addProperty("waiting", lock.waiting());
@@ -51,7 +52,8 @@ final class AdminJson {
             JsonObject waiter = new JsonObject();
             waiter.addProperty("position", i + 1);
             addClaim(waiter, claims.get(i));
-            waiter.addProperty("waiting_seconds", JsonPrinter.seconds(claims.get(i).age()));
+            waiter.addProperty(
+                    "waiting_seconds", JsonPrinter.seconds(claims.get(i).age()));
             waiters.add(waiter);
         }
         json.add("waiters", waiters);
@@ -149,7 +151,8 @@ final class AdminJson {
         addClaim(json, holder);
         json.addProperty("token", holder.token().orElse(0));
         json.addProperty("held_seconds", JsonPrinter.seconds(holder.age()));
-        json.addProperty("lease_left_seconds", JsonPrinter.seconds(holder.leaseLeft().orElse(null)));
+        json.addProperty(
+                "lease_left_seconds", JsonPrinter.seconds(holder.leaseLeft().orElse(null)));
         json.addProperty("revoked", holder.revoked());
         json.addProperty("parked", holder.parked());
         json.addProperty("kept", holder.kept());

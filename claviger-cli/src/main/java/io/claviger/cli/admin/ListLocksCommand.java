@@ -90,7 +90,8 @@ public final class ListLocksCommand extends AdminCommand {
         try (RemoteAdmin admin = open()) {
             literal.checkPrefix(prefix, () -> hasLocks(admin));
             if (format.json) {
-                JsonPrinter.printList(out(), "locks", list -> forEachLock(admin, lock -> list.accept(AdminJson.lock(lock))));
+                JsonPrinter.printList(
+                        out(), "locks", list -> forEachLock(admin, lock -> list.accept(AdminJson.lock(lock))));
                 return 0;
             }
             TablePrinter table = table(columns());

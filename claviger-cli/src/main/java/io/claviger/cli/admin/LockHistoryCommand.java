@@ -120,7 +120,9 @@ public final class LockHistoryCommand extends AdminCommand {
         json.addProperty("token", event.token());
         json.addProperty(
                 "held_seconds",
-                event.heldMillis() == HistoryEvent.NONE ? null : JsonPrinter.seconds(Duration.ofMillis(event.heldMillis())));
+                event.heldMillis() == HistoryEvent.NONE
+                        ? null
+                        : JsonPrinter.seconds(Duration.ofMillis(event.heldMillis())));
         json.addProperty("exit_status", event.exitStatus() == HistoryEvent.NONE ? null : event.exitStatus());
         json.addProperty("detail", emptyToNull(event.detail()));
         return json;

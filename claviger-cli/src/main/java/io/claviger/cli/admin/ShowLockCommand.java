@@ -61,7 +61,8 @@ public final class ShowLockCommand extends InspectLockCommand {
         Lock lock = report.lock();
         TablePrinter waiters = new TablePrinter(WAITERS, columns());
         lock.waiters()
-                .forEach(waiter -> waiters.add(List.of(LockFormatter.who(lock, waiter), LockFormatter.age(waiter.age()))));
+                .forEach(waiter ->
+                        waiters.add(List.of(LockFormatter.who(lock, waiter), LockFormatter.age(waiter.age()))));
         print(waiters);
         int more = lock.waiting() - lock.waiters().size();
         if (more > 0) {

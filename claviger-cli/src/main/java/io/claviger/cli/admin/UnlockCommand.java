@@ -85,7 +85,8 @@ public final class UnlockCommand extends AdminCommand {
                 if (!inUse) {
                     literal.check(lock);
                 }
-                printError(TerminalText.of(lock) + (inUse ? " is in use, but " + selection.absent() : " is free already"));
+                printError(
+                        TerminalText.of(lock) + (inUse ? " is in use, but " + selection.absent() : " is free already"));
                 return NOTHING;
             }
             String outcome = "revoked " + TerminalText.of(lock) + " from " + LockFormatter.counted(count, "holder")

@@ -70,8 +70,8 @@ public final class WhyLockedCommand extends InspectLockCommand {
                     + TerminalText.of(lock.name()) + (holders.isEmpty() ? ". " + waiters(lock) : ":"));
             holders.stream()
                     .limit(MAX_LISTED)
-                    .forEach(holder ->
-                            lines.add("  " + LockFormatter.who(lock, holder) + ", for " + LockFormatter.age(holder.age())));
+                    .forEach(holder -> lines.add(
+                            "  " + LockFormatter.who(lock, holder) + ", for " + LockFormatter.age(holder.age())));
             if (holders.size() > MAX_LISTED) {
                 lines.add("  … and " + LockFormatter.number(holders.size() - MAX_LISTED) + " more");
             }

@@ -3,8 +3,8 @@ package io.claviger.cli.bench;
 import com.google.gson.JsonObject;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
-import io.claviger.cli.bench.BenchLoadGenerator.LoadResult;
 import io.claviger.cli.bench.BenchLoadGenerator.LatencyPercentiles;
+import io.claviger.cli.bench.BenchLoadGenerator.LoadResult;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ConnectionSettings;
@@ -194,7 +194,8 @@ public final class BenchCommand extends AdminCommand {
         out().flush();
     }
 
-    private void line(int threads, String names, double rate, String unit, String what, LatencyPercentiles times, String more) {
+    private void line(
+            int threads, String names, double rate, String unit, String what, LatencyPercentiles times, String more) {
         if (signal() == null) {
             out().println(TerminalText.padRight(
                             LockFormatter.counted(threads, "thread") + (names.isEmpty() ? "" : ", " + names), 26)
@@ -220,8 +221,10 @@ public final class BenchCommand extends AdminCommand {
         JsonObject handOffs = new JsonObject();
         handOffs.addProperty("threads", one.threads());
         handOffs.addProperty("hand_offs_per_second", JsonPrinter.decimal(one.handOffsPerSecond()));
-        handOffs.addProperty("hand_off_p50_micros", JsonPrinter.decimal(one.handOff().p50Micros()));
-        handOffs.addProperty("hand_off_p99_micros", JsonPrinter.decimal(one.handOff().p99Micros()));
+        handOffs.addProperty(
+                "hand_off_p50_micros", JsonPrinter.decimal(one.handOff().p50Micros()));
+        handOffs.addProperty(
+                "hand_off_p99_micros", JsonPrinter.decimal(one.handOff().p99Micros()));
         handOffs.addProperty("fairness", JsonPrinter.decimal(one.fairness()));
         json.add("one_name", handOffs);
         return json;
@@ -231,8 +234,10 @@ public final class BenchCommand extends AdminCommand {
         JsonObject json = new JsonObject();
         json.addProperty("threads", result.threads());
         json.addProperty("cycles_per_second", JsonPrinter.decimal(result.cyclesPerSecond()));
-        json.addProperty("acquire_p50_micros", JsonPrinter.decimal(result.acquire().p50Micros()));
-        json.addProperty("acquire_p99_micros", JsonPrinter.decimal(result.acquire().p99Micros()));
+        json.addProperty(
+                "acquire_p50_micros", JsonPrinter.decimal(result.acquire().p50Micros()));
+        json.addProperty(
+                "acquire_p99_micros", JsonPrinter.decimal(result.acquire().p99Micros()));
         return json;
     }
 }

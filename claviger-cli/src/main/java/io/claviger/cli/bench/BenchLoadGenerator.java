@@ -110,8 +110,10 @@ final class BenchLoadGenerator {
         List<LatencyReservoir> handOffs =
                 workers.stream().map(worker -> worker.handOffs).toList();
         long cycles = acquires.stream().mapToLong(LatencyReservoir::count).sum();
-        long maxCycles = acquires.stream().mapToLong(LatencyReservoir::count).max().orElse(0);
-        long minCycles = acquires.stream().mapToLong(LatencyReservoir::count).min().orElse(0);
+        long maxCycles =
+                acquires.stream().mapToLong(LatencyReservoir::count).max().orElse(0);
+        long minCycles =
+                acquires.stream().mapToLong(LatencyReservoir::count).min().orElse(0);
         return new LoadResult(
                 workers.size(),
                 cycles / seconds,

@@ -81,7 +81,8 @@ record CertificateKeyPair(X509Certificate certificate, PrivateKey key) {
     }
 
     /** Signs a certificate of servers for an existing key. */
-    X509Certificate certify(PublicKey subject, SubjectAltNames hosts, Duration validity) throws GeneralSecurityException {
+    X509Certificate certify(PublicKey subject, SubjectAltNames hosts, Duration validity)
+            throws GeneralSecurityException {
         return sign(
                 new X500Principal("CN=Claviger server"),
                 subject,
@@ -92,7 +93,10 @@ record CertificateKeyPair(X509Certificate certificate, PrivateKey key) {
                 // The nodes of a cluster are also clients of each other.
                 uses("12"),
                 extension(ALTERNATIVE_NAMES, false, hosts.encoded()),
-                extension(AUTHORITY_KEY, false, DerEncoder.element(DerEncoder.SEQUENCE, keyId(0x80, certificate.getPublicKey()))));
+                extension(
+                        AUTHORITY_KEY,
+                        false,
+                        DerEncoder.element(DerEncoder.SEQUENCE, keyId(0x80, certificate.getPublicKey()))));
     }
 
     /** Returns for how long a certificate is valid, from its start. */
@@ -160,14 +164,18 @@ record CertificateKeyPair(X509Certificate certificate, PrivateKey key) {
                 DerEncoder.element(DerEncoder.INTEGER, new BigInteger(SERIAL_BITS, new SecureRandom()).toByteArray()),
                 ECDSA_WITH_SHA256,
                 issuer.getEncoded(),
-                DerEncoder.element(DerEncoder.SEQUENCE, time(start), time(start.plus(validity).minusSeconds(1))),
+                DerEncoder.element(
+                        DerEncoder.SEQUENCE,
+                        time(start),
+                        time(start.plus(validity).minusSeconds(1))),
                 name.getEncoded(),
                 subject.getEncoded(),
                 DerEncoder.element(0xa3, DerEncoder.element(DerEncoder.SEQUENCE, all)));
         Signature signature = Signature.getInstance("SHA256withECDSA");
         signature.initSign(issuerKey);
         signature.update(content);
-        byte[] certificate = DerEncoder.element(DerEncoder.SEQUENCE, content, ECDSA_WITH_SHA256, bits(signature.sign()));
+        byte[] certificate =
+                DerEncoder.element(DerEncoder.SEQUENCE, content, ECDSA_WITH_SHA256, bits(signature.sign()));
         return (X509Certificate)
                 CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(certificate));
     }
@@ -182,7 +190,11 @@ record CertificateKeyPair(X509Certificate certificate, PrivateKey key) {
 
     private static byte[] extension(int number, boolean critical, byte[] value) {
         byte[] id = DerEncoder.element(0x06, new byte[] {0x55, 0x1d, (byte) number});
-        return DerEncoder.element(DerEncoder.SEQUENCE, id, critical ? CRITICAL : new byte[0], DerEncoder.element(DerEncoder.OCTET_STRING, value));
+        return DerEncoder.element(
+                DerEncoder.SEQUENCE,
+                id,
+                critical ? CRITICAL : new byte[0],
+                DerEncoder.element(DerEncoder.OCTET_STRING, value));
     }
 
     /** Returns the extension of a key that signs handshakes. */

@@ -68,7 +68,8 @@ final class CertsInitCommand extends CertFilesCommand {
 
     @Override
     int write(Path folder) throws IOException, GeneralSecurityException {
-        Map<String, String> files = files(SubjectAltNames.ofServers(hosts), validity().orElse(CertificateKeyPair.VALIDITY));
+        Map<String, String> files =
+                files(SubjectAltNames.ofServers(hosts), validity().orElse(CertificateKeyPair.VALIDITY));
         Optional<Path> first = files.keySet().stream()
                 .map(folder::resolve)
                 .filter(file -> Files.exists(file, LinkOption.NOFOLLOW_LINKS))
@@ -86,9 +87,12 @@ final class CertsInitCommand extends CertFilesCommand {
         out().println("made certificates and configuration files in " + TerminalText.of(folder.toString()));
         configure(YamlFileLocator.in(folder, ServeCommand.FILE), SERVER_LINES);
         // The last file, because clients on this host use it at once.
-        configure(YamlFileLocator.in(folder, ClientConfigFiles.NAME), "url: " + ConfigFileReader.yaml(url()) + "\n" + CLIENT_LINES);
+        configure(
+                YamlFileLocator.in(folder, ClientConfigFiles.NAME),
+                "url: " + ConfigFileReader.yaml(url()) + "\n" + CLIENT_LINES);
         String home = context.environment().getOrDefault("HOME", "") + "/";
-        String config = ShellQuoter.word(YamlFileLocator.in(folder, ServeCommand.FILE).toString());
+        String config =
+                ShellQuoter.word(YamlFileLocator.in(folder, ServeCommand.FILE).toString());
         out().println("To start the server: claviger serve --config "
                 + (config.startsWith(home) ? "~/" + config.substring(home.length()) : config));
         return 0;

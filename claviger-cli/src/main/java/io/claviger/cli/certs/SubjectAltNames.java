@@ -108,7 +108,8 @@ public record SubjectAltNames(Set<String> names) {
                 names.stream()
                         .map(name -> address(name)
                                 .map(address -> DerEncoder.element(0x80 | IP, address.getAddress()))
-                                .orElseGet(() -> DerEncoder.element(0x80 | DNS, name.getBytes(StandardCharsets.US_ASCII))))
+                                .orElseGet(
+                                        () -> DerEncoder.element(0x80 | DNS, name.getBytes(StandardCharsets.US_ASCII))))
                         .toArray(byte[][]::new));
     }
 

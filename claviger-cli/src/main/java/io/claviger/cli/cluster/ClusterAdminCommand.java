@@ -8,8 +8,8 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.ServerBackend;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.AccessDenialReason;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Reasons;
 import java.util.stream.Collectors;
 

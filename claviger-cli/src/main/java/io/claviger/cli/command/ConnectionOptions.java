@@ -1,9 +1,9 @@
 package io.claviger.cli.command;
 
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionConverters;
 import io.claviger.internal.PasswordParser;
 import java.io.IOException;
 import java.io.InputStream;

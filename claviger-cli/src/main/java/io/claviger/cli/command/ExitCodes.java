@@ -34,6 +34,8 @@ public final class ExitCodes {
      * scripts take for "busy".
      */
     public static int of(RejectedException refusal) {
-        return Reasons.has(refusal, AccessDenialReason.ROLE) || Reasons.has(refusal, AccessDenialReason.LIMIT) ? NO_SERVER : NOT_GRANTED;
+        return Reasons.has(refusal, AccessDenialReason.ROLE) || Reasons.has(refusal, AccessDenialReason.LIMIT)
+                ? NO_SERVER
+                : NOT_GRANTED;
     }
 }

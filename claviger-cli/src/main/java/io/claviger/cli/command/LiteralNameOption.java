@@ -49,14 +49,17 @@ public final class LiteralNameOption {
      */
     public void refuse(String option, String problem) {
         if (!literal) {
-            throw new BadOptionException(option, problem + ". If the value is right, add " + SuspectNameDetector.LITERAL);
+            throw new BadOptionException(
+                    option, problem + ". If the value is right, add " + SuspectNameDetector.LITERAL);
         }
     }
 
     /** Refuses the value of an option if it has something like {@code $NAME} or {@code $(NAME)}, as in {@link #refuse}. */
     public void refuseVariables(String option, String value) {
         if (value.matches("(?s).*\\$[({A-Za-z_].*")) {
-            refuse(option, LockFormatter.quoted(value) + " has a variable or a command that was not replaced by its value");
+            refuse(
+                    option,
+                    LockFormatter.quoted(value) + " has a variable or a command that was not replaced by its value");
         }
     }
 

@@ -89,8 +89,8 @@ final class TableBackend extends Backend {
     private static Duration lease(ConnectionSettings connection, Optional<Duration> inUrl) {
         Duration grace = connection.grace().orElse(Duration.ZERO);
         Duration preferred = grace.multipliedBy(GRACES_PER_LEASE);
-        Duration lease =
-                inUrl.orElse(Collections.max(List.of(LEASE, Collections.min(List.of(preferred, LockOptions.MAX_LEASE)))));
+        Duration lease = inUrl.orElse(
+                Collections.max(List.of(LEASE, Collections.min(List.of(preferred, LockOptions.MAX_LEASE)))));
         if (!ConnectionSettings.isEnoughLease(lease, grace)) {
             throw new BadOptionException(
                     "--grace",

@@ -48,7 +48,8 @@ final class CertificateCheck {
                     + ". Check the clock of this host.");
         }
         SubjectAltNames names = SubjectAltNames.of(certificate);
-        List<String> missing = hosts.stream().filter(host -> !names.covers(host)).toList();
+        List<String> missing =
+                hosts.stream().filter(host -> !names.covers(host)).toList();
         if (!missing.isEmpty()) {
             String known = String.join(", ", names.given());
             findings.fault("The certificate of " + whose + " is for " + (known.isEmpty() ? "no host" : known)

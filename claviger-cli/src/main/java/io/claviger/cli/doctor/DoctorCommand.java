@@ -2,8 +2,8 @@ package io.claviger.cli.doctor;
 
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.ClientConfigFiles;
@@ -83,7 +83,8 @@ public final class DoctorCommand extends CliCommand {
         checkPlaceholders(spec, findings);
         Set<Integer> usedPorts = new HashSet<>();
         try {
-            ConnectivityCheck client = new ConnectivityCheck(findings, context, ConnectionSettings.of(connection, name()));
+            ConnectivityCheck client =
+                    new ConnectivityCheck(findings, context, ConnectionSettings.of(connection, name()));
             client.run();
             usedPorts.addAll(client.localPorts());
         } catch (BadOptionException wrong) {
@@ -102,12 +103,14 @@ public final class DoctorCommand extends CliCommand {
 
     private List<Path> existing(String name, FindingsPrinter findings) {
         List<Path> files = YamlFileLocator.existing(context.folders(), name);
-        files.forEach(found -> YamlFileLocator.warning(found).ifPresent(warning -> findings.fault("Claviger is " + warning)));
+        files.forEach(
+                found -> YamlFileLocator.warning(found).ifPresent(warning -> findings.fault("Claviger is " + warning)));
         return files;
     }
 
     /** Checks the server that {@code claviger serve} starts with these arguments. */
-    private void checkServer(FindingsPrinter findings, UsageErrors errors, Set<Integer> usedPorts, String... arguments) {
+    private void checkServer(
+            FindingsPrinter findings, UsageErrors errors, Set<Integer> usedPorts, String... arguments) {
         CommandLine serve = Objects.requireNonNull(spec.parent().subcommands().get("serve"));
         try {
             serve.parseArgs(arguments);

@@ -47,7 +47,8 @@ final class ServerSetupCheck {
      * @param certificate the file with the server's certificate; empty without TLS
      * @param usedPorts the ports of a server that runs on this host
      */
-    ServerSetupCheck(FindingsPrinter findings, ServerConfig config, Optional<Path> certificate, Set<Integer> usedPorts) {
+    ServerSetupCheck(
+            FindingsPrinter findings, ServerConfig config, Optional<Path> certificate, Set<Integer> usedPorts) {
         this.findings = findings;
         this.config = config;
         this.certificate = certificate;
@@ -72,7 +73,8 @@ final class ServerSetupCheck {
             if (config.cluster().isPresent()) {
                 NodeCaValidator.check(config.security(), nodeCa()).ifPresent(findings::fault);
             }
-            ConnectionSecurityGuard.open(config.security(), config.maxConnections()).close();
+            ConnectionSecurityGuard.open(config.security(), config.maxConnections())
+                    .close();
             return true;
         } catch (BadSecurityFileException unusable) {
             findings.unusable(unusable);

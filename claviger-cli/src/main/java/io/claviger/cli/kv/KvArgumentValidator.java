@@ -33,8 +33,8 @@ public final class KvArgumentValidator {
 
     private static String representable(String what, String text, int maxLength) {
         if (text.indexOf('\uFFFD') >= 0) {
-            throw new BadOptionException(
-                    "the locale cannot represent the " + what + " " + LockFormatter.quoted(text) + ". Set LC_ALL=C.UTF-8");
+            throw new BadOptionException("the locale cannot represent the " + what + " " + LockFormatter.quoted(text)
+                    + ". Set LC_ALL=C.UTF-8");
         }
         if (!EngineLimits.isWellFormed(text, maxLength)) {
             throw new BadOptionException(

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param key the key of the holder that loses the lock; empty if it is not given
  * @param all whether every holder loses the lock
  */
-record LdlmLockArguments(Optional<String> socket, boolean help, Optional<String> name, Optional<String> key, boolean all) {
+record LdlmLockArguments(
+        Optional<String> socket, boolean help, Optional<String> name, Optional<String> key, boolean all) {
     private static final String LIST = "list";
     private static final String UNLOCK = "unlock";
     private static final String ALL = "--all";

@@ -181,7 +181,8 @@ public final class LdlmLockCli {
         return 0;
     }
 
-    private static String socket(LdlmLockArguments arguments, Map<String, String> environment) throws LdlmLockUsageException {
+    private static String socket(LdlmLockArguments arguments, Map<String, String> environment)
+            throws LdlmLockUsageException {
         Optional<String> given = arguments.socket();
         if (given.isPresent() && !given.get().isEmpty()) {
             String socket = file(given.get(), environment);
@@ -206,7 +207,8 @@ public final class LdlmLockCli {
         try {
             Path file = Path.of(socket);
             if (Files.isDirectory(file)) {
-                throw new LdlmLockUsageException("--socket: \"" + TerminalText.of(socket) + "\" exists but is a directory");
+                throw new LdlmLockUsageException(
+                        "--socket: \"" + TerminalText.of(socket) + "\" exists but is a directory");
             }
             if (Files.exists(file) || Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
                 return;

@@ -1,8 +1,8 @@
 package io.claviger.cli.ldlm;
 
-import io.claviger.cli.options.FlagValuePreprocessor;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.ConfigFileReader;
+import io.claviger.cli.options.FlagValuePreprocessor;
 import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.BooleanParser;
@@ -282,7 +282,8 @@ final class LdlmServerOptions {
                     option -> variable(option) + "=\"" + text(option).replace("\"", "\\\"") + "\""));
         }
         if (printYamlTemplate) {
-            return Optional.of(template(fileSettings(), option -> key(option) + ": " + ConfigFileReader.yaml(text(option))));
+            return Optional.of(
+                    template(fileSettings(), option -> key(option) + ": " + ConfigFileReader.yaml(text(option))));
         }
         return version
                 ? Optional.of("Version: " + Version.number() + "\nCommit: none\nBuilt: unknown\n")
@@ -390,7 +391,8 @@ final class LdlmServerOptions {
         }
         return name.isEmpty()
                 ? null
-                : OptionConverters.<Path>of(new FilePathParser(environment)::file).convert(text);
+                : OptionConverters.<Path>of(new FilePathParser(environment)::file)
+                        .convert(text);
     }
 
     /** Reads the data directory. Returns null for an empty text, which keeps the locks in memory. */

@@ -124,8 +124,8 @@ final class LynkArgumentParser {
             return Optional.of(new HelpText(text));
         }
         String shown = !isLong && attached.startsWith("=") ? attached.substring(1) : attached;
-        return Optional.of(
-                usageError(usage, program, "argument -h/--help: ignored explicit argument '" + OneLineEscaper.of(shown) + "'"));
+        return Optional.of(usageError(
+                usage, program, "argument -h/--help: ignored explicit argument '" + OneLineEscaper.of(shown) + "'"));
     }
 
     private static boolean isOption(String arg) {

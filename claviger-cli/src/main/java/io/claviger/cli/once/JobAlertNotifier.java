@@ -56,7 +56,8 @@ final class JobAlertNotifier {
         String id() {
             Stream<String> options =
                     Stream.of(command, within.map(Duration::toString).orElse(""), "" + asJson);
-            return ReportedAlertStore.digest(Stream.concat(options, names.stream()).toList());
+            return ReportedAlertStore.digest(
+                    Stream.concat(options, names.stream()).toList());
         }
     }
 
@@ -65,7 +66,11 @@ final class JobAlertNotifier {
     private final CliContext context;
     private final Consumer<String> reporter;
 
-    JobAlertNotifier(AlertSubscription subscription, ConnectionSettings connection, CliContext context, Consumer<String> reporter) {
+    JobAlertNotifier(
+            AlertSubscription subscription,
+            ConnectionSettings connection,
+            CliContext context,
+            Consumer<String> reporter) {
         this.subscription = subscription;
         this.connection = connection;
         this.context = context;
@@ -104,7 +109,9 @@ final class JobAlertNotifier {
     private int reportChanges(ReportedAlertStore reported, List<JobCheckResult> found) throws InterruptedException {
         List<JobCheckResult> lines = new ArrayList<>(found);
         lines.add(
-                found.isEmpty() ? JobCheckResult.missing(ALL_JOBS, NO_JOB) : JobCheckResult.fine(ALL_JOBS, "a job was found"));
+                found.isEmpty()
+                        ? JobCheckResult.missing(ALL_JOBS, NO_JOB)
+                        : JobCheckResult.fine(ALL_JOBS, "a job was found"));
         List<JobCheckResult> changes = new ArrayList<>(reported.update(lines));
         reported.requireRoom();
         Optional<Path> outage = outageFile().filter(Files::exists);
@@ -147,8 +154,8 @@ final class JobAlertNotifier {
     }
 
     private int notRemembered(String why) {
-        reporter.accept("this host cannot remember its message about the store, and will repeat it: " + TerminalText.of(why)
-                + ". Set XDG_STATE_HOME to a directory that this user can write");
+        reporter.accept("this host cannot remember its message about the store, and will repeat it: "
+                + TerminalText.of(why) + ". Set XDG_STATE_HOME to a directory that this user can write");
         return FAILED;
     }
 

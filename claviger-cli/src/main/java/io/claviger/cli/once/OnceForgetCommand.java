@@ -57,7 +57,8 @@ final class OnceForgetCommand extends JobChangeCommand {
 
     private int forgetJob(JobRuns runs, String job) {
         if (runs.forgetAll(job)) {
-            out().println("forgot all runs of " + LockFormatter.quoted(job) + ". No check expects it, until it runs again");
+            out().println("forgot all runs of " + LockFormatter.quoted(job)
+                    + ". No check expects it, until it runs again");
             return 0;
         }
         return noJob("there is no run of ", job);

@@ -83,7 +83,8 @@ public final class ClientConfigFiles {
     }
 
     /** Returns the files for databases if the URL in effect names a database, and otherwise those for servers. */
-    private static List<Map<String, SourcedValue>> ofSameKind(List<Map<String, SourcedValue>> all, Optional<String> givenUrl) {
+    private static List<Map<String, SourcedValue>> ofSameKind(
+            List<Map<String, SourcedValue>> all, Optional<String> givenUrl) {
         boolean isDatabase = givenUrl.map(ConnectionUrls::isDatabase).orElseGet(() -> isForDatabase(all));
         return IntStream.range(0, all.size())
                 .filter(at -> isForDatabase(all.subList(at, all.size())) == isDatabase)

@@ -52,7 +52,8 @@ public final class ConnectionUrls {
     static boolean hasPlaceholderAsPassword(String url) {
         return PASSWORD.matcher(StrayCharacters.remove(url))
                 .results()
-                .anyMatch(found -> PlaceholderDetector.isWhole(Objects.requireNonNullElse(found.group(1), found.group(2))));
+                .anyMatch(found ->
+                        PlaceholderDetector.isWhole(Objects.requireNonNullElse(found.group(1), found.group(2))));
     }
 
     /** Makes the relative names of files absolute, if a directory has these files. Others start from the working directory. */

@@ -140,8 +140,9 @@ final class DidYouMeanSuggester {
         }
         List<String> names =
                 command.options().stream().map(OptionSpec::longestName).toList();
-        String nearest =
-                TypoSuggester.nearest(names.stream().map(DidYouMeanSuggester::plain).toList(), word).orElse("");
+        String nearest = TypoSuggester.nearest(
+                        names.stream().map(DidYouMeanSuggester::plain).toList(), word)
+                .orElse("");
         return names.stream()
                 .filter(name -> plain(name).equals(nearest))
                 .findFirst()

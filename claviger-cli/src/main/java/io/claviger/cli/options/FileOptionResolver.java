@@ -30,7 +30,8 @@ public final class FileOptionResolver {
 
     /** Returns whether a text stands for no port or no file. 0 is a port, and a single letter is a file. */
     public static boolean isOff(String text) {
-        return StrayCharacters.remove(text).length() > 1 && !BooleanParser.find(text).orElse(true);
+        return StrayCharacters.remove(text).length() > 1
+                && !BooleanParser.find(text).orElse(true);
     }
 
     static boolean isFile(OptionSpec option) {

@@ -109,7 +109,8 @@ final class FlatYamlParser {
                     0,
                     "no such file"
                             + YamlFileLocator.withOtherExtension(Path.of(file))
-                                    .map(alternative -> ". Did you mean " + OneLineEscaper.of(alternative.toString()) + "?")
+                                    .map(alternative ->
+                                            ". Did you mean " + OneLineEscaper.of(alternative.toString()) + "?")
                                     .orElse(""));
         } catch (AccessDeniedException e) {
             throw bad(0, "permission denied. Let this user read it");
@@ -189,7 +190,8 @@ final class FlatYamlParser {
     private BadOptionException noValue(String key, int line, String more) {
         return bad(
                 line,
-                "key '" + OneLineEscaper.of(key) + "' has no value. Write one after the colon, or remove the line" + more);
+                "key '" + OneLineEscaper.of(key) + "' has no value. Write one after the colon, or remove the line"
+                        + more);
     }
 
     private ScalarNode scalar(Node node) {

@@ -78,7 +78,8 @@ public final class MisplacedArgumentDetector {
         }
         for (int at = 0; at < words.size(); at++) {
             ParsedWord word = words.get(at);
-            Optional<String> problem = word.option() == null ? SuspectNameDetector.ofOption(word.text()) : Optional.empty();
+            Optional<String> problem =
+                    word.option() == null ? SuspectNameDetector.ofOption(word.text()) : Optional.empty();
             if (problem.isEmpty() && word.isArgument() && !isRun() && hasArgumentsToSpare()) {
                 problem = partOfOption(at);
             }
@@ -134,7 +135,8 @@ public final class MisplacedArgumentDetector {
     private String missingCommand() {
         for (ParsedWord word : words) {
             if (word.option() == null) {
-                Optional<String> problem = word.isArgument() ? SuspectNameDetector.problem(word.text()) : Optional.empty();
+                Optional<String> problem =
+                        word.isArgument() ? SuspectNameDetector.problem(word.text()) : Optional.empty();
                 problem = problem.isPresent() ? problem : SuspectNameDetector.ofOption(word.text());
                 if (problem.isPresent()) {
                     return NO_COMMAND + ". " + problem.get();

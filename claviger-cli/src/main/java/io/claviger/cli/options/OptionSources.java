@@ -133,7 +133,9 @@ public final class OptionSources implements IDefaultValueProvider {
             return value.text();
         }
         boolean isOfServer = option.command().findOption(CONFIG) != null;
-        Path start = isOfServer ? FileOptionResolver.startInServerFile(option, value.text(), value.folder()) : value.folder();
+        Path start = isOfServer
+                ? FileOptionResolver.startInServerFile(option, value.text(), value.folder())
+                : value.folder();
         return fileOptions.absolute(option, value.text(), start);
     }
 
@@ -188,7 +190,8 @@ public final class OptionSources implements IDefaultValueProvider {
         String variable = variable(option);
         return Optional.ofNullable(environment.get(variable))
                 .filter(text -> !(EXACT.contains(option.longestName()) ? text : StrayCharacters.remove(text)).isEmpty())
-                .map(text -> new SourcedValue(text, "environment variable " + variable, FilePathParser.WORKING_DIRECTORY));
+                .map(text ->
+                        new SourcedValue(text, "environment variable " + variable, FilePathParser.WORKING_DIRECTORY));
     }
 
     private @Nullable SourcedValue ofFile(OptionSpec option) {
@@ -205,7 +208,9 @@ public final class OptionSources implements IDefaultValueProvider {
 
     private String configFile(String name) {
         try {
-            return name.isEmpty() ? name : new FilePathParser(environment).file(name).toString();
+            return name.isEmpty()
+                    ? name
+                    : new FilePathParser(environment).file(name).toString();
         } catch (IllegalArgumentException wrong) {
             throw new BadOptionException(CONFIG, String.valueOf(wrong.getMessage()));
         }

@@ -29,8 +29,9 @@ public final class Terminal {
      */
     public static Optional<Size> size(Map<String, String> environment) {
         // Standard output must remain the terminal, so the result comes on standard error.
-        Optional<String> output = runForOutput(new ProcessBuilder("/bin/sh", "-c", "test -t 1 && { stty size <&1 >&2; :; }")
-                .redirectOutput(ProcessBuilder.Redirect.INHERIT));
+        Optional<String> output =
+                runForOutput(new ProcessBuilder("/bin/sh", "-c", "test -t 1 && { stty size <&1 >&2; :; }")
+                        .redirectOutput(ProcessBuilder.Redirect.INHERIT));
         return output.map(text -> {
             Matcher matcher = SIZE.matcher(text.strip());
             boolean known = matcher.matches();
@@ -71,7 +72,8 @@ public final class Terminal {
 
     /** Returns whether standard input is a terminal, so that the user can be asked. */
     public static boolean isInput() {
-        return runForOutput(new ProcessBuilder("/bin/sh", "-c", "test -t 0").redirectInput(ProcessBuilder.Redirect.INHERIT))
+        return runForOutput(
+                        new ProcessBuilder("/bin/sh", "-c", "test -t 0").redirectInput(ProcessBuilder.Redirect.INHERIT))
                 .isPresent();
     }
 

@@ -22,8 +22,9 @@ public final class HostTimeZone {
 
     /** Returns the name of the zone, such as {@code Europe/Berlin}; empty if it is unknown. */
     public String name() {
-        String zone =
-                environment.getOrDefault(HostLocalTimeReader.ZONE, "/etc/localtime").replaceFirst("^:", "");
+        String zone = environment
+                .getOrDefault(HostLocalTimeReader.ZONE, "/etc/localtime")
+                .replaceFirst("^:", "");
         if (!zone.startsWith("/")) {
             return zone.isEmpty() ? "UTC" : zone;
         }

@@ -79,8 +79,10 @@ public final class ProcessTerminator {
      * Call it only while the lock is held, because a process may go on with its work.
      */
     public void resume() {
-        ProcessHandle[] suspended =
-                sentTerm.stream().filter(ProcessTerminator::isSuspended).filter(resumed::add).toArray(ProcessHandle[]::new);
+        ProcessHandle[] suspended = sentTerm.stream()
+                .filter(ProcessTerminator::isSuspended)
+                .filter(resumed::add)
+                .toArray(ProcessHandle[]::new);
         if (suspended.length > 0) {
             Signals.send("CONT", suspended);
         }

@@ -120,6 +120,8 @@ public final class Signals {
      * supervisor, a {@code kill -INT} does not reach the command if the tool runs in the foreground of a terminal.
      */
     static boolean terminalInterruptsCommand() {
-        return ProcFsReader.stat("self").map(s -> s.group() == s.foregroundGroup()).orElse(false);
+        return ProcFsReader.stat("self")
+                .map(s -> s.group() == s.foregroundGroup())
+                .orElse(false);
     }
 }

@@ -47,7 +47,10 @@ final class SupervisedProcess implements CommandProcess, SupervisorConnection.Me
 
     /** @param environment the command's environment, as far as this JVM can see it; only the changes are sent */
     static SupervisedProcess start(
-            SupervisorConnection supervisor, LockedCommand.LaunchSpec spec, Map<String, String> environment, String mark)
+            SupervisorConnection supervisor,
+            LockedCommand.LaunchSpec spec,
+            Map<String, String> environment,
+            String mark)
             throws CannotRunException, InterruptedException {
         SupervisedProcess process =
                 new SupervisedProcess(supervisor, spec.words().get(0), spec.onEnd());

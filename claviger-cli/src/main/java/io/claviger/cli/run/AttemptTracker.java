@@ -19,7 +19,8 @@ interface AttemptTracker {
      * @return false if the lock must be requested again
      * @throws EarlyExitException if the command must not run
      */
-    default boolean begin(MultiLease leases, LockAcquirer.LeaseCheck leaseCheck) throws EarlyExitException, InterruptedException {
+    default boolean begin(MultiLease leases, LockAcquirer.LeaseCheck leaseCheck)
+            throws EarlyExitException, InterruptedException {
         return true;
     }
 

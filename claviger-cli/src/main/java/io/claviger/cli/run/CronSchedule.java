@@ -72,7 +72,8 @@ final class CronSchedule {
                 return values;
             } catch (IllegalArgumentException | IndexOutOfBoundsException wrong) {
                 throw new IllegalArgumentException(
-                        "has " + LockFormatter.quoted(text) + " as its " + words + ". Expected *, a number from " + first
+                        "has " + LockFormatter.quoted(text) + " as its " + words + ". Expected *, a number from "
+                                + first
                                 + " to " + last
                                 + ", a rising range such as 1-5, a step such as */2, or a list of these",
                         wrong);
@@ -165,7 +166,8 @@ final class CronSchedule {
                         throw texts.size() == 1
                                 ? wrong
                                 : new IllegalArgumentException(
-                                        "contains " + LockFormatter.quoted(text) + ", which " + wrong.getMessage(), wrong);
+                                        "contains " + LockFormatter.quoted(text) + ", which " + wrong.getMessage(),
+                                        wrong);
                     }
                 })
                 .toList();

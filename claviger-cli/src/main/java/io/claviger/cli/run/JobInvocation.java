@@ -52,7 +52,9 @@ final class JobInvocation {
         Once job = plan.of(client).withLog(this::log);
         return new ConnectedJob(
                 job,
-                plan.period().map(period -> JobStartRecorder.of(job, period.start())).orElseGet(() -> JobStartRecorder.of(job)));
+                plan.period()
+                        .map(period -> JobStartRecorder.of(job, period.start()))
+                        .orElseGet(() -> JobStartRecorder.of(job)));
     }
 
     /** Prints only warnings, because cron mails all output. */

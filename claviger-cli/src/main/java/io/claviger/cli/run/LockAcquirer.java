@@ -73,7 +73,8 @@ final class LockAcquirer implements AutoCloseable {
     private boolean unreachable;
 
     /** @param reporter prints a line for the user */
-    LockAcquirer(LockSelection selection, ConnectionSettings connection, CliContext context, Consumer<String> reporter) {
+    LockAcquirer(
+            LockSelection selection, ConnectionSettings connection, CliContext context, Consumer<String> reporter) {
         this.selection = selection;
         this.connection = connection;
         this.context = context;
@@ -157,12 +158,14 @@ final class LockAcquirer implements AutoCloseable {
             return false;
         }
         if (pause.isEmpty()) {
-            reporter.accept("not started, because an outage has lasted for " + Durations.format(OutageRetryPolicy.MAX_OUTAGE)
-                    + " or until the job's next time: "
-                    + TerminalText.of(uncertain.orElse("no response came in time")));
+            reporter.accept(
+                    "not started, because an outage has lasted for " + Durations.format(OutageRetryPolicy.MAX_OUTAGE)
+                            + " or until the job's next time: "
+                            + TerminalText.of(uncertain.orElse("no response came in time")));
             throw new EarlyExitException(ExitCodes.NO_SERVER);
         }
-        if (events.poll(pause.get().toMillis(), TimeUnit.MILLISECONDS) instanceof RunLoopEvent.SignalReceived signalled) {
+        if (events.poll(pause.get().toMillis(), TimeUnit.MILLISECONDS)
+                instanceof RunLoopEvent.SignalReceived signalled) {
             throw new EarlyExitException(signalled.signal().status());
         }
         return true;
@@ -209,7 +212,8 @@ final class LockAcquirer implements AutoCloseable {
         if (granted.isEmpty()) {
             if (selection.skips()) {
                 if (Terminal.isInteractive()) {
-                    reporter.accept("skipped: " + NotGrantedMessage.line(selection, connection, context.clientFactory(), client()));
+                    reporter.accept("skipped: "
+                            + NotGrantedMessage.line(selection, connection, context.clientFactory(), client()));
                 }
                 throw new EarlyExitException(0);
             }
@@ -387,7 +391,8 @@ final class LockAcquirer implements AutoCloseable {
             } catch (ExecutionException e) {
                 if (e.getCause() instanceof LeaseLostException lost) {
                     held = false;
-                    reporter.accept(lost(RunLoopEvent.LockLost.of(lease, lost.reason())) + " before " + doing + " ended");
+                    reporter.accept(
+                            lost(RunLoopEvent.LockLost.of(lease, lost.reason())) + " before " + doing + " ended");
                 } else {
                     unconfirmed(
                             lease.name(),

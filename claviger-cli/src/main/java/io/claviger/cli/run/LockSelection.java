@@ -67,7 +67,8 @@ public record LockSelection(
     LockSelection forJob(JobInvocation job, boolean hasWaitOption) {
         boolean isExtraRun = job.plan().isExtraRun();
         Optional<Duration> shorter = Stream.concat(
-                        waitLimit.filter(limit -> hasWaitOption || !isExtraRun).stream(), job.plan().waitLimit().stream())
+                        waitLimit.filter(limit -> hasWaitOption || !isExtraRun).stream(),
+                        job.plan().waitLimit().stream())
                 .min(Comparator.naturalOrder());
         return new LockSelection(names, shorter, skips && !isExtraRun, new RunOnceLock(job), options);
     }

@@ -88,7 +88,10 @@ final class LockingOptions {
         @Option(name = "--exclusive", description = "a reader-writer lock: hold it as the writer")
         boolean exclusive;
 
-        @Option(name = PoolItemParser.OPTION, label = "a,b", description = "a pool: each holder gets one of these items")
+        @Option(
+                name = PoolItemParser.OPTION,
+                label = "a,b",
+                description = "a pool: each holder gets one of these items")
         Optional<String> items = Optional.empty();
     }
 

@@ -31,7 +31,11 @@ final class NotGrantedMessage {
      *
      * @param client the client whose request was not granted
      */
-    static String line(LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory clientFactory, LockClient client) {
+    static String line(
+            LockSelection selection,
+            ConnectionSettings connection,
+            ConnectionSettings.ClientFactory clientFactory,
+            LockClient client) {
         Duration limit = selection.waitLimit().orElse(Duration.ZERO);
         String taken = selection.waitsUntilNextRun()
                 ? "still taken at its next scheduled time"
@@ -44,7 +48,11 @@ final class NotGrantedMessage {
     }
 
     /** Returns the message for a user at a terminal while the request waits. <b>Blocks</b> for 5 s at most. */
-    static String waiting(LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory clientFactory, LockClient client) {
+    static String waiting(
+            LockSelection selection,
+            ConnectionSettings connection,
+            ConnectionSettings.ClientFactory clientFactory,
+            LockClient client) {
         return holder(selection, connection, clientFactory, client)
                 .map(holder -> TerminalText.of(holder.name()) + " is taken: " + holder.words() + ". Waiting")
                 .orElseGet(() -> "waiting for " + selection.quoted());
@@ -54,7 +62,10 @@ final class NotGrantedMessage {
     private record TakenLock(String name, String words) {}
 
     private static Optional<TakenLock> holder(
-            LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory clientFactory, LockClient client) {
+            LockSelection selection,
+            ConnectionSettings connection,
+            ConnectionSettings.ClientFactory clientFactory,
+            LockClient client) {
         // A semaphore with holders may still have free permits. So with several semaphores, the holders do not show
         // which of them is taken.
         List<String> names = selection.isPlain() || selection.names().size() == 1 ? selection.names() : List.of();
@@ -62,7 +73,8 @@ final class NotGrantedMessage {
                 .flatMap(name -> clientFactory
                         .inspectLock(connection, name)
                         .map(NotGrantedMessage::describeHolders)
-                        .orElseGet(() -> describeHolders(client.holdersAsync(name).join()))
+                        .orElseGet(
+                                () -> describeHolders(client.holdersAsync(name).join()))
                         .map(words -> new TakenLock(name, words))
                         .stream())
                 .findFirst());

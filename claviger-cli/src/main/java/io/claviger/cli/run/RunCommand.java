@@ -5,18 +5,18 @@ import io.claviger.LockClient;
 import io.claviger.MultiLease;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.GraceErrorMessages;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
+import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.cli.options.HelpHeading;
+import io.claviger.cli.options.MisplacedArgumentDetector;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.options.MisplacedArgumentDetector;
-import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.CannotRunException;
@@ -132,10 +132,12 @@ public final class RunCommand extends CliCommand {
             // Without the option, the command inherits the variable, if it is set.
             Optional<String> url = Optional.of(connection.backend().url())
                     .filter(given -> spec.commandLine().getParseResult().hasMatchedOption("--url"));
-            AttemptTracker attempts = job.<AttemptTracker>map(started -> new RunOnceAttemptTracker(started, acquirer, url, this::printError))
+            AttemptTracker attempts = job.<AttemptTracker>map(
+                            started -> new RunOnceAttemptTracker(started, acquirer, url, this::printError))
                     .orElse(AttemptTracker.UNCOUNTED);
             LockAcquirer.LeaseCheck leaseCheck = granted -> new LeaseDeadlineTracker(granted, grace).leavesTime();
-            MultiLease leases = acquirer.acquire(granted -> leaseCheck.isEnough(granted) && attempts.begin(granted, leaseCheck));
+            MultiLease leases =
+                    acquirer.acquire(granted -> leaseCheck.isEnough(granted) && attempts.begin(granted, leaseCheck));
             Optional<String> jobUrl =
                     connection.backend().urlWithPasswordFile(options).or(() -> url);
             return runHolding(leases, acquirer, selection, attempts, command, jobUrl);
@@ -171,7 +173,9 @@ public final class RunCommand extends CliCommand {
             throw new BadOptionException("--lease", tooShort(lease.get()) + GraceErrorMessages.LEASE);
         }
         // A table refuses --session-ttl, whatever its value.
-        if (ttl.isPresent() && connection.backend().hasSessions() && !ConnectionSettings.isEnoughSession(ttl.get(), grace)) {
+        if (ttl.isPresent()
+                && connection.backend().hasSessions()
+                && !ConnectionSettings.isEnoughSession(ttl.get(), grace)) {
             throw new BadOptionException("--session-ttl", tooShort(ttl.get()) + GraceErrorMessages.SESSION);
         }
         return connection;

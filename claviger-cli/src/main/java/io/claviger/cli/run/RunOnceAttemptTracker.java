@@ -58,7 +58,8 @@ final class RunOnceAttemptTracker implements AttemptTracker {
     }
 
     @Override
-    public boolean begin(MultiLease leases, LockAcquirer.LeaseCheck leaseCheck) throws EarlyExitException, InterruptedException {
+    public boolean begin(MultiLease leases, LockAcquirer.LeaseCheck leaseCheck)
+            throws EarlyExitException, InterruptedException {
         Lease lease = leases.leases().get(0);
         CompletableFuture<Once.Turn> begun = start.job().begin(lease);
         Optional<Throwable> failure = await(begun, lease);
@@ -91,7 +92,8 @@ final class RunOnceAttemptTracker implements AttemptTracker {
         if (!acquirer.retriesAfter(failure)
                 && !isLoss(failure)
                 && !(failure instanceof IndeterminateException || failure instanceof TimeoutException)) {
-            reporter.accept("the command was not started, because its attempt could not be recorded: " + reason(failure));
+            reporter.accept(
+                    "the command was not started, because its attempt could not be recorded: " + reason(failure));
             throw new EarlyExitException(
                     failure instanceof RejectedException refusal ? ExitCodes.of(refusal) : ExitCodes.NO_SERVER);
         }

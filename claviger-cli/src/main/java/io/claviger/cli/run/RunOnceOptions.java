@@ -3,9 +3,9 @@ package io.claviger.cli.run;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandLineOnly;
-import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.once.Occurrence;
@@ -59,10 +59,12 @@ final class RunOnceOptions {
 
     /** Explains a missing name if the shell may have dropped an empty value. Returns empty without these options. */
     Optional<String> missingName() {
-        return key.map(taken -> "no lock: " + LockFormatter.quoted(taken) + " is the key of --once. Is a variable empty?"
-                        + " Write both: claviger run --once KEY NAME -- COMMAND")
-                .or(() -> period.map(taken -> "no lock: " + LockFormatter.quoted(taken) + " is the period of --once-per."
-                        + " Write both: claviger run --once-per day NAME -- COMMAND"));
+        return key.map(taken ->
+                        "no lock: " + LockFormatter.quoted(taken) + " is the key of --once. Is a variable empty?"
+                                + " Write both: claviger run --once KEY NAME -- COMMAND")
+                .or(() ->
+                        period.map(taken -> "no lock: " + LockFormatter.quoted(taken) + " is the period of --once-per."
+                                + " Write both: claviger run --once-per day NAME -- COMMAND"));
     }
 
     /**
@@ -100,7 +102,8 @@ final class RunOnceOptions {
         key.filter(text -> text.matches("([-\\d*,/]+ +){3}\\S+ +\\S+|@[a-z]+ly") && text.matches(".*[*@].*"))
                 .ifPresent(text -> reporter.accept("WARNING: with the key " + LockFormatter.quoted(text)
                         + ", the job runs once, and never again. For a schedule, write --once-per"));
-        Optional<RunOncePlan.Period> current = period.map(word -> JobPeriodParser.current(word, tolerance, environment, reporter));
+        Optional<RunOncePlan.Period> current =
+                period.map(word -> JobPeriodParser.current(word, tolerance, environment, reporter));
         RunOncePlan plan = new RunOncePlan(
                 names.get(0),
                 current.map(now -> now.occurrence().key()).orElseGet(key::orElseThrow),

@@ -2,9 +2,9 @@ package io.claviger.cli.serve;
 
 import io.claviger.ServerAddress;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionConverters;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ClusterConfig.NodeTls;
 import java.nio.file.Path;

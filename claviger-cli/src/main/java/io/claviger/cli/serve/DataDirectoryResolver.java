@@ -46,7 +46,8 @@ final class DataDirectoryResolver {
         // The specification requires that a relative path is ignored.
         if (StrayCharacters.remove(state).startsWith("/")) {
             try {
-                return names.dataDirectory(state, FilePathParser.WORKING_DIRECTORY).resolve("claviger");
+                return names.dataDirectory(state, FilePathParser.WORKING_DIRECTORY)
+                        .resolve("claviger");
             } catch (IllegalArgumentException wrong) {
                 throw new BadOptionException("environment variable " + XDG + ": " + wrong.getMessage());
             }

@@ -50,8 +50,8 @@ public final class RestoreCommand extends DataDirectoryCommand {
         }
         backup.restore(directory);
         String option = dataDir.isPresent() ? " --data-dir " + ShellQuoter.word(directory.toString()) : "";
-        out().println("restored " + LockFormatter.counted(backup.records(), "record") + " of " + backup.createdAt() + " to "
-                + TerminalText.of(directory.toString()) + ". Start the server with: claviger serve" + option);
+        out().println("restored " + LockFormatter.counted(backup.records(), "record") + " of " + backup.createdAt()
+                + " to " + TerminalText.of(directory.toString()) + ". Start the server with: claviger serve" + option);
         out().println("For a cluster, add --node and --cluster, and start the other nodes with empty data directories");
         return 0;
     }

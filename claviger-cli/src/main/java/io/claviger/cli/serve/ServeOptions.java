@@ -1,10 +1,10 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.command.CommandHelp;
-import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.FileOptionResolver;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionConverters;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.server.ServerConfig;
 import java.nio.file.Path;

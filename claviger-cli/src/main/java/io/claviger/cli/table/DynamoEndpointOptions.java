@@ -1,9 +1,9 @@
 package io.claviger.cli.table;
 
 import io.claviger.cli.command.CommandHelp;
-import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionConverters;
 import java.util.Optional;
 
 /** The options of every command for DynamoDB tables. */

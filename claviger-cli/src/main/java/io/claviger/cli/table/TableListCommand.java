@@ -61,7 +61,8 @@ final class TableListCommand extends TableBaseCommand {
         OmittedTableCounts omitted = new OmittedTableCounts();
         try (DynamoTables tables = tables()) {
             if (format.json) {
-                JsonPrinter.printList(out(), "tables", list -> list(tables, entry -> list.accept(json(entry)), omitted));
+                JsonPrinter.printList(
+                        out(), "tables", list -> list(tables, entry -> list.accept(json(entry)), omitted));
             } else {
                 TablePrinter table = new TablePrinter(COLUMNS, columns());
                 list(tables, entry -> table.add(out(), row(entry)), omitted);
@@ -90,7 +91,8 @@ final class TableListCommand extends TableBaseCommand {
             printError(LockFormatter.counted(omitted.unread, "table")
                     + " not shown, because the tags cannot be read. --all lists all tables");
         } else if (omitted.untagged > 0) {
-            printError(LockFormatter.counted(omitted.untagged, "table") + " without a tag not shown. --all lists all tables");
+            printError(LockFormatter.counted(omitted.untagged, "table")
+                    + " without a tag not shown. --all lists all tables");
         }
     }
 

@@ -59,7 +59,8 @@ final class HeldLockMonitor implements AutoCloseable {
     /** When the newest request was sent. Only the watching thread uses it. */
     private long sentNanos;
 
-    private HeldLockMonitor(TcpnetlockRequest.Granted granted, Optional<Duration> keepAlive, Consumer<LockLoss> onLoss) {
+    private HeldLockMonitor(
+            TcpnetlockRequest.Granted granted, Optional<Duration> keepAlive, Consumer<LockLoss> onLoss) {
         this.connection = granted.connection();
         this.byClaviger = granted.byClaviger();
         this.sentNanos = granted.requestedNanos();
@@ -75,7 +76,8 @@ final class HeldLockMonitor implements AutoCloseable {
      * @param keepAlive time between a response and the next keep-alive that the user has asked for; empty for none
      * @param onLoss called by the watching thread, at most once, and not after the release has begun
      */
-    static HeldLockMonitor watch(TcpnetlockRequest.Granted granted, Optional<Duration> keepAlive, Consumer<LockLoss> onLoss) {
+    static HeldLockMonitor watch(
+            TcpnetlockRequest.Granted granted, Optional<Duration> keepAlive, Consumer<LockLoss> onLoss) {
         HeldLockMonitor lock = new HeldLockMonitor(granted, keepAlive, onLoss);
         Thread watcher = new Thread(lock::watch, "lock-watch");
         watcher.setDaemon(true);

@@ -2,8 +2,8 @@ package io.claviger.cli.tcpnetlock;
 
 import io.claviger.cli.process.CannotRunException;
 import io.claviger.cli.process.LockedCommand;
-import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.ProcessTerminator;
+import io.claviger.cli.process.Signals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -48,7 +48,8 @@ final class LockedCommandRunner {
     private final StderrLogger stderr;
     private final BlockingQueue<TcpnetlockEvent> events;
 
-    private LockedCommandRunner(LockedCommand command, String lockName, StderrLogger stderr, BlockingQueue<TcpnetlockEvent> events) {
+    private LockedCommandRunner(
+            LockedCommand command, String lockName, StderrLogger stderr, BlockingQueue<TcpnetlockEvent> events) {
         this.command = command;
         this.lockName = lockName;
         this.stderr = stderr;
@@ -60,7 +61,8 @@ final class LockedCommandRunner {
      *
      * @throws CannotRunException if the operating system refuses to run the program
      */
-    static LockedCommandRunner start(List<String> command, String lockName, StderrLogger stderr, BlockingQueue<TcpnetlockEvent> events)
+    static LockedCommandRunner start(
+            List<String> command, String lockName, StderrLogger stderr, BlockingQueue<TcpnetlockEvent> events)
             throws CannotRunException, InterruptedException {
         // The lock has no timeout: it ends with the connection.
         LockedCommand started = LockedCommand.start(new LockedCommand.LaunchSpec(
@@ -115,7 +117,8 @@ final class LockedCommandRunner {
      */
     private RunResult ended(int status) throws InterruptedException {
         if (LockedCommand.isSignalStatus(status)
-                && events.poll(OWN_SIGNAL_DELAY.toMillis(), TimeUnit.MILLISECONDS) instanceof TcpnetlockEvent.SignalReceived own) {
+                && events.poll(OWN_SIGNAL_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+                        instanceof TcpnetlockEvent.SignalReceived own) {
             return stopped(
                     own.signal() == Signals.Kind.INT
                             ? INTERRUPTED

@@ -32,7 +32,11 @@ public final class TcpnetlockClient {
     private final StderrLogger stderr;
     private final BlockingQueue<TcpnetlockEvent> events;
 
-    private TcpnetlockClient(TcpnetlockClientOptions options, PrintStream out, StderrLogger stderr, BlockingQueue<TcpnetlockEvent> events) {
+    private TcpnetlockClient(
+            TcpnetlockClientOptions options,
+            PrintStream out,
+            StderrLogger stderr,
+            BlockingQueue<TcpnetlockEvent> events) {
         this.options = options;
         this.out = out;
         this.stderr = stderr;
@@ -102,7 +106,8 @@ public final class TcpnetlockClient {
     }
 
     private int hold(TcpnetlockRequest.Granted granted) throws InterruptedException {
-        try (HeldLockMonitor lock = HeldLockMonitor.watch(granted, options.keepAlive(), loss -> events.add(new TcpnetlockEvent.LockLost(loss)))) {
+        try (HeldLockMonitor lock = HeldLockMonitor.watch(
+                granted, options.keepAlive(), loss -> events.add(new TcpnetlockEvent.LockLost(loss)))) {
             out.println("ok");
             out.flush();
             while (true) {

@@ -40,7 +40,11 @@ public final class TcpnetlockDo {
     private final StderrLogger stderr;
     private final BlockingQueue<TcpnetlockEvent> events;
 
-    private TcpnetlockDo(TcpnetlockDoOptions options, Optional<String> searchPath, StderrLogger stderr, BlockingQueue<TcpnetlockEvent> events) {
+    private TcpnetlockDo(
+            TcpnetlockDoOptions options,
+            Optional<String> searchPath,
+            StderrLogger stderr,
+            BlockingQueue<TcpnetlockEvent> events) {
         this.options = options;
         this.searchPath = searchPath;
         this.stderr = stderr;
@@ -116,7 +120,8 @@ public final class TcpnetlockDo {
     }
 
     private int runHolding(TcpnetlockRequest.Granted granted) throws InterruptedException {
-        try (HeldLockMonitor lock = HeldLockMonitor.watch(granted, options.keepAlive(), loss -> events.add(new TcpnetlockEvent.LockLost(loss)))) {
+        try (HeldLockMonitor lock = HeldLockMonitor.watch(
+                granted, options.keepAlive(), loss -> events.add(new TcpnetlockEvent.LockLost(loss)))) {
             stderr.info("Lock '" + options.lockName() + "' was granted. Proceeding with command '"
                     + OneLineEscaper.of(options.command().toString()) + "'");
             LockedCommandRunner.RunResult outcome = runCommand();
@@ -136,7 +141,8 @@ public final class TcpnetlockDo {
         } catch (CannotRunException e) {
             if (e.isCausedBySignal()) {
                 boolean interrupted = e.status() == Signals.Kind.INT.status();
-                return new LockedCommandRunner.RunResult(interrupted ? LockedCommandRunner.INTERRUPTED : e.status(), true);
+                return new LockedCommandRunner.RunResult(
+                        interrupted ? LockedCommandRunner.INTERRUPTED : e.status(), true);
             }
             stderr.line("ERROR: " + e.getMessage());
             return new LockedCommandRunner.RunResult(e.status(), true);
@@ -154,7 +160,8 @@ public final class TcpnetlockDo {
             stderr.line(LockedCommandRunner.lost(options.lockName(), lost.loss()) + ". The command was not run.");
             return new LockedCommandRunner.RunResult(LockedCommandRunner.SERVER_LOST, false);
         }
-        return LockedCommandRunner.start(argv, options.lockName(), stderr, events).await();
+        return LockedCommandRunner.start(argv, options.lockName(), stderr, events)
+                .await();
     }
 
     private static int status(Signals.Kind signal) {

@@ -74,7 +74,8 @@ public final class TopCommand extends AdminCommand {
         }
     }
 
-    private int onScreen(TopView view, RemoteAdmin admin, BlockingQueue<TopLoopAction> actions) throws InterruptedException {
+    private int onScreen(TopView view, RemoteAdmin admin, BlockingQueue<TopLoopAction> actions)
+            throws InterruptedException {
         boolean coloured = context.environment().getOrDefault("NO_COLOR", "").isEmpty()
                 && !"dumb".equals(context.environment().get("TERM"));
         try (TopScreen screen = new TopScreen(out(), coloured, () -> actions.add(TopLoopAction.REDRAW))) {
@@ -124,7 +125,8 @@ public final class TopCommand extends AdminCommand {
         }
     }
 
-    private static Optional<Integer> await(BlockingQueue<TopLoopAction> actions, Duration time) throws InterruptedException {
+    private static Optional<Integer> await(BlockingQueue<TopLoopAction> actions, Duration time)
+            throws InterruptedException {
         TopLoopAction action = actions.poll(time.toMillis(), TimeUnit.MILLISECONDS);
         return action == null ? Optional.empty() : action.status();
     }

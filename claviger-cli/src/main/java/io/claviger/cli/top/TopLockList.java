@@ -96,8 +96,8 @@ final class TopLockList {
     private void arrange() {
         String name = selectedLock().map(Lock::name).orElse("");
         shown = all.stream()
-                .filter(lock ->
-                        lock.name().contains(filter) || LockFormatter.holders(lock).contains(filter))
+                .filter(lock -> lock.name().contains(filter)
+                        || LockFormatter.holders(lock).contains(filter))
                 .sorted(ORDERS.get(order).comparator())
                 .toList();
         int same = shown.stream().map(Lock::name).toList().indexOf(name);

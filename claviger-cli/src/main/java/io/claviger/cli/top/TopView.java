@@ -96,7 +96,8 @@ final class TopView {
         }
         partial = page.more();
         Optional<String> requestedName = explainedName;
-        List<String> reasons = requestedName.map(name -> admin.lock(name)
+        List<String> reasons = requestedName
+                .map(name -> admin.lock(name)
                         .map(report -> WhyLockedCommand.sentences(report, serverOption))
                         .orElseGet(() -> List.of(TerminalText.of(name) + " is free")))
                 .orElse(List.of());
@@ -139,7 +140,8 @@ final class TopView {
         List<String> header = header(size.columns());
         for (int i = 0; i < header.size(); i++) {
             lines.add(new Line(
-                    i == 0 ? LineStyle.TITLE : i == header.size() - 1 ? LineStyle.TROUBLE : LineStyle.FIGURES, header.get(i)));
+                    i == 0 ? LineStyle.TITLE : i == header.size() - 1 ? LineStyle.TROUBLE : LineStyle.FIGURES,
+                    header.get(i)));
         }
         int rows = Math.max(0, size.rows() - OTHER_LINES);
         if (explainedName.isPresent()) {
@@ -213,7 +215,9 @@ final class TopView {
             return "filter: " + TerminalText.of(list.filter()) + "_   Enter: done   Esc: all locks";
         }
         int all = list.shown().size();
-        String names = partial ? "the first " + LockFormatter.number(MAX_NAMES) + " names" : LockFormatter.counted(all, "name");
+        String names = partial
+                ? "the first " + LockFormatter.number(MAX_NAMES) + " names"
+                : LockFormatter.counted(all, "name");
         String shown = (all == 0 ? "no lock" : (rows < all ? rows + " of " + names : names) + " by " + list.order())
                 + (list.filter().isEmpty() ? "" : " with '" + TerminalText.of(list.filter()) + "'");
         return keys ? "↑↓ Enter: why   s: sort   /: filter   q: quit   " + shown : shown;

@@ -17,7 +17,8 @@ final class BrokenPipeDetector implements AutoCloseable {
 
     /** A pipe without a reader counts as readable. Standard input ends with this JVM. */
     private static final String SCRIPT = "-p STDOUT or exit; vec($all, 0, 1) = vec($all, 1, 1) = 1;"
-            + " 1 while select($ready = $all, undef, undef, undef) < 0; exit(vec($ready, 1, 1) ? " + READER_CLOSED + " : 0)";
+            + " 1 while select($ready = $all, undef, undef, undef) < 0; exit(vec($ready, 1, 1) ? " + READER_CLOSED
+            + " : 0)";
 
     private final @Nullable Process child;
 

@@ -9,8 +9,8 @@ import io.claviger.Watch;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.command.LockNameValidator;
@@ -133,7 +133,8 @@ public final class WatchCommand extends CliCommand {
     private int follow(LockClient client, ConnectionSettings settings, String subject)
             throws InterruptedException, ExecutionException {
         Optional<String> prefix = Optional.ofNullable(settings.backend().isTable() ? null : target.prefix);
-        Optional<UntilFreeCondition> until = Optional.ofNullable(target.until).map(free -> new UntilFreeCondition(client, prefix));
+        Optional<UntilFreeCondition> until =
+                Optional.ofNullable(target.until).map(free -> new UntilFreeCondition(client, prefix));
         try (WatchLogHandler warnings = WatchLogHandler.to(line -> printError(TerminalText.of(line)));
                 Watch watch =
                         target.records ? watchRecords(client, settings, subject) : watchLocks(client, subject, until)) {
@@ -157,7 +158,8 @@ public final class WatchCommand extends CliCommand {
         }
         if (target.until != null && !target.until.equalsIgnoreCase(FREE)) {
             throw new BadOptionException(
-                    "--until", LockFormatter.quoted(target.until) + " is unknown. Use --until free, and --wait for a time");
+                    "--until",
+                    LockFormatter.quoted(target.until) + " is unknown. Use --until free, and --wait for a time");
         }
         if (target.until != null && target.records) {
             throw new BadOptionException("--until free is for locks. Remove it or --records");

@@ -11,7 +11,8 @@ class StateFolderTest {
     @Test
     void O25_withoutHome_theAccountHasTheFolder() {
         assertThat(JobAlertNotifier.stateFolder(Map.of(), "/root")).contains(Path.of("/root/.local/state"));
-        assertThat(JobAlertNotifier.stateFolder(Map.of("HOME", "/home/a"), "/root")).contains(Path.of("/home/a/.local/state"));
+        assertThat(JobAlertNotifier.stateFolder(Map.of("HOME", "/home/a"), "/root"))
+                .contains(Path.of("/home/a/.local/state"));
         assertThat(JobAlertNotifier.stateFolder(Map.of("HOME", "/home/a", "XDG_STATE_HOME", "/state"), "/root"))
                 .contains(Path.of("/state"));
         assertThat(JobAlertNotifier.stateFolder(Map.of(), "?")).isEmpty();

@@ -46,7 +46,8 @@ class ExecutableLookupTest {
         "'#!/usr/bin/perl -w', FOUND",
         "'echo no interpreter', FOUND"
     })
-    void windowsLineEndsAreFoundWhereTheyHideTheInterpreter(String firstLine, ExecutableLookup result) throws IOException {
+    void windowsLineEndsAreFoundWhereTheyHideTheInterpreter(String firstLine, ExecutableLookup result)
+            throws IOException {
         Files.writeString(root.resolve("c/prog"), firstLine + "\r\nexit\r\n");
         assertThat(search("prog", "c")).isEqualTo(result);
         Files.writeString(root.resolve("c/prog"), firstLine + "\nexit\r\n");
@@ -74,7 +75,8 @@ class ExecutableLookupTest {
         assertThat(ExecutableLookup.find(root.toString(), Optional.of(""))).isEqualTo(DIRECTORY);
         assertThat(ExecutableLookup.find("./no-such-program", Optional.of(root + "/c")))
                 .isEqualTo(NOT_FOUND);
-        assertThat(ExecutableLookup.find(root + "/c/prog/below", Optional.of(""))).isEqualTo(NOT_FOUND);
+        assertThat(ExecutableLookup.find(root + "/c/prog/below", Optional.of("")))
+                .isEqualTo(NOT_FOUND);
     }
 
     @Test

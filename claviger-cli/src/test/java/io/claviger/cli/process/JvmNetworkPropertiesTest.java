@@ -27,6 +27,7 @@ class JvmNetworkPropertiesTest {
                 directory.resolve("options"),
                 "# the proxy's name\r\n-Xmx8g\r\n-DsocksProxyHost=a # -DsocksProxyPort=1\r\n");
         assertThat(JvmNetworkProperties.properties("@/no/such/file @" + file)).isEqualTo(Map.of("socksProxyHost", "a"));
-        assertThat(JvmNetworkProperties.properties("-XX:VMOptionsFile=" + file)).isEqualTo(Map.of("socksProxyHost", "a"));
+        assertThat(JvmNetworkProperties.properties("-XX:VMOptionsFile=" + file))
+                .isEqualTo(Map.of("socksProxyHost", "a"));
     }
 }

@@ -152,7 +152,9 @@ public final class ToolProcess implements AutoCloseable {
     /** Returns whether a process exists, and is no zombie. */
     public static boolean runs(long pid) {
         return ProcessHandle.of(pid).map(ProcessHandle::isAlive).orElse(false)
-                && !ProcFsReader.stat(Long.toString(pid)).map(ProcFsReader.Stat::zombie).orElse(false);
+                && !ProcFsReader.stat(Long.toString(pid))
+                        .map(ProcFsReader.Stat::zombie)
+                        .orElse(false);
     }
 
     /** Returns the process of the tool. */

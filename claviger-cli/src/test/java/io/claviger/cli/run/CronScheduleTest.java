@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.cli.process.HostTimeZone;
-import io.claviger.once.Occurrence;
 import io.claviger.once.CronTimetable;
+import io.claviger.once.Occurrence;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

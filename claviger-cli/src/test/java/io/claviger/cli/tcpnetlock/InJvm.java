@@ -29,7 +29,8 @@ record InJvm(int status, String out, String err) {
         return run(TcpnetlockClient::execute, events, Map.of(), args);
     }
 
-    private static InJvm run(TcpnetlockTool tool, BlockingQueue<TcpnetlockEvent> events, Map<String, String> environment, String... args)
+    private static InJvm run(
+            TcpnetlockTool tool, BlockingQueue<TcpnetlockEvent> events, Map<String, String> environment, String... args)
             throws InterruptedException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();

@@ -113,7 +113,13 @@ class TcpnetlockClientE2eTest {
     void lostServerIs122_withAndWithoutKeepAlive(String how, String option) throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
                 ToolProcess tool = ToolProcess.start(
-                        directory, TcpnetlockClient.class, "--port", server.port(), option, "--keep-alive-secs=3600", "n")) {
+                        directory,
+                        TcpnetlockClient.class,
+                        "--port",
+                        server.port(),
+                        option,
+                        "--keep-alive-secs=3600",
+                        "n")) {
             tool.untilOutput("ok\n");
             if (how.equals("close")) {
                 server.closeConnections();

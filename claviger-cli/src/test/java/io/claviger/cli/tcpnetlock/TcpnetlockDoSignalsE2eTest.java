@@ -131,7 +131,8 @@ class TcpnetlockDoSignalsE2eTest {
     void signalToTheGroup_isOursToo_evenIfTheCommandEndsFirst(String signal, int status) throws Exception {
         TestProcesses.assumeNotIgnored(signal);
         BlockingQueue<TcpnetlockEvent> events = new LinkedBlockingQueue<>();
-        StderrLogger console = StderrLogger.of(System.err, "test", TcpnetlockDoOptions.parser().parse(new String[] {"true"}));
+        StderrLogger console =
+                StderrLogger.of(System.err, "test", TcpnetlockDoOptions.parser().parse(new String[] {"true"}));
         List<String> command =
                 TestProcesses.withDefaultSignals(List.of("sh", "-c", "kill -" + signal + " $$; sleep 5"));
         LockedCommandRunner run = LockedCommandRunner.start(command, "n", console, events);
@@ -163,9 +164,10 @@ class TcpnetlockDoSignalsE2eTest {
         Path log = file("log");
         String script = "echo x >" + log + "; while [ -e " + log + " ]; do sleep 0.05; done; sleep 0.5";
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
-            String tool = ToolProcess.command(TcpnetlockDo.class, "--port", server.port(), "--", "sh", "-c", script).stream()
-                    .map(word -> "'" + word + "'")
-                    .collect(Collectors.joining(" "));
+            String tool =
+                    ToolProcess.command(TcpnetlockDo.class, "--port", server.port(), "--", "sh", "-c", script).stream()
+                            .map(word -> "'" + word + "'")
+                            .collect(Collectors.joining(" "));
             try (ToolProcess process =
                     ToolProcess.start(directory, List.of("/bin/sh", "-c", "trap '' HUP; exec " + tool))) {
                 ToolProcess.until("the command runs", () -> Files.exists(log));

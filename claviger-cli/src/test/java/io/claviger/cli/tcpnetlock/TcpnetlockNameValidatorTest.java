@@ -25,7 +25,8 @@ class TcpnetlockNameValidatorTest {
                     ñ                             | ''
                     """)
     void nameIsDerivedFromTheCommand(String words, String name) {
-        assertThat(TcpnetlockNameValidator.fromCommand(List.of(words.split(";", -1)))).isEqualTo(name);
+        assertThat(TcpnetlockNameValidator.fromCommand(List.of(words.split(";", -1))))
+                .isEqualTo(name);
     }
 
     @Test

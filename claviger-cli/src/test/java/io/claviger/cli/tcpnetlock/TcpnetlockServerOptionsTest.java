@@ -10,7 +10,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TcpnetlockServerOptionsTest {
     @Test
     void defaults() {
-        assertThat(TcpnetlockServerOptions.parse()).isEqualTo(new TcpnetlockServerOptions("localhost", 7654, false, false));
+        assertThat(TcpnetlockServerOptions.parse())
+                .isEqualTo(new TcpnetlockServerOptions("localhost", 7654, false, false));
     }
 
     @Test

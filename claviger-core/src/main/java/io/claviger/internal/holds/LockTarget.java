@@ -53,7 +53,9 @@ public record LockTarget(
 
     /** Returns whether a grant of this target is enough for a nested request for the same lock. */
     public boolean serves(LockTarget requested) {
-        return capacity == requested.capacity ? permits >= requested.permits : permits == capacity && !requested.isReadWrite();
+        return capacity == requested.capacity
+                ? permits >= requested.permits
+                : permits == capacity && !requested.isReadWrite();
     }
 
     /**
@@ -63,8 +65,9 @@ public record LockTarget(
      * @throws IllegalStateException if it has another mode, or needs more permits than this target has or leaves
      */
     public void checkNested(LockTarget requested) {
-        boolean lacksRoom =
-                capacity == requested.capacity && requested.permits > capacity - permits && requested.permits < capacity;
+        boolean lacksRoom = capacity == requested.capacity
+                && requested.permits > capacity - permits
+                && requested.permits < capacity;
         if (!serves(requested) && (lacksRoom || isReadWrite() || requested.isReadWrite())) {
             throw tooWeakFor(requested);
         }

@@ -36,7 +36,8 @@ public final class NestedRenewals {
     /** Extends the lease to cover a share that was just taken. It blocks and fails like {@link Lease#renew()}. */
     void cover(LockTarget requested, Runnable beforeRenewals) {
         if (requested.expires()) {
-            requested.options()
+            requested
+                    .options()
                     .lease()
                     .filter(length -> length.compareTo(lease.validity()) > 0)
                     .ifPresent(lease::renew);

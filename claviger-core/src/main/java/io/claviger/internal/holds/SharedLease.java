@@ -31,7 +31,8 @@ public final class SharedLease {
     public SharedLease(Lease lease, LockTarget target) {
         this.lease = lease;
         this.target = target.grantedAs(lease);
-        this.renewals = target.expires() ? Optional.of(new NestedRenewals(lease, target, shares::get)) : Optional.empty();
+        this.renewals =
+                target.expires() ? Optional.of(new NestedRenewals(lease, target, shares::get)) : Optional.empty();
     }
 
     public Lease lease() {
@@ -106,7 +107,9 @@ public final class SharedLease {
 
     /** Like {@link #close}, without blocking. The future never fails. */
     public CompletableFuture<Void> closeAsync() {
-        return releaseShare() ? lease.releaseAsync().exceptionally(quiet -> null) : CompletableFuture.completedFuture(null);
+        return releaseShare()
+                ? lease.releaseAsync().exceptionally(quiet -> null)
+                : CompletableFuture.completedFuture(null);
     }
 
     /** Like {@link #close}, for a share under which no work was done. */

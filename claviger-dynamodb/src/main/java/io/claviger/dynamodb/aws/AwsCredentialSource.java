@@ -33,7 +33,8 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
         MACHINE
     }
 
-    private static final AwsCredentialSource MACHINE = new AwsCredentialSource(CredentialKind.MACHINE, new AwsSetting("the role of this machine", ""));
+    private static final AwsCredentialSource MACHINE =
+            new AwsCredentialSource(CredentialKind.MACHINE, new AwsSetting("the role of this machine", ""));
     private static final Pattern BOTO_KEY = Pattern.compile("(?im)^aws_access_key_id\\s*[=:]");
     private static final Pattern EC2_KEY = Pattern.compile("(?m)^\\s*AWSAccessKeyId\\s*=");
 
@@ -66,7 +67,8 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
         if (role.isPresent() && tokenFile.isPresent()) {
             return by(
                     CredentialKind.PROFILE_WEB_IDENTITY,
-                    Optional.of(new AwsSetting(tokenFile.get().name(), role.get().value())));
+                    Optional.of(
+                            new AwsSetting(tokenFile.get().name(), role.get().value())));
         }
         if (singleSignOn(profile).isEmpty()
                 && (profile.has("sso_session") || profile.has("sso_start_url") || profile.has("sso_region"))) {
@@ -101,7 +103,9 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
     /** Returns the source that boto3 and the AWS CLI use. */
     private static AwsCredentialSource ofBoto3(AwsEnvironment environment, AwsProfile profile) {
         return by(CredentialKind.VARIABLE_KEYS, environment.variable("AWS_ACCESS_KEY_ID"))
-                .or(() -> by(CredentialKind.ROLE, profile.get("role_arn").filter(role -> !profile.has("web_identity_token_file"))))
+                .or(() -> by(
+                        CredentialKind.ROLE,
+                        profile.get("role_arn").filter(role -> !profile.has("web_identity_token_file"))))
                 .or(() -> webIdentityOfBoto3(environment, profile))
                 .or(() -> singleSignOn(profile))
                 .or(() -> keys(profile).filter(keys -> profile.hasKeysInCredentialsFile()))
@@ -128,7 +132,8 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
         List<AwsSetting> botoFiles = environment
                 .variable("BOTO_CONFIG")
                 .map(List::of)
-                .orElse(List.of(new AwsSetting("/etc/boto.cfg", "/etc/boto.cfg"), new AwsSetting("~/.boto", "~/.boto")));
+                .orElse(List.of(
+                        new AwsSetting("/etc/boto.cfg", "/etc/boto.cfg"), new AwsSetting("~/.boto", "~/.boto")));
         return environment
                 .variable("AWS_CREDENTIAL_FILE")
                 .filter(file -> contains(environment.path(file.value()), EC2_KEY))

@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.aws;
 
 import io.claviger.RejectedException;
-import io.claviger.dynamodb.sdk.CredentialsErrorFormatter;
 import io.claviger.dynamodb.sdk.AwsCredentialsException;
+import io.claviger.dynamodb.sdk.CredentialsErrorFormatter;
 import io.claviger.internal.RequiredModule;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -79,13 +79,15 @@ public final class AwsCredentialsResolver implements AutoCloseable {
         return switch (credentialSource.kind()) {
             case MACHINE -> CredentialsErrorFormatter.NONE;
             case SINGLE_SIGN_ON ->
-                CredentialsErrorFormatter.explainFor(credentialSource.toString(), failure) + ". If the session has ended, run: aws sso login";
+                CredentialsErrorFormatter.explainFor(credentialSource.toString(), failure)
+                        + ". If the session has ended, run: aws sso login";
             default -> CredentialsErrorFormatter.explainFor(credentialSource.toString(), failure);
         };
     }
 
     /** @param roles the profiles whose roles need these credentials */
-    private AwsCredentialsProvider providerFor(AwsCredentialSource credentialSource, AwsProfile profile, Set<String> roles) {
+    private AwsCredentialsProvider providerFor(
+            AwsCredentialSource credentialSource, AwsProfile profile, Set<String> roles) {
         AwsSetting setting = credentialSource.setting();
         return closeLater(
                 switch (credentialSource.kind()) {
@@ -99,7 +101,8 @@ public final class AwsCredentialsResolver implements AutoCloseable {
                         roles(setting, Optional.empty())
                                 .webIdentity(
                                         setting.value(),
-                                        AwsCredentialSource.tokenFile(environment).orElseThrow(),
+                                        AwsCredentialSource.tokenFile(environment)
+                                                .orElseThrow(),
                                         environment.setting("aws.roleSessionName", "AWS_ROLE_SESSION_NAME"));
                     case PROFILE_WEB_IDENTITY ->
                         roles(setting, Optional.empty())
@@ -197,14 +200,17 @@ public final class AwsCredentialsResolver implements AutoCloseable {
         if (source.isPresent() == kind.isPresent()) {
             throw new RejectedException(role.name() + " needs either source_profile or credential_source");
         }
-        AwsCredentialsProvider caller =
-                source.isPresent() ? fromSourceProfile(source.get(), profile, roles) : fromCredentialSource(kind.orElseThrow(), profile);
+        AwsCredentialsProvider caller = source.isPresent()
+                ? fromSourceProfile(source.get(), profile, roles)
+                : fromCredentialSource(kind.orElseThrow(), profile);
         return roles(role, profile.get("region")).assume(role.value(), profile, caller);
     }
 
     private AwsCredentialsProvider fromSourceProfile(AwsSetting named, AwsProfile profile, Set<String> roles) {
         AwsProfile source = environment.profile(named.value());
-        Optional<AwsCredentialSource> profileSource = source.name().equals(profile.name()) ? AwsCredentialSource.keys(source) : AwsCredentialSource.ofProfile(source);
+        Optional<AwsCredentialSource> profileSource = source.name().equals(profile.name())
+                ? AwsCredentialSource.keys(source)
+                : AwsCredentialSource.ofProfile(source);
         return providerFor(
                 profileSource.orElseThrow(() -> new RejectedException(named + " names no profile with credentials")),
                 source,

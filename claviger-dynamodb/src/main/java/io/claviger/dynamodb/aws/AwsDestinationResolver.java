@@ -87,8 +87,7 @@ public final class AwsDestinationResolver {
         // It is usual to override the region of a profile, and the AWS CLI follows AWS_REGION too.
         environment
                 .variable("AWS_DEFAULT_REGION")
-                .or(() ->
-                        options.sharedWithBoto3() ? environment.boto3Profile().get("region") : Optional.empty())
+                .or(() -> options.sharedWithBoto3() ? environment.boto3Profile().get("region") : Optional.empty())
                 .filter(theirs -> !theirs.value().equals(ours.get().value()))
                 .ifPresent(
                         theirs -> options.warnings()

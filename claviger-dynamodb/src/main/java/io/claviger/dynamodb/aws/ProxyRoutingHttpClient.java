@@ -53,7 +53,8 @@ public final class ProxyRoutingHttpClient implements SdkAsyncHttpClient {
     }
 
     private ProxyRoute route(URI address) {
-        return new ProxyRoute("https".equals(address.getScheme()), new HttpProxyResolver(environment).proxyFor(address));
+        return new ProxyRoute(
+                "https".equals(address.getScheme()), new HttpProxyResolver(environment).proxyFor(address));
     }
 
     private synchronized SdkAsyncHttpClient open(ProxyRoute route) {
@@ -67,7 +68,8 @@ public final class ProxyRoutingHttpClient implements SdkAsyncHttpClient {
         ProxyConfiguration.Builder proxyConfig =
                 ProxyConfiguration.builder().useSystemPropertyValues(false).useEnvironmentVariableValues(false);
         route.proxy()
-                .ifPresent(proxy -> proxyConfig.scheme(proxy.scheme())
+                .ifPresent(proxy -> proxyConfig
+                        .scheme(proxy.scheme())
                         .host(proxy.host())
                         .port(proxy.port())
                         .username(proxy.user().orElse(null))
@@ -75,7 +77,8 @@ public final class ProxyRoutingHttpClient implements SdkAsyncHttpClient {
         NettyNioAsyncHttpClient.Builder builder = settings.get().proxyConfiguration(proxyConfig.build());
         if (route.tls()
                 || route.proxy().filter(proxy -> proxy.scheme().equals("https")).isPresent()) {
-            CaBundleLoader.load(environment, warnings).ifPresent(trusted -> builder.tlsTrustManagersProvider(() -> trusted));
+            CaBundleLoader.load(environment, warnings)
+                    .ifPresent(trusted -> builder.tlsTrustManagersProvider(() -> trusted));
         }
         return builder.build();
     }
@@ -103,8 +106,8 @@ public final class ProxyRoutingHttpClient implements SdkAsyncHttpClient {
                 .fullDuplex(request.fullDuplex())
                 .httpExecutionAttributes(request.httpExecutionAttributes())
                 .build());
-        CompletableFuture<Void> named = sent.exceptionallyCompose(failure ->
-                CompletableFuture.failedFuture(new ProxiedRequestException(proxy.toString(), UserCallbacks.cause(failure))));
+        CompletableFuture<Void> named = sent.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                new ProxiedRequestException(proxy.toString(), UserCallbacks.cause(failure))));
         // The SDK ends a request by failing its future.
         return CompletableFutureUtils.forwardExceptionTo(named, sent);
     }

@@ -53,8 +53,9 @@ record StsCredentialsFactory(Region region, SdkHttpClient http, Consumer<SdkAuto
                 .roleArn(role)
                 .roleSessionName(sessionName(profile.get("role_session_name")))
                 .externalId(profile.get("external_id").map(AwsSetting::value).orElse(null))
-                .durationSeconds(
-                        profile.get("duration_seconds").map(StsCredentialsFactory::seconds).orElse(null))
+                .durationSeconds(profile.get("duration_seconds")
+                        .map(StsCredentialsFactory::seconds)
+                        .orElse(null))
                 .build();
         return StsAssumeRoleCredentialsProvider.builder()
                 .stsClient(client(caller))

@@ -10,7 +10,8 @@ import java.util.List;
  * @param changes for an update the changes; for a put all attributes except the key; for a deletion nothing
  * @param condition the condition that the item must meet for the write to take effect
  */
-public record ConditionalItemWrite(WriteKind kind, String key, List<AttributeChange> changes, WriteCondition condition) {
+public record ConditionalItemWrite(
+        WriteKind kind, String key, List<AttributeChange> changes, WriteCondition condition) {
     public enum WriteKind {
         /** Changes an item, or creates it. */
         UPDATE,

@@ -55,7 +55,8 @@ public final class DynalockItemLayout implements LockItemLayout {
     private static final AttributePath WRITE_PATH = AttributePath.of(WRITE);
     private static final AttributePath KEY_PATH = AttributePath.of(NativeItemLayout.KEY);
     private static final AttributePath LEASE_PATH = AttributePath.of(NativeItemLayout.LEASE);
-    private static final WriteCondition NO_ITEM = new WriteCondition.AttributeAbsent(AttributePath.of(DynalockRecord.ID));
+    private static final WriteCondition NO_ITEM =
+            new WriteCondition.AttributeAbsent(AttributePath.of(DynalockRecord.ID));
 
     private final TimeSource time;
     private final boolean tokens;
@@ -132,7 +133,8 @@ public final class DynalockItemLayout implements LockItemLayout {
     // ------------------------------------------------------------------------------------------ writing
 
     @Override
-    public ConditionalItemWrite acquire(DynamoLockClaim claim, @Nullable LockItemView lastView, List<GrantReference> replaced) {
+    public ConditionalItemWrite acquire(
+            DynamoLockClaim claim, @Nullable LockItemView lastView, List<GrantReference> replaced) {
         List<WriteCondition> alternatives = new ArrayList<>();
         alternatives.add(NO_ITEM);
         WriteCondition ended = WriteCondition.all(
@@ -141,7 +143,8 @@ public final class DynalockItemLayout implements LockItemLayout {
                 new WriteCondition.LessThan(VERSION_PATH, DynalockRecord.MAX_VERSION),
                 WriteCondition.any(DynalockRecord.isNotOurs(), new WriteCondition.AttributeAbsent(LEASE_PATH)));
         // A late copy of this write must have no effect after its grant was released.
-        alternatives.add(WriteCondition.all(WriteCondition.any(isFree(), ended), NativeItemLayout.isNotOf(claim.version())));
+        alternatives.add(
+                WriteCondition.all(WriteCondition.any(isFree(), ended), NativeItemLayout.isNotOf(claim.version())));
         for (GrantReference grantRef : replaced) {
             alternatives.add(hasVersionIn(grantRef.versions()));
         }
@@ -151,19 +154,22 @@ public final class DynalockItemLayout implements LockItemLayout {
     }
 
     private static WriteCondition isFree() {
-        return WriteCondition.all(new WriteCondition.EqualTo(AttributePath.of(ENDS), BigDecimal.ZERO), DynalockRecord.isOurs());
+        return WriteCondition.all(
+                new WriteCondition.EqualTo(AttributePath.of(ENDS), BigDecimal.ZERO), DynalockRecord.isOurs());
     }
 
     private static WriteCondition hasVersionIn(List<String> versions) {
-        List<String> writes =
-                versions.stream().filter(each -> !each.startsWith(NUMERIC_VERSION_PREFIX)).toList();
+        List<String> writes = versions.stream()
+                .filter(each -> !each.startsWith(NUMERIC_VERSION_PREFIX))
+                .toList();
         List<WriteCondition> alternatives = new ArrayList<>();
         if (!writes.isEmpty()) {
             alternatives.add(WriteCondition.all(WriteCondition.in(WRITE_PATH, writes), DynalockRecord.isOurs()));
         }
         for (String version : versions) {
             if (version.startsWith(NUMERIC_VERSION_PREFIX)) {
-                alternatives.add(new WriteCondition.EqualTo(VERSION_PATH, new BigDecimal(version.substring(NUMERIC_VERSION_PREFIX.length()))));
+                alternatives.add(new WriteCondition.EqualTo(
+                        VERSION_PATH, new BigDecimal(version.substring(NUMERIC_VERSION_PREFIX.length()))));
             }
         }
         return new WriteCondition.AnyOf(alternatives);
@@ -199,7 +205,8 @@ public final class DynalockItemLayout implements LockItemLayout {
         changes.add(NativeItemLayout.leaseEnds(AttributePath.of(NativeItemLayout.LEASE_ENDS), claim));
         changes.add(set(NativeItemLayout.LEASE, SecondsConverter.ofNanos(claim.leaseNanos())));
         changes.add(set(NativeItemLayout.HOST, claim.label()));
-        changes.add(claim.actor().isEmpty() ? remove(NativeItemLayout.ACTOR) : set(NativeItemLayout.ACTOR, claim.actor()));
+        changes.add(
+                claim.actor().isEmpty() ? remove(NativeItemLayout.ACTOR) : set(NativeItemLayout.ACTOR, claim.actor()));
         return changes;
     }
 
@@ -220,7 +227,8 @@ public final class DynalockItemLayout implements LockItemLayout {
     }
 
     @Override
-    public ConditionalItemWrite release(String name, LockItemView lastView, List<GrantReference> grantRefs, String version) {
+    public ConditionalItemWrite release(
+            String name, LockItemView lastView, List<GrantReference> grantRefs, String version) {
         List<AttributeChange> changes = versionChanges(version);
         changes.add(set(EXPIRES, DynalockRecord.longAgo(time.wallMillis())));
         changes.add(set(ENDS, BigDecimal.ZERO));
@@ -272,7 +280,8 @@ public final class DynalockItemLayout implements LockItemLayout {
         return ConditionalItemWrite.update(
                 counterKey,
                 List.of(
-                        new AttributeChange.Increment(AttributePath.of(NativeItemLayout.TOKEN), time.wallMillis() + offset(counterKey)),
+                        new AttributeChange.Increment(
+                                AttributePath.of(NativeItemLayout.TOKEN), time.wallMillis() + offset(counterKey)),
                         set(NativeItemLayout.KEY, grant),
                         set(EXPIRES, NativeItemLayout.expiryAfterLease(time, leaseNanos))),
                 WriteCondition.any(NO_ITEM, NativeItemLayout.canAllocate(grant)));
@@ -280,7 +289,8 @@ public final class DynalockItemLayout implements LockItemLayout {
 
     @Override
     public ConditionalItemWrite refreshCounter(String counterKey, String grant, long leaseNanos) {
-        return NativeItemLayout.extendExpiry(counterKey, grant, EXPIRES, NativeItemLayout.expiryAfterLease(time, leaseNanos));
+        return NativeItemLayout.extendExpiry(
+                counterKey, grant, EXPIRES, NativeItemLayout.expiryAfterLease(time, leaseNanos));
     }
 
     /**
@@ -294,6 +304,8 @@ public final class DynalockItemLayout implements LockItemLayout {
     /** Requires that this very grant is held: it was neither released nor parked. */
     public static WriteCondition isHeld(String grant) {
         return WriteCondition.all(
-                new WriteCondition.EqualTo(KEY_PATH, grant), DynalockRecord.isOurs(), new WriteCondition.AttributePresent(LEASE_PATH));
+                new WriteCondition.EqualTo(KEY_PATH, grant),
+                DynalockRecord.isOurs(),
+                new WriteCondition.AttributePresent(LEASE_PATH));
     }
 }

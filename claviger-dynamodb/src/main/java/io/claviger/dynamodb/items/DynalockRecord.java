@@ -90,6 +90,8 @@ public record DynalockRecord(long version, String write, boolean isFree, long en
 
     /** Requires that there is no record, or that dynalock made the newest write. */
     public static WriteCondition isNotOurs() {
-        return WriteCondition.any(new WriteCondition.AttributeAbsent(WRITTEN_PATH), new WriteCondition.AttributesDiffer(WRITTEN_PATH, VERSION_PATH));
+        return WriteCondition.any(
+                new WriteCondition.AttributeAbsent(WRITTEN_PATH),
+                new WriteCondition.AttributesDiffer(WRITTEN_PATH, VERSION_PATH));
     }
 }

@@ -38,8 +38,9 @@ public record DynamoLockClaim(
      */
     public static void checkLease(Duration length) {
         if (length.compareTo(MIN_LEASE) < 0 || length.compareTo(LockOptions.MAX_LEASE) > 0) {
-            throw new IllegalArgumentException("a lease in a DynamoDB table lasts from " + SecondsConverter.format(MIN_LEASE)
-                    + " to " + SecondsConverter.format(LockOptions.MAX_LEASE) + ", but this is " + SecondsConverter.format(length));
+            throw new IllegalArgumentException("a lease in a DynamoDB table lasts from "
+                    + SecondsConverter.format(MIN_LEASE) + " to " + SecondsConverter.format(LockOptions.MAX_LEASE)
+                    + ", but this is " + SecondsConverter.format(length));
         }
     }
 
@@ -49,7 +50,8 @@ public record DynamoLockClaim(
 
     /** Returns the same grant with another end of its minimum hold time. */
     public DynamoLockClaim takenUntil(long millis) {
-        return new DynamoLockClaim(name, slot, version, permits, capacity, leaseNanos, label, actor, millis, leaseEndsMillis);
+        return new DynamoLockClaim(
+                name, slot, version, permits, capacity, leaseNanos, label, actor, millis, leaseEndsMillis);
     }
 
     /** Returns the same grant under another version. */
@@ -60,7 +62,8 @@ public record DynamoLockClaim(
 
     /** Returns the same grant with another end of its lease. */
     public DynamoLockClaim endingAt(long millis) {
-        return new DynamoLockClaim(name, slot, version, permits, capacity, leaseNanos, label, actor, takenUntilMillis, millis);
+        return new DynamoLockClaim(
+                name, slot, version, permits, capacity, leaseNanos, label, actor, takenUntilMillis, millis);
     }
 
     /** Returns the same grant with another length of its lease. */

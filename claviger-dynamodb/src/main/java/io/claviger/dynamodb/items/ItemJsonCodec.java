@@ -117,9 +117,7 @@ public final class ItemJsonCodec {
                 BigDecimal number = new BigDecimal(literal).stripTrailingZeros();
                 long exponent = (long) number.precision() - number.scale() - 1;
                 if (number.signum() == 0
-                        || (number.precision() <= MAX_DIGITS
-                                && exponent >= MIN_EXPONENT
-                                && exponent <= MAX_EXPONENT)) {
+                        || (number.precision() <= MAX_DIGITS && exponent >= MIN_EXPONENT && exponent <= MAX_EXPONENT)) {
                     return number;
                 }
             } catch (ArithmeticException | NumberFormatException tooLarge) {

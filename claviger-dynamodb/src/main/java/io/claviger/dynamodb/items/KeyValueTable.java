@@ -20,7 +20,8 @@ public interface KeyValueTable {
      * @return {@link DynamoOutcome.GuardFailed} if the other item does not meet its condition. {@link DynamoOutcome.Success} does not
      *     contain the item
      */
-    CompletableFuture<DynamoOutcome> writeIf(String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos);
+    CompletableFuture<DynamoOutcome> writeIf(
+            String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos);
 
     /**
      * Reads records in the order of their names.

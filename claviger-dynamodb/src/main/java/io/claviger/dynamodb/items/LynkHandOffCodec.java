@@ -32,8 +32,8 @@ public final class LynkHandOffCodec {
             return "";
         }
         String lease = options.lease()
-                .map(length ->
-                        ", \"lease\": " + SecondsConverter.ofNanos(length.toNanos()).toPlainString())
+                .map(length -> ", \"lease\": "
+                        + SecondsConverter.ofNanos(length.toNanos()).toPlainString())
                 .orElse("");
         return ", " + quoted(EXTRA) + ": {\"renewal\": \"manual\"" + lease + "}";
     }
@@ -85,8 +85,8 @@ public final class LynkHandOffCodec {
         if (extra == null || !extra.text("renewal", "").equals("manual")) {
             return LockOptions.DEFAULT;
         }
-        Optional<Duration> lease =
-                Optional.ofNullable(extra.number("lease")).map(seconds -> Duration.ofNanos(SecondsConverter.toNanos(seconds)));
+        Optional<Duration> lease = Optional.ofNullable(extra.number("lease"))
+                .map(seconds -> Duration.ofNanos(SecondsConverter.toNanos(seconds)));
         lease.ifPresent(DynamoLockClaim::checkLease);
         return new LockOptions(lease, Renewal.MANUAL, Optional.empty(), Optional.empty());
     }

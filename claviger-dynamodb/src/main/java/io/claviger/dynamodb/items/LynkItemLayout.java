@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * the minimum hold time. The holder's own lease is in another attribute, which lynk ignores.
  */
 public final class LynkItemLayout implements LockItemLayout {
-    private static final WriteCondition NO_ITEM = new WriteCondition.AttributeAbsent(AttributePath.of(DynamoLockTable.KEY));
+    private static final WriteCondition NO_ITEM =
+            new WriteCondition.AttributeAbsent(AttributePath.of(DynamoLockTable.KEY));
     private static final AttributePath VERSION = AttributePath.of(NativeItemLayout.VERSION);
 
     /** The holder's lease, if {@code leaseDuration} is the rest of a minimum hold time. */
@@ -76,8 +77,8 @@ public final class LynkItemLayout implements LockItemLayout {
         BigDecimal own = item.number(OWN_LEASE);
         long leaseNanos = SecondsConverter.toNanos(own == null ? lease : own);
         long taken = item.longValue(NativeItemLayout.TAKEN_UNTIL, 0);
-        StoredGrant grant =
-                new StoredGrant("", version, leaseNanos, 1, 0, label, actor, taken, GrantVersionCodec.leaseEndsMillis(version));
+        StoredGrant grant = new StoredGrant(
+                "", version, leaseNanos, 1, 0, label, actor, taken, GrantVersionCodec.leaseEndsMillis(version));
         return new LockItemView(LockItemView.ItemKind.SINGLE, version, 1, 0, List.of(grant));
     }
 
@@ -97,12 +98,17 @@ public final class LynkItemLayout implements LockItemLayout {
     }
 
     @Override
-    public ConditionalItemWrite acquire(DynamoLockClaim claim, @Nullable LockItemView lastView, List<GrantReference> replaced) {
+    public ConditionalItemWrite acquire(
+            DynamoLockClaim claim, @Nullable LockItemView lastView, List<GrantReference> replaced) {
         List<WriteCondition> alternatives = new ArrayList<>(List.of(NO_ITEM));
         if (!replaced.isEmpty()) {
             alternatives.add(new WriteCondition.OneOfValues(VERSION, versions(replaced)));
         }
-        return new ConditionalItemWrite(ConditionalItemWrite.WriteKind.PUT, claim.name(), leaseChanges(claim), new WriteCondition.AnyOf(alternatives));
+        return new ConditionalItemWrite(
+                ConditionalItemWrite.WriteKind.PUT,
+                claim.name(),
+                leaseChanges(claim),
+                new WriteCondition.AnyOf(alternatives));
     }
 
     private List<AttributeChange> leaseChanges(DynamoLockClaim claim) {
@@ -131,12 +137,18 @@ public final class LynkItemLayout implements LockItemLayout {
 
     @Override
     public ConditionalItemWrite renew(DynamoLockClaim renewed, GrantReference grantRef) {
-        return ConditionalItemWrite.update(renewed.name(), leaseChanges(renewed), new WriteCondition.OneOfValues(VERSION, grantRef.versions()));
+        return ConditionalItemWrite.update(
+                renewed.name(), leaseChanges(renewed), new WriteCondition.OneOfValues(VERSION, grantRef.versions()));
     }
 
     @Override
-    public ConditionalItemWrite release(String name, LockItemView lastView, List<GrantReference> grantRefs, String version) {
-        return new ConditionalItemWrite(ConditionalItemWrite.WriteKind.DELETE, name, List.of(), new WriteCondition.OneOfValues(VERSION, versions(grantRefs)));
+    public ConditionalItemWrite release(
+            String name, LockItemView lastView, List<GrantReference> grantRefs, String version) {
+        return new ConditionalItemWrite(
+                ConditionalItemWrite.WriteKind.DELETE,
+                name,
+                List.of(),
+                new WriteCondition.OneOfValues(VERSION, versions(grantRefs)));
     }
 
     @Override
@@ -147,7 +159,8 @@ public final class LynkItemLayout implements LockItemLayout {
             // live has deleted the item.
             changes.add(set(NativeItemLayout.EXPIRES, DynalockRecord.secondsUp(parked.takenUntilMillis())));
         }
-        return ConditionalItemWrite.update(parked.name(), changes, new WriteCondition.OneOfValues(VERSION, grantRef.versions()));
+        return ConditionalItemWrite.update(
+                parked.name(), changes, new WriteCondition.OneOfValues(VERSION, grantRef.versions()));
     }
 
     /**
@@ -160,7 +173,8 @@ public final class LynkItemLayout implements LockItemLayout {
         if (claim.takenUntilMillis() == 0) {
             changes.add(remove(OWN_LEASE));
         }
-        return ConditionalItemWrite.update(claim.name(), changes, new WriteCondition.OneOfValues(VERSION, parked.versions()));
+        return ConditionalItemWrite.update(
+                claim.name(), changes, new WriteCondition.OneOfValues(VERSION, parked.versions()));
     }
 
     @Override
@@ -194,6 +208,7 @@ public final class LynkItemLayout implements LockItemLayout {
 
     @Override
     public ConditionalItemWrite refreshCounter(String counterKey, String grant, long leaseNanos) {
-        return NativeItemLayout.extendExpiry(counterKey, grant, NativeItemLayout.EXPIRES, NativeItemLayout.expiryAfterLease(time, leaseNanos));
+        return NativeItemLayout.extendExpiry(
+                counterKey, grant, NativeItemLayout.EXPIRES, NativeItemLayout.expiryAfterLease(time, leaseNanos));
     }
 }

@@ -107,7 +107,8 @@ public final class MultiPermitItemLayout {
                 grant.longValue(NativeItemLayout.LEASE_ENDS, 0));
     }
 
-    ConditionalItemWrite acquire(DynamoLockClaim claim, @Nullable LockItemView lastView, List<GrantReference> replaced) {
+    ConditionalItemWrite acquire(
+            DynamoLockClaim claim, @Nullable LockItemView lastView, List<GrantReference> replaced) {
         LockItemView item = lastView == null ? LockItemView.ABSENT : lastView;
         long token = 1 + (item.kind() == LockItemView.ItemKind.ABSENT ? time.wallMillis() : item.token());
         List<AttributeChange> changes = new ArrayList<>(List.of(
@@ -126,7 +127,9 @@ public final class MultiPermitItemLayout {
             changes.add(remove(NativeItemLayout.LEASE_ENDS));
         } else {
             changes.add(new AttributeChange.Set(AttributePath.of(GRANTS, claim.slot()), grant));
-            present(item, replaced).forEach(removed -> changes.add(new AttributeChange.Remove(AttributePath.of(GRANTS, removed.slot()))));
+            present(item, replaced)
+                    .forEach(removed ->
+                            changes.add(new AttributeChange.Remove(AttributePath.of(GRANTS, removed.slot()))));
         }
         return ConditionalItemWrite.update(claim.name(), changes, unchanged(item, replaced));
     }
@@ -160,8 +163,9 @@ public final class MultiPermitItemLayout {
             all.add(new WriteCondition.EqualTo(AttributePath.of(NativeItemLayout.VERSION), lastView.version()));
         }
         for (GrantReference removed : present(lastView, replaced)) {
-            AttributePath version =
-                    removed.slot().isEmpty() ? AttributePath.of(NativeItemLayout.VERSION) : AttributePath.of(GRANTS, removed.slot(), VERSION);
+            AttributePath version = removed.slot().isEmpty()
+                    ? AttributePath.of(NativeItemLayout.VERSION)
+                    : AttributePath.of(GRANTS, removed.slot(), VERSION);
             all.add(WriteCondition.in(version, removed.versions()));
         }
         return new WriteCondition.AllOf(all);
@@ -176,8 +180,8 @@ public final class MultiPermitItemLayout {
 
     private static List<GrantReference> present(LockItemView lastView, List<GrantReference> grantRefs) {
         return grantRefs.stream()
-                .filter(grantRef ->
-                        lastView.grants().stream().anyMatch(grant -> grant.slot().equals(grantRef.slot())))
+                .filter(grantRef -> lastView.grants().stream()
+                        .anyMatch(grant -> grant.slot().equals(grantRef.slot())))
                 .toList();
     }
 
@@ -187,7 +191,9 @@ public final class MultiPermitItemLayout {
                 renewed.name(),
                 List.of(
                         new AttributeChange.Set(path, renewed.version()),
-                        new AttributeChange.Set(AttributePath.of(GRANTS, grantRef.slot(), LEASE), SecondsConverter.ofNanos(renewed.leaseNanos())),
+                        new AttributeChange.Set(
+                                AttributePath.of(GRANTS, grantRef.slot(), LEASE),
+                                SecondsConverter.ofNanos(renewed.leaseNanos())),
                         leaseEnds(renewed)),
                 WriteCondition.in(path, grantRef.versions()));
     }
@@ -214,7 +220,9 @@ public final class MultiPermitItemLayout {
                 parked.name(),
                 List.of(
                         new AttributeChange.Set(version, parked.version()),
-                        new AttributeChange.Set(AttributePath.of(GRANTS, grantRef.slot(), LEASE), SecondsConverter.ofNanos(parked.leaseNanos())),
+                        new AttributeChange.Set(
+                                AttributePath.of(GRANTS, grantRef.slot(), LEASE),
+                                SecondsConverter.ofNanos(parked.leaseNanos())),
                         leaseEnds(parked),
                         new AttributeChange.Set(AttributePath.of(GRANTS, grantRef.slot(), HOST), parked.label()),
                         new AttributeChange.Remove(AttributePath.of(GRANTS, grantRef.slot(), ACTOR))),

@@ -49,7 +49,8 @@ public final class NativeItemLayout implements LockItemLayout {
     /** The first version of the newest grant. It stays after the release, so that a late copy of the granting write has no effect (S8). */
     public static final String KEY = "grantKey";
 
-    private static final WriteCondition NO_ITEM = new WriteCondition.AttributeAbsent(AttributePath.of(DynamoLockTable.KEY));
+    private static final WriteCondition NO_ITEM =
+            new WriteCondition.AttributeAbsent(AttributePath.of(DynamoLockTable.KEY));
 
     private final TimeSource time;
     private final MultiPermitItemLayout shared;
@@ -122,7 +123,8 @@ public final class NativeItemLayout implements LockItemLayout {
     }
 
     @Override
-    public ConditionalItemWrite acquire(DynamoLockClaim claim, @Nullable LockItemView lastView, List<GrantReference> replaced) {
+    public ConditionalItemWrite acquire(
+            DynamoLockClaim claim, @Nullable LockItemView lastView, List<GrantReference> replaced) {
         if (!claim.slot().isEmpty()) {
             return shared.acquire(claim, lastView, replaced);
         }
@@ -134,7 +136,9 @@ public final class NativeItemLayout implements LockItemLayout {
         if (!versions.isEmpty()) {
             alternatives.add(WriteCondition.in(AttributePath.of(VERSION), versions));
         }
-        if (lastView != null && lastView.kind() == LockItemView.ItemKind.SHARED && MultiPermitItemLayout.isFreeWithout(lastView, replaced)) {
+        if (lastView != null
+                && lastView.kind() == LockItemView.ItemKind.SHARED
+                && MultiPermitItemLayout.isFreeWithout(lastView, replaced)) {
             alternatives.add(MultiPermitItemLayout.unchanged(lastView, replaced));
         }
         List<AttributeChange> changes = new ArrayList<>(grantChanges(claim));
@@ -160,7 +164,8 @@ public final class NativeItemLayout implements LockItemLayout {
     /** Requires a token that can be incremented. */
     private static WriteCondition canIncrement() {
         return WriteCondition.all(
-                new WriteCondition.GreaterThan(AttributePath.of(TOKEN), 0), new WriteCondition.LessThan(AttributePath.of(TOKEN), EngineLimits.MAX_NUMBER - 1));
+                new WriteCondition.GreaterThan(AttributePath.of(TOKEN), 0),
+                new WriteCondition.LessThan(AttributePath.of(TOKEN), EngineLimits.MAX_NUMBER - 1));
     }
 
     /** Requires a token counter from which this grant has not allocated last. So a repeated allocation has no effect. */
@@ -170,7 +175,9 @@ public final class NativeItemLayout implements LockItemLayout {
 
     /** Requires an item that records another grant, or none. */
     static WriteCondition isNotOf(String grant) {
-        return WriteCondition.any(new WriteCondition.AttributeAbsent(AttributePath.of(KEY)), new WriteCondition.NotEqualTo(AttributePath.of(KEY), grant));
+        return WriteCondition.any(
+                new WriteCondition.AttributeAbsent(AttributePath.of(KEY)),
+                new WriteCondition.NotEqualTo(AttributePath.of(KEY), grant));
     }
 
     /** Returns the changes that make an item the grant of a claim. */
@@ -216,7 +223,8 @@ public final class NativeItemLayout implements LockItemLayout {
     }
 
     @Override
-    public ConditionalItemWrite release(String name, LockItemView lastView, List<GrantReference> grantRefs, String version) {
+    public ConditionalItemWrite release(
+            String name, LockItemView lastView, List<GrantReference> grantRefs, String version) {
         if (grantRefs.stream().anyMatch(grantRef -> !grantRef.slot().isEmpty())) {
             return shared.release(name, lastView, grantRefs, version);
         }
@@ -267,7 +275,8 @@ public final class NativeItemLayout implements LockItemLayout {
         if (parked.leaseNanos() == 0) {
             changes.add(set(EXPIRES, expiryAfter(parked.takenUntilMillis())));
         }
-        return ConditionalItemWrite.update(parked.name(), changes, WriteCondition.in(AttributePath.of(VERSION), grantRef.versions()));
+        return ConditionalItemWrite.update(
+                parked.name(), changes, WriteCondition.in(AttributePath.of(VERSION), grantRef.versions()));
     }
 
     @Override
@@ -275,7 +284,8 @@ public final class NativeItemLayout implements LockItemLayout {
         if (!parked.slot().isEmpty()) {
             return shared.adopt(claim, parked, lastView);
         }
-        return ConditionalItemWrite.update(claim.name(), grantChanges(claim), WriteCondition.in(AttributePath.of(VERSION), parked.versions()));
+        return ConditionalItemWrite.update(
+                claim.name(), grantChanges(claim), WriteCondition.in(AttributePath.of(VERSION), parked.versions()));
     }
 
     /** Returns the time from which the table may delete an item that is released now. */

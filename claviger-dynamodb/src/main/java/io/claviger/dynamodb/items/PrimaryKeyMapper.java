@@ -22,7 +22,8 @@ public interface PrimaryKeyMapper {
     static PrimaryKeyMapper locks(String partition) {
         PrimaryKeyMapper records = records(partition);
         PrimaryKeyMapper counters = records(partition + DynalockRecord.COUNTER_PARTITION_SUFFIX);
-        return key ->
-                key.startsWith(LockItemLayout.RESERVED) ? counters.of(key.substring(LockItemLayout.RESERVED.length())) : records.of(key);
+        return key -> key.startsWith(LockItemLayout.RESERVED)
+                ? counters.of(key.substring(LockItemLayout.RESERVED.length()))
+                : records.of(key);
     }
 }

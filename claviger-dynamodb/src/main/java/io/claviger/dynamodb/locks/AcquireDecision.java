@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.locks;
 
 import io.claviger.dynamodb.items.GrantReference;
-import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.dynamodb.items.LockItemView;
+import io.claviger.dynamodb.items.StoredGrant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -76,7 +76,8 @@ final class AcquireDecision {
         if (!held.isEmpty() && held.get(0).capacity() != head.requested.capacity()) {
             return NextStep.REJECT_CAPACITY;
         }
-        if (isBlockedByOwn() || (!head.isTry() && Math.max(polls.backoffLeftNanos(now), polls.yieldLeftNanos(now)) > 0)) {
+        if (isBlockedByOwn()
+                || (!head.isTry() && Math.max(polls.backoffLeftNanos(now), polls.yieldLeftNanos(now)) > 0)) {
             return NextStep.WAIT;
         }
         LockItemView view = expiryTracker.view();
@@ -124,7 +125,9 @@ final class AcquireDecision {
                 label,
                 head.requested.options().actor().orElse(""));
         return RenewalLoadEstimator.overloadReason(
-                head.requested.name(), view == null ? List.of() : liveGrants(view).toList(), requested);
+                head.requested.name(),
+                view == null ? List.of() : liveGrants(view).toList(),
+                requested);
     }
 
     private boolean fitsBeside(List<StoredGrant> grants) {
@@ -160,7 +163,8 @@ final class AcquireDecision {
     private Stream<StoredGrant> liveGrants(LockItemView view) {
         List<GrantReference> expired = expiredGrants();
         return view.grants().stream()
-                .filter(grant -> !releases.has(grant) && expired.stream().noneMatch(grantRef -> grantRef.matches(grant)));
+                .filter(grant ->
+                        !releases.has(grant) && expired.stream().noneMatch(grantRef -> grantRef.matches(grant)));
     }
 
     private boolean hasLostTooManyRaces() {

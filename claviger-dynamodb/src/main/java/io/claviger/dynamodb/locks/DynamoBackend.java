@@ -7,12 +7,12 @@ import io.claviger.LockChange;
 import io.claviger.LockOptions;
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.items.DynamoLockClaim;
-import io.claviger.dynamodb.items.LockItemLayout;
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.DynamoLockTable;
-import io.claviger.dynamodb.items.GrantVersionCodec;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoLockClaim;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.GrantVersionCodec;
+import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.ChangeFeed;
@@ -99,7 +99,12 @@ public final class DynamoBackend implements LockBackend {
     private final Map<String, LockQueue> idle = new LinkedHashMap<>();
 
     public DynamoBackend(
-            DynamoSettings settings, DynamoLockTable table, LockItemLayout layout, TimeSource time, BackendEventLoop loop, RandomSource random) {
+            DynamoSettings settings,
+            DynamoLockTable table,
+            LockItemLayout layout,
+            TimeSource time,
+            BackendEventLoop loop,
+            RandomSource random) {
         this(settings, table, layout, time, loop, random, Optional.empty());
     }
 
@@ -262,8 +267,8 @@ public final class DynamoBackend implements LockBackend {
                     + " bytes in a DynamoDB table, but this one has " + bytes);
         }
         if (name.startsWith(LockItemLayout.RESERVED)) {
-            return Optional.of("names that begin with '" + LockItemLayout.RESERVED + "' are kept for tokens, so '" + name
-                    + "' cannot be locked; choose another name");
+            return Optional.of("names that begin with '" + LockItemLayout.RESERVED + "' are kept for tokens, so '"
+                    + name + "' cannot be locked; choose another name");
         }
         return Optional.empty();
     }
@@ -427,7 +432,9 @@ public final class DynamoBackend implements LockBackend {
 
     /** Returns the version for the write that makes a grant. It shows a {@link HoldersQuery} whether a token allocation follows. */
     String firstVersion(String name) {
-        return layout.counterKey(name).isPresent() ? GrantVersionCodec.withAllocationMark(random.version()) : random.version();
+        return layout.counterKey(name).isPresent()
+                ? GrantVersionCodec.withAllocationMark(random.version())
+                : random.version();
     }
 
     /** Creates a claim with a new version. If the name has several permits, the claim gets a new slot as well. */
@@ -436,14 +443,17 @@ public final class DynamoBackend implements LockBackend {
         String version = firstVersion(requested.name());
         return withLeaseEnd(new DynamoLockClaim(
                 requested.name(),
-                request.isMutex() ? "" : RenewalLoadEstimator.slotPrefix(requested.options()) + version.substring(SLOT_OFFSET),
+                request.isMutex()
+                        ? ""
+                        : RenewalLoadEstimator.slotPrefix(requested.options()) + version.substring(SLOT_OFFSET),
                 version,
                 requested.permits(),
                 requested.capacity(),
                 request.leaseNanos,
                 settings.label(),
                 requested.options().actor().orElse(""),
-                requested.options()
+                requested
+                        .options()
                         .atLeast()
                         .map(minimum ->
                                 time.wallMillis() + minimum.plusNanos(999_999).toMillis())
@@ -478,6 +488,7 @@ public final class DynamoBackend implements LockBackend {
     }
 
     long retryTimeoutNanos(long leaseNanos) {
-        return Math.min(leaseNanos, Math.max(MIN_RETRY_TIMEOUT_NANOS, callNanos(leaseNanos) * CALL_TIMEOUT_DIVISOR / 2));
+        return Math.min(
+                leaseNanos, Math.max(MIN_RETRY_TIMEOUT_NANOS, callNanos(leaseNanos) * CALL_TIMEOUT_DIVISOR / 2));
     }
 }

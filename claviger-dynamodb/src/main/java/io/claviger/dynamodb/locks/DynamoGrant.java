@@ -183,7 +183,8 @@ public final class DynamoGrant implements Grant {
     // ------------------------------------------------------------------------------------------ guarded writes
 
     /** Accepts a write of a record under this grant, and returns at once; see {@link GuardedWriteQueue}. */
-    public <T> CompletableFuture<T> guardedWrite(Function<GuardedWriteQueue.TransactionSender, CompletableFuture<T>> write) {
+    public <T> CompletableFuture<T> guardedWrite(
+            Function<GuardedWriteQueue.TransactionSender, CompletableFuture<T>> write) {
         return backend.guardedWrite(name(), write);
     }
 
@@ -330,7 +331,8 @@ public final class DynamoGrant implements Grant {
         releaseResult = CompletableFuture.completedFuture(ReleaseResult.REMOVED);
         // Retry only while no other client can have removed the grant.
         long timeout = Math.min(backend.retryTimeoutNanos(leaseNanos()), leftNanos());
-        DynamoLockClaim parked = backend.withLeaseEnd(claim.handedOff(backend.random().version(), adoptable.toNanos()), timeout);
+        DynamoLockClaim parked =
+                backend.withLeaseEnd(claim.handedOff(backend.random().version(), adoptable.toNanos()), timeout);
         park(parked, timeout).thenAccept(end -> {
             if (end == ReleaseResult.REMOVED) {
                 outcome.complete(Optional.of(backend.layout().handOffText(name(), parked.version(), options)));

@@ -1,13 +1,13 @@
 package io.claviger.dynamodb.locks;
 
 import io.claviger.LossReason;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynamoLockClaim;
-import io.claviger.dynamodb.items.GrantReference;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
-import io.claviger.dynamodb.items.StoredGrant;
+import io.claviger.dynamodb.items.GrantReference;
 import io.claviger.dynamodb.items.LockItemView;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.Validity;
@@ -148,7 +148,8 @@ final class DynamoLeaseRenewer {
 
     private void send() {
         SendTime sent = SendTime.now(backend.time());
-        DynamoLockClaim next = backend.withLeaseEnd(grant.claim().renewed(backend.random().version()));
+        DynamoLockClaim next =
+                backend.withLeaseEnd(grant.claim().renewed(backend.random().version()));
         ConditionalItemWrite write = backend.layout().renew(next, reference());
         grant.renewing(new Validity(sent, next.leaseNanos()));
         unconfirmed.add(next.version());
@@ -164,7 +165,8 @@ final class DynamoLeaseRenewer {
         return Math.min(backend.callNanos(grant.leaseNanos()), Math.max(1, grant.leftNanos()));
     }
 
-    private void onResponse(DynamoLockClaim next, SendTime sent, List<CompletableFuture<Boolean>> coveredCalls, DynamoOutcome outcome) {
+    private void onResponse(
+            DynamoLockClaim next, SendTime sent, List<CompletableFuture<Boolean>> coveredCalls, DynamoOutcome outcome) {
         inFlight = false;
         if (outcome instanceof DynamoOutcome.Success || wasAppliedByCopy(outcome, next)) {
             renewed(next, sent, coveredCalls);

@@ -3,10 +3,10 @@ package io.claviger.dynamodb.locks;
 import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.dynamodb.items.DynamoItem;
-import io.claviger.dynamodb.items.NativeItemLayout;
-import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -29,7 +29,8 @@ final class FencingTokenAllocator {
      * @param counterKey the key of the token counter
      * @param then receives the reason why there is no token; empty = the lease has its token
      */
-    FencingTokenAllocator(DynamoBackend backend, DynamoGrant lease, String counterKey, Consumer<Optional<ClavigerException>> then) {
+    FencingTokenAllocator(
+            DynamoBackend backend, DynamoGrant lease, String counterKey, Consumer<Optional<ClavigerException>> then) {
         this.backend = backend;
         this.lease = lease;
         this.counterKey = counterKey;
@@ -54,7 +55,8 @@ final class FencingTokenAllocator {
         } else if (outcome instanceof DynamoOutcome.ConditionFailed && counter.isEmpty()) {
             then.accept(Optional.of(
                     new RejectedException("the item '" + counterKey + "' is not one of tokens, so it is left alone")));
-        } else if (outcome instanceof DynamoOutcome.Failed failed && failed.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
+        } else if (outcome instanceof DynamoOutcome.Failed failed
+                && failed.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
             then.accept(Optional.of(new RejectedException("no token for '" + lease.name() + "': " + failed.message())));
         } else {
             if (outcome instanceof DynamoOutcome.Failed failed) {

@@ -5,13 +5,13 @@ import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynamoLockClaim;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.GrantReference;
 import io.claviger.dynamodb.items.LockItemLayout;
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.dynamodb.items.LockItemView;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.SendTime;
 import java.util.ArrayList;
@@ -73,7 +73,8 @@ final class HandOffAdopter {
                 "",
                 parked.takenUntilMillis(),
                 0));
-        ConditionalItemWrite write = backend.layout().adopt(claim, new GrantReference(parked.slot(), versions), lastView);
+        ConditionalItemWrite write =
+                backend.layout().adopt(claim, new GrantReference(parked.slot(), versions), lastView);
         versions.add(claim.version());
         backend.write(write, backend.callNanos(leaseNanos), result -> {
             if (result instanceof DynamoOutcome.Success success) {

@@ -1,9 +1,9 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.DynamoLockClaim;
-import io.claviger.dynamodb.items.GrantReference;
-import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoLockClaim;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.GrantReference;
 import io.claviger.dynamodb.locks.PendingRelease.ReleaseResult;
 import java.util.concurrent.CompletableFuture;
 

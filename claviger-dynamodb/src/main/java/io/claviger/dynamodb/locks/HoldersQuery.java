@@ -4,11 +4,11 @@ import io.claviger.ClavigerException;
 import io.claviger.FencingToken;
 import io.claviger.Holder;
 import io.claviger.dynamodb.items.DynamoItem;
-import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.dynamodb.items.GrantVersionCodec;
 import io.claviger.dynamodb.items.LockItemView;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.engine.EngineLimits;
 import java.util.Comparator;
 import java.util.List;
@@ -84,7 +84,8 @@ final class HoldersQuery {
         read(key, found -> {
             DynamoItem item = found.orElse(DynamoItem.EMPTY);
             long token = item.longValue(NativeItemLayout.TOKEN, 0);
-            then.accept(new TokenCounterState(NativeItemLayout.isToken(token) ? token : 1, item.text(NativeItemLayout.KEY, "")));
+            then.accept(new TokenCounterState(
+                    NativeItemLayout.isToken(token) ? token : 1, item.text(NativeItemLayout.KEY, "")));
         });
     }
 

@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.locks;
 
 import io.claviger.dynamodb.items.GrantReference;
-import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.dynamodb.items.LockItemView;
+import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.spi.TimeSource;
 import java.util.HashMap;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.locks;
 
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.LockItemView;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.PendingReleaseTracker.RemovalCause;
 import java.util.function.Consumer;
 
@@ -73,7 +73,10 @@ final class LockItemRequestSender {
 
     LockItemView viewAfter(DynamoOutcome outcome) {
         return backend.layout()
-                .view(outcome instanceof DynamoOutcome.Success success ? success.item() : ((DynamoOutcome.ConditionFailed) outcome).item());
+                .view(
+                        outcome instanceof DynamoOutcome.Success success
+                                ? success.item()
+                                : ((DynamoOutcome.ConditionFailed) outcome).item());
     }
 
     /** Sends the pending releases, as many as fit into one write. */

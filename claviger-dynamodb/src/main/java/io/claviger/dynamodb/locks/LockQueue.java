@@ -5,15 +5,15 @@ import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.backend.EngineErrorTranslator;
-import io.claviger.dynamodb.items.DynamoLockClaim;
-import io.claviger.dynamodb.items.GrantReference;
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.StoredGrant;
-import io.claviger.dynamodb.items.LockItemView;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoLockClaim;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.GrantReference;
+import io.claviger.dynamodb.items.LockItemView;
+import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.dynamodb.locks.PendingReleaseTracker.RemovalCause;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
 import io.claviger.internal.Durations;
 import io.claviger.spi.SendTime;
@@ -68,7 +68,8 @@ final class LockQueue {
         this.name = name;
         this.expiryTracker = new LeaseExpiryTracker(backend.time(), backend.serviceClock());
         this.polls = new PollSchedule(backend.settings().requestsPerSecond(), backend.random(), now());
-        this.sender = new LockItemRequestSender(backend, name, expiryTracker, releases, polls, this::failed, this::onRequestEnded);
+        this.sender = new LockItemRequestSender(
+                backend, name, expiryTracker, releases, polls, this::failed, this::onRequestEnded);
         this.writes = new GuardedWriteQueue(name, backend::onLoop, this::blocksGuardedWrites, this::pump);
     }
 
@@ -237,7 +238,8 @@ final class LockQueue {
         while (!sender.isBusy() && !waitsForLimit) {
             long now = now();
             releases.giveUp(now);
-            DynamoLockRequest oldest = waiting.isEmpty() ? null : waiting.iterator().next();
+            DynamoLockRequest oldest =
+                    waiting.isEmpty() ? null : waiting.iterator().next();
             if (oldest == null || mustYield(oldest, now)) {
                 releaseOrIdle(oldest != null, now);
                 return;
@@ -267,7 +269,8 @@ final class LockQueue {
     /** Returns the oldest request for which there is room now, or the given one if there is none. */
     private DynamoLockRequest firstFitting(DynamoLockRequest otherwise, long now) {
         return waiting.stream()
-                .filter(request -> !request.allocatingToken && decide(request, now).fitsNow())
+                .filter(request ->
+                        !request.allocatingToken && decide(request, now).fitsNow())
                 .findFirst()
                 .orElse(otherwise);
     }
@@ -383,7 +386,13 @@ final class LockQueue {
         });
     }
 
-    private void granted(DynamoLockRequest head, DynamoLockClaim claim, SendTime sent, boolean handOver, LockItemView view, long operation) {
+    private void granted(
+            DynamoLockRequest head,
+            DynamoLockClaim claim,
+            SendTime sent,
+            boolean handOver,
+            LockItemView view,
+            long operation) {
         // This write itself has removed the grants that it replaced.
         sender.updateView(view, operation, RemovalCause.WRITE);
         if (!handOver) {
@@ -401,7 +410,8 @@ final class LockQueue {
         if (counterKey.isPresent() && waiting.contains(head)) {
             head.allocatingToken = true;
             allocatingTokens++;
-            new FencingTokenAllocator(backend, lease, counterKey.get(), why -> onTokenAllocated(head, lease, why)).begin();
+            new FencingTokenAllocator(backend, lease, counterKey.get(), why -> onTokenAllocated(head, lease, why))
+                    .begin();
         } else {
             deliver(head, lease);
         }
@@ -450,7 +460,8 @@ final class LockQueue {
         }
     }
 
-    private void onAcquireFailed(DynamoLockRequest head, DynamoLockClaim claim, DynamoOutcome.Failed failed, long operation) {
+    private void onAcquireFailed(
+            DynamoLockRequest head, DynamoLockClaim claim, DynamoOutcome.Failed failed, long operation) {
         sender.failed(failed);
         if (failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE) {
             // The grant may exist now or later, but no caller uses it. The next write replaces it.
@@ -461,7 +472,9 @@ final class LockQueue {
                     operation));
         }
         head.conflicted = failed.cause() == DynamoOutcome.FailureCause.CONFLICT;
-        boolean readsNext = head.conflicted && failed.effect() == DynamoOutcome.WriteEffect.NOT_DONE && head.sent < MAX_REQUESTS_PER_TRY;
+        boolean readsNext = head.conflicted
+                && failed.effect() == DynamoOutcome.WriteEffect.NOT_DONE
+                && head.sent < MAX_REQUESTS_PER_TRY;
         if (head.isTry() && !readsNext && waiting.remove(head)) {
             head.fail(
                     failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE

@@ -1,7 +1,7 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.dynamodb.items.LockItemView;
+import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.dynamodb.locks.PendingRelease.ReleaseResult;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,9 +79,11 @@ public final class PendingReleaseTracker {
             if (pending.createdAtOperation < operation && !view.has(pending.grantRef)) {
                 // No other client removes a grant before its lease expires. So an earlier copy of this client's write
                 // removed it.
-                boolean copy = (cause == RemovalCause.PERHAPS_COPY || pending.writes > 1) && nowNanos - pending.exclusiveUntilNanos < 0;
+                boolean copy = (cause == RemovalCause.PERHAPS_COPY || pending.writes > 1)
+                        && nowNanos - pending.exclusiveUntilNanos < 0;
                 all.remove(pending);
-                pending.done.complete(cause == RemovalCause.WRITE || copy ? ReleaseResult.REMOVED : ReleaseResult.WAS_LOST);
+                pending.done.complete(
+                        cause == RemovalCause.WRITE || copy ? ReleaseResult.REMOVED : ReleaseResult.WAS_LOST);
             }
         }
     }

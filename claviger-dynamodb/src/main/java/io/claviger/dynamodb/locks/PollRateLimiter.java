@@ -52,7 +52,8 @@ public final class PollRateLimiter {
     /** Returns how long to wait before the next poll. */
     long nextPollDelayNanos(long nowNanos) {
         long delay = random.withJitter(Math.min(stepNanos, intervalNanos));
-        stepNanos = Math.min(stepNanos + stepNanos / DELAY_GROWTH_DIVISOR, Math.max(intervalNanos, INITIAL_POLL_DELAY_NANOS));
+        stepNanos = Math.min(
+                stepNanos + stepNanos / DELAY_GROWTH_DIVISOR, Math.max(intervalNanos, INITIAL_POLL_DELAY_NANOS));
         long allowed = begun ? paidUntilNanos - nowNanos - (BURST - 1) * intervalNanos : 0;
         return Math.max(delay, allowed);
     }

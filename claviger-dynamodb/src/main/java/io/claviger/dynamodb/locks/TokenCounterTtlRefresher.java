@@ -1,7 +1,7 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.spi.SendTime;
 
 /**
@@ -32,7 +32,9 @@ final class TokenCounterTtlRefresher {
     /** Writes the counter if that is due. Called after each renewal. */
     void refreshIfDue() {
         long lease = grant.leaseNanos();
-        if (writing || written.elapsedNanos(backend.time()) + lease - leaseNanos < REFRESH_AFTER_NANOS || !grant.isHeld()) {
+        if (writing
+                || written.elapsedNanos(backend.time()) + lease - leaseNanos < REFRESH_AFTER_NANOS
+                || !grant.isHeld()) {
             return;
         }
         backend.layout().counterKey(grant.name()).ifPresent(counter -> {

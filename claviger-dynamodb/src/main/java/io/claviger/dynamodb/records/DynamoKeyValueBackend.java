@@ -5,9 +5,9 @@ import io.claviger.RejectedException;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.DynamoItem;
-import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoGrant;
 import io.claviger.dynamodb.locks.GuardedWriteQueue;
@@ -62,8 +62,10 @@ public final class DynamoKeyValueBackend implements KeyValueBackend {
 
     @Override
     public CompletableFuture<Optional<Entry>> put(PutRequest request) {
-        RecordMutation change =
-                new RecordMutation.Put(DynalockPayloadCodec.encode(request.value()), DynalockPayloadCodec.form(request.value()), request.options());
+        RecordMutation change = new RecordMutation.Put(
+                DynalockPayloadCodec.encode(request.value()),
+                DynalockPayloadCodec.form(request.value()),
+                request.options());
         return write(request.key(), request.expectedVersion(), change, request.guard())
                 .thenApply(version -> version.isEmpty()
                         ? Optional.empty()
@@ -143,7 +145,8 @@ public final class DynamoKeyValueBackend implements KeyValueBackend {
             return CompletableFuture.failedFuture(new UnsupportedOperationException(
                     "without tokens (token=off) no token can be asked for; use the lease itself"));
         }
-        return backend.read(counterKey.get(), backend.queryNanos()).thenApply(outcome -> grantFromCounter(key, guard, outcome));
+        return backend.read(counterKey.get(), backend.queryNanos())
+                .thenApply(outcome -> grantFromCounter(key, guard, outcome));
     }
 
     private static String grantFromCounter(String key, WriteGuard guard, DynamoOutcome outcome) {
@@ -152,14 +155,18 @@ public final class DynamoKeyValueBackend implements KeyValueBackend {
         }
         return ((DynamoOutcome.Success) outcome)
                 .item()
-                .filter(item ->
-                        item.longValue(NativeItemLayout.TOKEN, 0) == guard.token().value())
+                .filter(item -> item.longValue(NativeItemLayout.TOKEN, 0)
+                        == guard.token().value())
                 .map(item -> item.text(NativeItemLayout.KEY, ""))
                 .orElseThrow(() -> notHolding(key, guard.name()));
     }
 
     private static RetryingRecordWrite.LockGuard lockGuard(
-            String key, String lockName, String grant, GuardedWriteQueue.TransactionSender sender, BooleanSupplier mayBeHeld) {
+            String key,
+            String lockName,
+            String grant,
+            GuardedWriteQueue.TransactionSender sender,
+            BooleanSupplier mayBeHeld) {
         return new RetryingRecordWrite.LockGuard(lockName, grant, sender, mayBeHeld, () -> notHolding(key, lockName));
     }
 
@@ -190,7 +197,8 @@ public final class DynamoKeyValueBackend implements KeyValueBackend {
         }
         String after = options.after();
         boolean within = after.startsWith(prefix);
-        boolean tooLong = bytes(prefix) > DynalockItemLayout.MAX_NAME_BYTES || bytes(after) > DynalockItemLayout.MAX_NAME_BYTES;
+        boolean tooLong =
+                bytes(prefix) > DynalockItemLayout.MAX_NAME_BYTES || bytes(after) > DynalockItemLayout.MAX_NAME_BYTES;
         if (tooLong || (!within && sortsAfter(after, prefix))) {
             return CompletableFuture.completedFuture(new Page(List.of(), Optional.empty()));
         }
@@ -223,7 +231,10 @@ public final class DynamoKeyValueBackend implements KeyValueBackend {
                     ? Optional.empty()
                     : Optional.of(Duration.ofMillis(record.endsMillis() - now));
             return new Entry(
-                    key, DynalockPayloadCodec.decode(item.attributes().get(DynalockRecord.PAYLOAD), form), record.version(), left);
+                    key,
+                    DynalockPayloadCodec.decode(item.attributes().get(DynalockRecord.PAYLOAD), form),
+                    record.version(),
+                    left);
         });
     }
 

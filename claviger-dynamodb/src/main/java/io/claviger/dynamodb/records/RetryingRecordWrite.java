@@ -6,14 +6,14 @@ import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.dynamodb.items.AttributeChange;
-import io.claviger.dynamodb.items.WriteCondition;
+import io.claviger.dynamodb.items.AttributePath;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.AttributePath;
 import io.claviger.dynamodb.items.KeyValueTable;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.GuardedWriteQueue;
 import io.claviger.dynamodb.locks.PollRateLimiter;
@@ -157,7 +157,9 @@ public final class RetryingRecordWrite {
         WriteCondition exactly = WriteCondition.all(DynalockRecord.isOurs(), new WriteCondition.GreaterThan(ends, now));
         WriteCondition inSeconds = WriteCondition.all(
                 WriteCondition.any(new WriteCondition.AttributeAbsent(ends), DynalockRecord.isNotOurs()),
-                WriteCondition.any(new WriteCondition.AttributeAbsent(expires), new WriteCondition.GreaterThan(expires, now / 1_000)));
+                WriteCondition.any(
+                        new WriteCondition.AttributeAbsent(expires),
+                        new WriteCondition.GreaterThan(expires, now / 1_000)));
         return WriteCondition.all(
                 new WriteCondition.EqualTo(DynalockRecord.VERSION_PATH, BigDecimal.valueOf(version)),
                 WriteCondition.any(exactly, inSeconds));
@@ -172,7 +174,8 @@ public final class RetryingRecordWrite {
     }
 
     private void send(ConditionalItemWrite write, long version) {
-        CompletableFuture<DynamoOutcome> sent = guard.isEmpty() ? table.write(write, callNanos) : sendGuarded(guard.get(), write);
+        CompletableFuture<DynamoOutcome> sent =
+                guard.isEmpty() ? table.write(write, callNanos) : sendGuarded(guard.get(), write);
         sent.thenAccept(result -> onResponse(result, write, version));
     }
 

@@ -25,7 +25,8 @@ public final class AttributeValueConverter {
         } else if (value instanceof Boolean flag) {
             return AttributeValue.fromBool(flag);
         } else if (value instanceof List<?> list) {
-            return AttributeValue.fromL(list.stream().map(AttributeValueConverter::of).toList());
+            return AttributeValue.fromL(
+                    list.stream().map(AttributeValueConverter::of).toList());
         } else if (value == DynamoItem.NULL) {
             return AttributeValue.fromNul(true);
         }

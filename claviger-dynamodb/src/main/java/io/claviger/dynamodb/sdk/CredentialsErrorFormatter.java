@@ -88,8 +88,8 @@ public final class CredentialsErrorFormatter {
         if (list < 0) {
             return found;
         }
-        for (String entry :
-                ENTRY_SEPARATOR.split(message.substring(list + FAILURES.length()).replaceFirst("\\]$", ""), -1)) {
+        for (String entry : ENTRY_SEPARATOR.split(
+                message.substring(list + FAILURES.length()).replaceFirst("\\]$", ""), -1)) {
             int marker = entry.indexOf(PROVIDER_MARKER);
             int end = entry.indexOf("): ");
             String source = marker < 0 ? null : SOURCE_DESCRIPTIONS.get(entry.substring(0, marker));

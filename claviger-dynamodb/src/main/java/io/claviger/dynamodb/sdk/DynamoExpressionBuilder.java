@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.sdk;
 
 import io.claviger.dynamodb.items.AttributeChange;
-import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.dynamodb.items.AttributePath;
+import io.claviger.dynamodb.items.WriteCondition;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.sdk;
 
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
+import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
 import io.claviger.spi.TimeSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +56,8 @@ public final class HedgedRequestSender {
      *
      * @param request sends one copy with the given timeout. Its future must not fail, and is cancelled when the call ends
      */
-    public CompletableFuture<DynamoOutcome> call(long timeoutNanos, LongFunction<CompletableFuture<DynamoOutcome>> request) {
+    public CompletableFuture<DynamoOutcome> call(
+            long timeoutNanos, LongFunction<CompletableFuture<DynamoOutcome>> request) {
         HedgedCall call = new HedgedCall(timeoutNanos, request);
         call.begin();
         return call.result;
@@ -175,7 +176,8 @@ public final class HedgedRequestSender {
                 // dropped.
                 return running.stream().anyMatch(other -> other.number() > refusedNumber)
                         ? null
-                        : new DynamoOutcome.ConditionFailed(refusal.item(), refusal.repeated() || sent > 1, refusal.serviceMillis());
+                        : new DynamoOutcome.ConditionFailed(
+                                refusal.item(), refusal.repeated() || sent > 1, refusal.serviceMillis());
             }
             if (failure == null || (!running.isEmpty() && failure.cause() != FailureCause.PERMANENT)) {
                 return null;

@@ -2,8 +2,8 @@ package io.claviger.dynamodb.sdk;
 
 import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
+import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Optional;
@@ -76,7 +76,8 @@ public final class SdkExceptionClassifier {
         } else if (isClosed(failure)) {
             return new DynamoOutcome.Failed(WriteEffect.HOPELESS, "the client of DynamoDB is closed");
         }
-        return new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, "no response from " + subject + ": " + NetworkErrorFormatter.reason(failure));
+        return new DynamoOutcome.Failed(
+                WriteEffect.PERHAPS_DONE, "no response from " + subject + ": " + NetworkErrorFormatter.reason(failure));
     }
 
     private static DynamoOutcome.Failed classifyResponse(AwsServiceException response, String subject) {
@@ -93,7 +94,8 @@ public final class SdkExceptionClassifier {
             return busy(response, code, subject);
         } else if (response.statusCode() >= 500 && response.statusCode() < NO_STATUS) {
             String detail = given.isEmpty() ? "HTTP status " + response.statusCode() : given;
-            return new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, FailureCause.TRANSIENT, subject + " is in trouble: " + detail);
+            return new DynamoOutcome.Failed(
+                    WriteEffect.PERHAPS_DONE, FailureCause.TRANSIENT, subject + " is in trouble: " + detail);
         } else if (code.isEmpty()) {
             return refused(response, notDynamoDbMessage("HTTP status " + response.statusCode()));
         } else if (SdkErrorKind.of(response) == SdkErrorKind.ITEM_TOO_LARGE) {
@@ -105,7 +107,9 @@ public final class SdkExceptionClassifier {
     /** Returns the outcome of a transaction that was cancelled for another reason than its conditions. */
     static DynamoOutcome.Failed cancelled(Throwable failure, String code, String reason, String table) {
         String subject = "the table '" + table + "'";
-        return isBusy(code) ? busy(failure, code, subject) : refused(failure, subject + " refuses (" + code + "): " + reason);
+        return isBusy(code)
+                ? busy(failure, code, subject)
+                : refused(failure, subject + " refuses (" + code + "): " + reason);
     }
 
     private static boolean isBusy(String code) {
@@ -117,19 +121,26 @@ public final class SdkExceptionClassifier {
         WriteEffect effect = mayBeRepeated(failure) ? WriteEffect.PERHAPS_DONE : WriteEffect.NOT_DONE;
         return CONFLICTS.contains(code)
                 ? new DynamoOutcome.Failed(
-                        effect, FailureCause.CONFLICT, "another write is using the item in " + subject + " (" + code + ")")
-                : new DynamoOutcome.Failed(effect, FailureCause.TRANSIENT, subject + " throttles requests (" + code + ")");
+                        effect,
+                        FailureCause.CONFLICT,
+                        "another write is using the item in " + subject + " (" + code + ")")
+                : new DynamoOutcome.Failed(
+                        effect, FailureCause.TRANSIENT, subject + " throttles requests (" + code + ")");
     }
 
     private static DynamoOutcome.Failed unsent(Throwable failure, String message) {
         return new DynamoOutcome.Failed(
-                mayBeRepeated(failure) ? WriteEffect.PERHAPS_DONE : WriteEffect.NOT_DONE, FailureCause.TRANSIENT, message);
+                mayBeRepeated(failure) ? WriteEffect.PERHAPS_DONE : WriteEffect.NOT_DONE,
+                FailureCause.TRANSIENT,
+                message);
     }
 
     /** Returns the outcome of a refusal that a retry would not change. The write had no effect, unless an earlier attempt got no response. */
     private static DynamoOutcome.Failed refused(Throwable failure, String message) {
         return new DynamoOutcome.Failed(
-                mayBeRepeated(failure) ? WriteEffect.PERHAPS_DONE : WriteEffect.HOPELESS, FailureCause.PERMANENT, message);
+                mayBeRepeated(failure) ? WriteEffect.PERHAPS_DONE : WriteEffect.HOPELESS,
+                FailureCause.PERMANENT,
+                message);
     }
 
     /** Returns the message for a response that does not come from DynamoDB, but from another server or a proxy. */

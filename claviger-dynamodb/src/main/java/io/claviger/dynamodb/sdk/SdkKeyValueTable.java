@@ -1,12 +1,12 @@
 package io.claviger.dynamodb.sdk;
 
-import io.claviger.dynamodb.items.WriteCondition;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.DynamoItem;
-import io.claviger.dynamodb.items.PrimaryKeyMapper;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.kv.ReadConsistency;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +53,8 @@ public final class SdkKeyValueTable implements KeyValueTable {
     }
 
     @Override
-    public CompletableFuture<DynamoOutcome> writeIf(String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> writeIf(
+            String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos) {
         TransactWriteItemsRequest request = TransactWriteItemsRequest.builder()
                 .transactItems(
                         TransactWriteItem.builder()
@@ -113,7 +114,9 @@ public final class SdkKeyValueTable implements KeyValueTable {
         Optional<DynamoItem> item = record.hasItem() && !record.item().isEmpty()
                 ? Optional.of(AttributeValueConverter.item(record.item()))
                 : Optional.empty();
-        return held ? new DynamoOutcome.ConditionFailed(item, SdkExceptionClassifier.mayBeRepeated(cancelled), 0) : new DynamoOutcome.GuardFailed(item);
+        return held
+                ? new DynamoOutcome.ConditionFailed(item, SdkExceptionClassifier.mayBeRepeated(cancelled), 0)
+                : new DynamoOutcome.GuardFailed(item);
     }
 
     @Override

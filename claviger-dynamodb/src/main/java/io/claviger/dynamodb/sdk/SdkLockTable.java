@@ -2,12 +2,12 @@ package io.claviger.dynamodb.sdk;
 
 import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.AttributeChange;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.DynamoItem;
-import io.claviger.dynamodb.items.PrimaryKeyMapper;
-import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.DynamoLockTable;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.PrimaryKeyMapper;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.ReadConsistency;
@@ -50,7 +50,8 @@ public final class SdkLockTable implements DynamoLockTable {
     private final Runnable onClose;
     private final PrimaryKeyMapper keys;
     private final List<SdkPlugin> plugins;
-    private final HedgedRequestSender hedging = new HedgedRequestSender(SystemTimeSource.INSTANCE, new DaemonThreadEventLoop());
+    private final HedgedRequestSender hedging =
+            new HedgedRequestSender(SystemTimeSource.INSTANCE, new DaemonThreadEventLoop());
 
     /** Whether the SDK has reported that its client is closed. */
     private volatile boolean closed;
@@ -63,7 +64,8 @@ public final class SdkLockTable implements DynamoLockTable {
         this(client, name, keys, onClose, List.of());
     }
 
-    private SdkLockTable(DynamoDbAsyncClient client, String name, PrimaryKeyMapper keys, Runnable onClose, List<SdkPlugin> plugins) {
+    private SdkLockTable(
+            DynamoDbAsyncClient client, String name, PrimaryKeyMapper keys, Runnable onClose, List<SdkPlugin> plugins) {
         this.client = client;
         this.name = name;
         this.keys = keys;
@@ -137,8 +139,11 @@ public final class SdkLockTable implements DynamoLockTable {
                 timeouts -> client.scan(
                         scan.toBuilder().overrideConfiguration(timeouts).build()),
                 response -> new DynamoOutcome.ItemPage(
-                        response.items().stream().map(AttributeValueConverter::item).toList(),
-                        Optional.ofNullable(response.lastEvaluatedKey().get(KEY)).map(AttributeValue::s)));
+                        response.items().stream()
+                                .map(AttributeValueConverter::item)
+                                .toList(),
+                        Optional.ofNullable(response.lastEvaluatedKey().get(KEY))
+                                .map(AttributeValue::s)));
     }
 
     DynamoDbAsyncClient client() {
@@ -213,7 +218,8 @@ public final class SdkLockTable implements DynamoLockTable {
 
     static DynamoOutcome success(boolean found, Map<String, AttributeValue> item, SdkResponse response) {
         return new DynamoOutcome.Success(
-                found ? Optional.of(AttributeValueConverter.item(item)) : Optional.empty(), serviceMillis(response.sdkHttpResponse()));
+                found ? Optional.of(AttributeValueConverter.item(item)) : Optional.empty(),
+                serviceMillis(response.sdkHttpResponse()));
     }
 
     /** Returns DynamoDB's time from the header of a response, in milliseconds since 1970; 0 = unknown. */
@@ -266,11 +272,13 @@ public final class SdkLockTable implements DynamoLockTable {
 
     private DynamoOutcome failed(Throwable failure, boolean closedBefore) {
         if (failure instanceof ConditionalCheckFailedException refused) {
-            Optional<DynamoItem> item = refused.hasItem() ? Optional.of(AttributeValueConverter.item(refused.item())) : Optional.empty();
+            Optional<DynamoItem> item =
+                    refused.hasItem() ? Optional.of(AttributeValueConverter.item(refused.item())) : Optional.empty();
             SdkHttpResponse response = refused.awsErrorDetails() == null
                     ? null
                     : refused.awsErrorDetails().sdkHttpResponse();
-            return new DynamoOutcome.ConditionFailed(item, SdkExceptionClassifier.mayBeRepeated(refused), serviceMillis(response));
+            return new DynamoOutcome.ConditionFailed(
+                    item, SdkExceptionClassifier.mayBeRepeated(refused), serviceMillis(response));
         } else if (failure instanceof TransactionCanceledException cancelled
                 && !cancelled.cancellationReasons().isEmpty()) {
             return SdkKeyValueTable.cancelled(cancelled, name);
@@ -280,7 +288,9 @@ public final class SdkLockTable implements DynamoLockTable {
             closed = true;
             // The SDK client was closed during this request, so its first attempt may have arrived. Later requests are
             // not sent at all.
-            return closedBefore ? failed : new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.PERHAPS_DONE, failed.message());
+            return closedBefore
+                    ? failed
+                    : new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.PERHAPS_DONE, failed.message());
         }
         return failed;
     }

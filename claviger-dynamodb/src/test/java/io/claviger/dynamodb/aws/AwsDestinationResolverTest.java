@@ -136,8 +136,8 @@ class AwsDestinationResolverTest {
         for (String scheme : List.of("http://", "")) {
             assertThat(new HttpProxyResolver(environment("HTTPS_PROXY=" + scheme + "me:" + password + "@a:1/"))
                             .proxyFor(URI.create("https://table.example.org")))
-                    .contains(
-                            new HttpProxyResolver.HttpProxy("HTTPS_PROXY", "http", "a", 1, Optional.of("me"), Optional.of(password)));
+                    .contains(new HttpProxyResolver.HttpProxy(
+                            "HTTPS_PROXY", "http", "a", 1, Optional.of("me"), Optional.of(password)));
         }
     }
 
@@ -157,7 +157,8 @@ class AwsDestinationResolverTest {
         URI table = URI.create("https://table.example.org");
         assertThat(new HttpProxyResolver(environment("HTTPS_PROXY=http://me:secret@a:1")).proxyFor(table))
                 .hasValueSatisfying(proxy -> assertThat(proxy).hasToString("the proxy a:1 of HTTPS_PROXY"));
-        assertThatThrownBy(() -> new HttpProxyResolver(environment("HTTPS_PROXY=socks5://me:secret@a:1")).proxyFor(table))
+        assertThatThrownBy(
+                        () -> new HttpProxyResolver(environment("HTTPS_PROXY=socks5://me:secret@a:1")).proxyFor(table))
                 .hasMessageContaining("HTTPS_PROXY")
                 .hasMessageNotContaining("secret");
     }

@@ -3,8 +3,8 @@ package io.claviger.dynamodb.aws;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
+import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
 import io.claviger.dynamodb.sdk.SdkLockTable;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -72,7 +72,8 @@ class SignInFailuresTest {
         AwsDestinationResolver destination = new AwsDestinationResolver(
                 new AwsEnvironment(variables::get, name -> null),
                 new AwsOptions(Optional.empty(), Optional.empty(), Optional.empty(), false, warning -> {}));
-        try (AwsCredentialsResolver credentials = new AwsCredentialsResolver(destination, Region.EU_WEST_1, () -> new FailingSts(status))) {
+        try (AwsCredentialsResolver credentials =
+                new AwsCredentialsResolver(destination, Region.EU_WEST_1, () -> new FailingSts(status))) {
             return read(credentials.provider());
         }
     }

@@ -98,12 +98,14 @@ public final class MemoryItems {
     }
 
     /** Makes a write if its condition is met, and another item meets its own condition. */
-    public synchronized DynamoOutcome writeIf(String otherKey, WriteCondition other, ConditionalItemWrite write, boolean repeated) {
+    public synchronized DynamoOutcome writeIf(
+            String otherKey, WriteCondition other, ConditionalItemWrite write, boolean repeated) {
         if (holds(other, items.get(otherKey))) {
             return write(write, repeated);
         }
         DynamoItem before = items.get(write.key());
-        return new DynamoOutcome.GuardFailed(holds(write.condition(), before) ? Optional.empty() : Optional.ofNullable(before));
+        return new DynamoOutcome.GuardFailed(
+                holds(write.condition(), before) ? Optional.empty() : Optional.ofNullable(before));
     }
 
     /** Returns the keys with this prefix in the order of their code points, without token counters. */
@@ -153,7 +155,8 @@ public final class MemoryItems {
             // be recognised.
             return;
         }
-        Set<AttributePath> ofGrants = Set.of(AttributePath.of(NativeItemLayout.TOKEN), AttributePath.of(NativeItemLayout.KEY));
+        Set<AttributePath> ofGrants =
+                Set.of(AttributePath.of(NativeItemLayout.TOKEN), AttributePath.of(NativeItemLayout.KEY));
         boolean isGrant = write.changes().stream().anyMatch(change -> ofGrants.contains(change.path()));
         int before = grants.getOrDefault(write.key(), 0);
         int after = isGrant ? before + 1 : before;
@@ -196,7 +199,9 @@ public final class MemoryItems {
     public synchronized void forgetReleased(long wallMillis) {
         long longAgo = wallMillis / 1_000 - REQUESTS_LIVE_SECONDS;
         items.values()
-                .removeIf(item -> item.longValue(NativeItemLayout.EXPIRES, Long.MAX_VALUE) - LockItemLayout.TOKEN_RETENTION.toSeconds() < longAgo
+                .removeIf(item -> item.longValue(NativeItemLayout.EXPIRES, Long.MAX_VALUE)
+                                        - LockItemLayout.TOKEN_RETENTION.toSeconds()
+                                < longAgo
                         && item.longValue(NativeItemLayout.TAKEN_UNTIL, 0) / 1_000 < longAgo);
     }
 
@@ -229,7 +234,9 @@ public final class MemoryItems {
     /** DynamoDB accepts expressions of up to 4,096 bytes with up to 300 operators, and up to 100 values in an IN. */
     private static boolean isWithinLimits(ConditionalItemWrite write) {
         String condition = new DynamoExpressionBuilder().condition(write.condition());
-        String update = write.kind() == ConditionalItemWrite.WriteKind.UPDATE ? new DynamoExpressionBuilder().update(write.changes()) : "";
+        String update = write.kind() == ConditionalItemWrite.WriteKind.UPDATE
+                ? new DynamoExpressionBuilder().update(write.changes())
+                : "";
         return Math.max(condition.length(), update.length()) <= MAX_EXPRESSION_BYTES
                 && condition.split(" (AND|OR|IN|=|<|>|<>) ").length <= MAX_OPERATORS
                 && isWithinLimits(write.condition());
@@ -256,7 +263,8 @@ public final class MemoryItems {
         } else if (condition instanceof WriteCondition.NotEqualTo isNot) {
             Object value = value(item, isNot.path());
             return value != null && !same(value, isNot.value());
-        } else if (condition instanceof WriteCondition.AttributesEqual || condition instanceof WriteCondition.AttributesDiffer) {
+        } else if (condition instanceof WriteCondition.AttributesEqual
+                || condition instanceof WriteCondition.AttributesDiffer) {
             return compares(condition, item);
         } else if (condition instanceof WriteCondition.GreaterThan above) {
             return value(item, above.path()) instanceof BigDecimal number
@@ -276,8 +284,12 @@ public final class MemoryItems {
 
     private static boolean compares(WriteCondition condition, @Nullable DynamoItem item) {
         boolean wanted = condition instanceof WriteCondition.AttributesEqual;
-        AttributePath path = condition instanceof WriteCondition.AttributesEqual same ? same.path() : ((WriteCondition.AttributesDiffer) condition).path();
-        AttributePath with = condition instanceof WriteCondition.AttributesEqual same ? same.other() : ((WriteCondition.AttributesDiffer) condition).other();
+        AttributePath path = condition instanceof WriteCondition.AttributesEqual same
+                ? same.path()
+                : ((WriteCondition.AttributesDiffer) condition).path();
+        AttributePath with = condition instanceof WriteCondition.AttributesEqual same
+                ? same.other()
+                : ((WriteCondition.AttributesDiffer) condition).other();
         Object value = value(item, path);
         Object other = value(item, with);
         return value != null && other != null && same(value, other) == wanted;
@@ -307,7 +319,8 @@ public final class MemoryItems {
         if (write.kind() == ConditionalItemWrite.WriteKind.DELETE) {
             return null;
         }
-        DynamoItem start = before == null || write.kind() == ConditionalItemWrite.WriteKind.PUT ? DynamoItem.EMPTY : before;
+        DynamoItem start =
+                before == null || write.kind() == ConditionalItemWrite.WriteKind.PUT ? DynamoItem.EMPTY : before;
         DynamoItem item = start.with(keyAttribute, write.key());
         requireSeparate(write.changes());
         for (AttributeChange change : write.changes()) {

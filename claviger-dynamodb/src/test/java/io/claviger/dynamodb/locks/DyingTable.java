@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import java.util.concurrent.CompletableFuture;
 
 /** The connection of a process that may die. After that, it sends nothing, and no answer arrives. */

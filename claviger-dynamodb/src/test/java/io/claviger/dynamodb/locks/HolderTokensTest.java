@@ -9,11 +9,11 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.dynamodb.DynamoLayout;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynalockItemLayout;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LynkItemLayout;
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -130,8 +130,9 @@ class HolderTokensTest {
     void holderThatDrawsNoTokenIsListedWithTheNewest() {
         Lease earlier = take(first, "x");
         earlier.release();
-        LockItemLayout withoutTokens =
-                layout == DynamoLayout.LYNK ? new LynkItemLayout(space.time, false) : new DynalockItemLayout(space.time, false);
+        LockItemLayout withoutTokens = layout == DynamoLayout.LYNK
+                ? new LynkItemLayout(space.time, false)
+                : new DynalockItemLayout(space.time, false);
         VirtualSpace other = new VirtualSpace(time -> withoutTokens);
         try (LockClient client = LockClient.over(other.backend("other", new ScriptedTable(space.items)))) {
             take(client, "x");

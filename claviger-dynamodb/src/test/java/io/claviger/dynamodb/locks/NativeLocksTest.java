@@ -11,9 +11,9 @@ import io.claviger.LossReason;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.dynamodb.items.DynamoItem;
-import io.claviger.dynamodb.items.NativeItemLayout;
-import io.claviger.dynamodb.items.MultiPermitItemLayout;
 import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.MultiPermitItemLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -436,8 +436,8 @@ class NativeLocksTest extends VirtualFixture {
     @Test
     void itemsOfOthersAreLeftAlone() {
         DynamoItem foreign = new DynamoItem(Map.of("colour", "green", NativeItemLayout.LEASE, ZERO));
-        DynamoItem lynk =
-                new DynamoItem(Map.of(NativeItemLayout.VERSION, "v", NativeItemLayout.LEASE, BigDecimal.ONE, NativeItemLayout.HOST, "h"));
+        DynamoItem lynk = new DynamoItem(Map.of(
+                NativeItemLayout.VERSION, "v", NativeItemLayout.LEASE, BigDecimal.ONE, NativeItemLayout.HOST, "h"));
         for (DynamoItem item : List.of(foreign, lynk)) {
             space.items.put("x", item);
             assertThat(failure(a.lock("x").acquireAsync()))

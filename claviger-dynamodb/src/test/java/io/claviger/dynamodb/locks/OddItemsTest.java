@@ -61,7 +61,8 @@ class OddItemsTest {
             Map<String, Object> odd = Map.of("version", version, "expires", BigDecimal.ONE);
             assertLeftAlone(new VirtualSpace(time -> new DynalockItemLayout(time, true)), odd);
         }
-        assertLeftAlone(new VirtualSpace(time -> new DynalockItemLayout(time, true)), Map.of("expires", BigDecimal.ONE));
+        assertLeftAlone(
+                new VirtualSpace(time -> new DynalockItemLayout(time, true)), Map.of("expires", BigDecimal.ONE));
     }
 
     @Test

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoLayout;
-import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.records.MemoryRecords;
 import io.claviger.kv.Value;
@@ -55,8 +55,8 @@ class PrefixWatchIntervalTest {
             scans.incrementAndGet();
             return CompletableFuture.completedFuture(new DynamoOutcome.ItemPage(List.of(), Optional.empty()));
         };
-        DynamoLockTable table = (DynamoLockTable)
-                Proxy.newProxyInstance(DynamoLockTable.class.getClassLoader(), new Class<?>[] {DynamoLockTable.class}, countingScans);
+        DynamoLockTable table = (DynamoLockTable) Proxy.newProxyInstance(
+                DynamoLockTable.class.getClassLoader(), new Class<?>[] {DynamoLockTable.class}, countingScans);
         return LockClient.over(new DynamoBackend(
                 new DynamoSettings(
                         "watcher", Duration.ofSeconds(20).toNanos(), 10, Runnable::run, interval, warning -> {}),

@@ -3,11 +3,11 @@ package io.claviger.dynamodb.locks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
-import io.claviger.dynamodb.items.DynamoItem;
-import io.claviger.dynamodb.items.NativeItemLayout;
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 

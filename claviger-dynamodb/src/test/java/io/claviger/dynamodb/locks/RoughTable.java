@@ -1,12 +1,12 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.WriteCondition;
-import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
-import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
-import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
+import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
+import io.claviger.dynamodb.items.MemoryItems;
+import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.dynamodb.sdk.HedgedRequestSender;
 import io.claviger.test.VirtualTime;
 import java.time.Duration;
@@ -33,7 +33,8 @@ public final class RoughTable implements DynamoLockTable {
     public static final DynamoOutcome.Failed THROTTLED =
             new DynamoOutcome.Failed(WriteEffect.NOT_DONE, "the table throttles requests (ThrottlingException)");
 
-    private static final DynamoOutcome.Failed TIMED_OUT = new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, "the request timed out");
+    private static final DynamoOutcome.Failed TIMED_OUT =
+            new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, "the request timed out");
     private static final DynamoOutcome.Failed ERROR =
             new DynamoOutcome.Failed(WriteEffect.PERHAPS_DONE, FailureCause.TRANSIENT, "the table is in trouble");
     private static final long MILLI = 1_000_000;
@@ -153,7 +154,8 @@ public final class RoughTable implements DynamoLockTable {
     }
 
     /** Makes a write in a transaction. */
-    public CompletableFuture<DynamoOutcome> writeIf(String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> writeIf(
+            String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos) {
         return call(timeoutNanos, new Transaction(otherKey, other, write));
     }
 
@@ -291,7 +293,8 @@ public final class RoughTable implements DynamoLockTable {
 
         private void send(boolean repeated, long there, long back) {
             time.schedule(
-                    () -> server.does(repeated, response -> time.schedule(() -> outcome.complete(response), back)), there);
+                    () -> server.does(repeated, response -> time.schedule(() -> outcome.complete(response), back)),
+                    there);
         }
 
         private void sendUnanswered(long there) {

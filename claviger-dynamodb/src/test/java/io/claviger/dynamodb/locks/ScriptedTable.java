@@ -1,9 +1,9 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.MemoryItems;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

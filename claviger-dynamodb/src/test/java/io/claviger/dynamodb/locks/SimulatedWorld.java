@@ -119,8 +119,9 @@ public final class SimulatedWorld {
     SimulatedWorld(Function<TimeSource, LockItemLayout> layout, List<Name> names, long salt) {
         time.suspend(Duration.ofDays(20_454));
         this.layout = layout;
-        this.items =
-                layout.apply(time) instanceof DynalockItemLayout ? new MemoryItems(DynalockRecord.ID) : new MemoryItems();
+        this.items = layout.apply(time) instanceof DynalockItemLayout
+                ? new MemoryItems(DynalockRecord.ID)
+                : new MemoryItems();
         items.datedBy(time);
         this.names = names;
         for (int i = 0; i < CLIENTS; i++) {

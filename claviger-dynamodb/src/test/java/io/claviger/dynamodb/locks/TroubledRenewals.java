@@ -1,10 +1,10 @@
 package io.claviger.dynamodb.locks;
 
+import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.DynamoLockTable;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.spi.TimeSource;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

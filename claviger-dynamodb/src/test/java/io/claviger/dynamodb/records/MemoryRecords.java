@@ -1,13 +1,13 @@
 package io.claviger.dynamodb.records;
 
-import io.claviger.dynamodb.items.WriteCondition;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.DynamoItem;
-import io.claviger.dynamodb.items.MemoryItems;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
-import io.claviger.dynamodb.items.DynamoLockTable;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.MemoryItems;
+import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.kv.ReadConsistency;
 import java.util.Arrays;
 import java.util.List;
@@ -38,7 +38,8 @@ public final class MemoryRecords implements KeyValueTable {
     }
 
     @Override
-    public CompletableFuture<DynamoOutcome> writeIf(String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> writeIf(
+            String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos) {
         return CompletableFuture.completedFuture(items.writeIf(otherKey, other, write, false));
     }
 

@@ -6,9 +6,9 @@ import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoConfig;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.MemoryItems;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
+import io.claviger.dynamodb.items.MemoryItems;
 import io.claviger.dynamodb.locks.DirectLoop;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
@@ -33,7 +33,8 @@ class RecordRetryTest {
         KeyValueTable throttled = (KeyValueTable) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {KeyValueTable.class}, (proxy, method, arguments) -> {
                     onLoop.add(loop.isCurrent());
-                    return CompletableFuture.completedFuture(new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.NOT_DONE, "throttled"));
+                    return CompletableFuture.completedFuture(
+                            new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.NOT_DONE, "throttled"));
                 });
         try (LockClient client = LockClient.over(new DynamoBackend(
                 new DynamoSettings("client", DynamoConfig.DEFAULT_LEASE.toNanos(), 5, Runnable::run),

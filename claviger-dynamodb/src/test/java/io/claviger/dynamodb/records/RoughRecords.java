@@ -1,10 +1,10 @@
 package io.claviger.dynamodb.records;
 
-import io.claviger.dynamodb.items.WriteCondition;
-import io.claviger.dynamodb.items.MemoryItems;
+import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.MemoryItems;
+import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.dynamodb.locks.RoughTable;
 import io.claviger.kv.ReadConsistency;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +32,8 @@ public final class RoughRecords implements KeyValueTable {
     }
 
     @Override
-    public CompletableFuture<DynamoOutcome> writeIf(String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos) {
+    public CompletableFuture<DynamoOutcome> writeIf(
+            String otherKey, WriteCondition other, ConditionalItemWrite write, long timeoutNanos) {
         return table.writeIf(otherKey, other, write, timeoutNanos);
     }
 

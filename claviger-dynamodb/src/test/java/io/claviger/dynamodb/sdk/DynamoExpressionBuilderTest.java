@@ -2,8 +2,8 @@ package io.claviger.dynamodb.sdk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.dynamodb.items.AttributePath;
+import io.claviger.dynamodb.items.WriteCondition;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +14,8 @@ class DynamoExpressionBuilderTest {
         WriteCondition one = new WriteCondition.AttributePresent(AttributePath.of("a"));
         WriteCondition both = WriteCondition.all(one, new WriteCondition.AttributeAbsent(AttributePath.of("b")));
         WriteCondition nested = WriteCondition.any(
-                new WriteCondition.AnyOf(List.of(both)), new WriteCondition.AllOf(List.of(new WriteCondition.AnyOf(List.of(one)))));
+                new WriteCondition.AnyOf(List.of(both)),
+                new WriteCondition.AllOf(List.of(new WriteCondition.AnyOf(List.of(one)))));
         String text = new DynamoExpressionBuilder().condition(nested);
         assertThat(text)
                 .isEqualTo("((attribute_exists(#n0)) AND (attribute_not_exists(#n1))) OR (attribute_exists(#n0))");

@@ -3,13 +3,13 @@ package io.claviger.dynamodb.sdk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.dynamodb.items.AttributeChange;
-import io.claviger.dynamodb.items.WriteCondition;
-import io.claviger.dynamodb.items.NativeItemLayout;
-import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
-import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
 import io.claviger.dynamodb.items.AttributePath;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
+import io.claviger.dynamodb.items.DynamoOutcome;
+import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
+import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
+import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.dynamodb.items.WriteCondition;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.ConnectException;
@@ -180,7 +180,8 @@ class SdkExceptionClassifierTest {
 
     @Test
     void whatHasNoAnswerWasPerhapsDone() {
-        assertFailure(answer(500, "InternalServerError", "oops").build(), WriteEffect.PERHAPS_DONE, "in trouble", "oops");
+        assertFailure(
+                answer(500, "InternalServerError", "oops").build(), WriteEffect.PERHAPS_DONE, "in trouble", "oops");
         assertFailure(
                 SdkClientException.create("Unable to execute HTTP request: connection reset"),
                 WriteEffect.PERHAPS_DONE,
@@ -242,8 +243,9 @@ class SdkExceptionClassifierTest {
 
     @Test
     void missingCredentials_nameWhatIsSetUp() {
-        assertThat(CredentialsErrorFormatter.explain(SdkClientException.create("ProfileCredentialsProvider(): Profile file contained "
-                        + "no credentials for profile 'nosuch': ProfileFile(...)")))
+        assertThat(CredentialsErrorFormatter.explain(
+                        SdkClientException.create("ProfileCredentialsProvider(): Profile file contained "
+                                + "no credentials for profile 'nosuch': ProfileFile(...)")))
                 .startsWith("no AWS credentials: set")
                 .endsWith("; the profile 'nosuch' has none");
         // Without a configured profile, the SDK uses the profile "default". The message does not mention that one.
@@ -350,7 +352,8 @@ class SdkExceptionClassifierTest {
                     .isEqualTo(new DynamoOutcome.Failed(
                             WriteEffect.PERHAPS_DONE, "no response from the table 'locks': the connection failed"));
         }
-        assertThat(NetworkErrorFormatter.isNettyFailure(new IOException("reset"))).isFalse();
+        assertThat(NetworkErrorFormatter.isNettyFailure(new IOException("reset")))
+                .isFalse();
     }
 
     @Test
@@ -371,8 +374,10 @@ class SdkExceptionClassifierTest {
                 (proxy, method, arguments) ->
                         CompletableFuture.failedFuture(new IllegalStateException("Connection pool shut down")));
         SdkLockTable table = new SdkLockTable(closing, "locks", () -> {});
-        ConditionalItemWrite write =
-                ConditionalItemWrite.update("x", List.of(AttributeChange.set("a", "b")), new WriteCondition.EqualTo(AttributePath.of(NativeItemLayout.VERSION), "v"));
+        ConditionalItemWrite write = ConditionalItemWrite.update(
+                "x",
+                List.of(AttributeChange.set("a", "b")),
+                new WriteCondition.EqualTo(AttributePath.of(NativeItemLayout.VERSION), "v"));
         for (WriteEffect kind : List.of(WriteEffect.PERHAPS_DONE, WriteEffect.HOPELESS, WriteEffect.HOPELESS)) {
             assertThat(table.write(write, 1_000_000_000L).join())
                     .isEqualTo(new DynamoOutcome.Failed(kind, "the client of DynamoDB is closed"));

@@ -170,7 +170,8 @@ public final class AccessFileEditor {
         fields(identity, AccessFileEditor::word).forEach(field -> lines.add(YamlTextEditor.INDENT + field));
         if (!identity.permissions().isEmpty()) {
             lines.add(YamlTextEditor.INDENT + "allow:");
-            patterns(identity, AccessFileEditor::word).forEach(entry -> lines.add(YamlTextEditor.INDENT.repeat(2) + entry));
+            patterns(identity, AccessFileEditor::word)
+                    .forEach(entry -> lines.add(YamlTextEditor.INDENT.repeat(2) + entry));
         }
         // Braces around all identities usually mean that the file is JSON.
         List<String> json = fields(identity, AccessFileEditor::quoted);

@@ -2,8 +2,8 @@ package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.TypoSuggester;
-import io.claviger.server.access.AccessYamlReader.MappingEntry;
 import io.claviger.server.access.AccessYamlReader.ListItem;
+import io.claviger.server.access.AccessYamlReader.MappingEntry;
 import io.claviger.server.access.Identity.Credentials;
 import io.claviger.server.access.Identity.Limits;
 import io.claviger.tls.BadSecurityFileException;
@@ -115,7 +115,8 @@ final class AccessFileParser {
         return names;
     }
 
-    private void requireNew(String kind, String value, MappingEntry field, ListItem item) throws BadSecurityFileException {
+    private void requireNew(String kind, String value, MappingEntry field, ListItem item)
+            throws BadSecurityFileException {
         Integer first = credentialLines.putIfAbsent(List.of(kind, value), item.line());
         if (first != null) {
             // The items of an alias have the line of its anchor.
@@ -139,10 +140,12 @@ final class AccessFileParser {
             List<String> words = new ArrayList<>();
             for (ListItem item : yaml.items(entry, expected)) {
                 for (String word : item.text().split(",", -1)) {
-                    words.add(withLineNumber(item.line(), () -> Permission.role(word)).word());
+                    words.add(withLineNumber(item.line(), () -> Permission.role(word))
+                            .word());
                 }
             }
-            permissions.add(withLineNumber(entry.line(), () -> new Permission(entry.key(), Permission.roles(words), entry.line())));
+            permissions.add(withLineNumber(
+                    entry.line(), () -> new Permission(entry.key(), Permission.roles(words), entry.line())));
         }
         return permissions;
     }

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Caller {
     /** A client of a server without an access file, or an administrator on the Unix socket. It has no name. */
-    public static final Caller UNRESTRICTED =
-            new Caller(null, rules -> Optional.empty(), "", new CachedIdentity(null, Identity.administrator("unrestricted")));
+    public static final Caller UNRESTRICTED = new Caller(
+            null, rules -> Optional.empty(), "", new CachedIdentity(null, Identity.administrator("unrestricted")));
 
     /** The first character of the address of a session that belongs to an identity. */
     private static final String IDENTITY_PREFIX = "@";
@@ -45,7 +45,10 @@ public final class Caller {
     private record CachedIdentity(@Nullable AccessRules rules, Identity identity) {}
 
     private Caller(
-            @Nullable ReloadingAccessFile file, Function<AccessRules, Optional<Identity>> credential, String name, CachedIdentity cached) {
+            @Nullable ReloadingAccessFile file,
+            Function<AccessRules, Optional<Identity>> credential,
+            String name,
+            CachedIdentity cached) {
         this.file = file;
         this.credential = credential;
         this.name = name;

@@ -166,13 +166,15 @@ public final class Identity {
         for (AccessRole role : AccessRole.values()) {
             names.put(
                     role,
-                    new NamePatternMatcher(permissions.stream().filter(p -> p.grants(role)).toList()));
+                    new NamePatternMatcher(
+                            permissions.stream().filter(p -> p.grants(role)).toList()));
         }
     }
 
     /** Returns an identity with {@code admin} on {@code *}, and without credentials and limits. */
     public static Identity administrator(String name) {
-        return new Identity(name, Credentials.NONE, List.of(new Permission("*", Set.of(AccessRole.ADMIN), 0)), Limits.NONE);
+        return new Identity(
+                name, Credentials.NONE, List.of(new Permission("*", Set.of(AccessRole.ADMIN), 0)), Limits.NONE);
     }
 
     /**

@@ -54,7 +54,11 @@ public record Permission(String pattern, Set<AccessRole> roles, int line) {
         return AccessRole.of(StrayCharacters.trim(word))
                 .orElseThrow(() -> new IllegalArgumentException("unknown role " + StrayCharacters.quoted(word) + "."
                         + TypoSuggester.didYouMean(
-                                Arrays.stream(AccessRole.values()).map(AccessRole::word).toList(), word) + " " + ROLES));
+                                Arrays.stream(AccessRole.values())
+                                        .map(AccessRole::word)
+                                        .toList(),
+                                word)
+                        + " " + ROLES));
     }
 
     private static void checkPattern(String pattern) {

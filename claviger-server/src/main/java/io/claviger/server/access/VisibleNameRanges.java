@@ -33,6 +33,7 @@ record VisibleNameRanges(NameRangeFilter locks, NameRangeFilter records) {
                 (permission.isPrefix() ? keyPrefixes : keys).add(stem);
             }
         }
-        return new VisibleNameRanges(NameRangeFilter.ofLocks(locks, lockPrefixes), NameRangeFilter.ofRecords(keys, keyPrefixes));
+        return new VisibleNameRanges(
+                NameRangeFilter.ofLocks(locks, lockPrefixes), NameRangeFilter.ofRecords(keys, keyPrefixes));
     }
 }

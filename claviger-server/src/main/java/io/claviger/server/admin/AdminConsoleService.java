@@ -3,10 +3,10 @@ package io.claviger.server.admin;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.IncrementalLockCopy;
+import io.claviger.engine.IncrementalSessionCopy;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
-import io.claviger.engine.IncrementalSessionCopy;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.SessionIdFormat;
 import io.claviger.server.FrontAddress;
@@ -14,11 +14,11 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.admin.PrometheusExporter.EngineCounts;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
-import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.wire.HistoryEvent;
-import io.claviger.wire.Response;
 import io.claviger.wire.ResourceShortage;
+import io.claviger.wire.Response;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -89,7 +89,8 @@ public final class AdminConsoleService {
     private volatile @Nullable PrometheusExporter metrics;
 
     /** Creates the console of a server. */
-    public AdminConsoleService(AuthorizationGate gate, StateMachineLoop loop, ServerStatus server, SessionLabelFormat labelFormat) {
+    public AdminConsoleService(
+            AuthorizationGate gate, StateMachineLoop loop, ServerStatus server, SessionLabelFormat labelFormat) {
         this.gate = gate;
         this.sequencer = gate.sequencer();
         this.labelFormat = labelFormat;
@@ -100,8 +101,8 @@ public final class AdminConsoleService {
                 () -> copy(true).thenComposeAsync(this::contention).thenApply(DescribedContention::new));
         this.allLocks = new SharedStateCopy<>(() -> copy(false));
         this.allSessions = new SharedStateCopy<>(() -> copy(true)
-                .thenCompose(contended ->
-                        copySessions().thenApply(all -> new SessionListing(all.sessions(), contended.waitingSessions()))));
+                .thenCompose(contended -> copySessions()
+                        .thenApply(all -> new SessionListing(all.sessions(), contended.waitingSessions()))));
     }
 
     /** Copies the locks, or those with waiters. */
@@ -112,7 +113,9 @@ public final class AdminConsoleService {
     }
 
     private CompletionStage<IncrementalSessionCopy> copySessions() {
-        return sequencer.query(LockMachine::startSessionCopy).thenCompose(copy -> complete(copy, IncrementalSessionCopy::advance));
+        return sequencer
+                .query(LockMachine::startSessionCopy)
+                .thenCompose(copy -> complete(copy, IncrementalSessionCopy::advance));
     }
 
     /** Runs the steps of a copy. The engine serves its clients between them. */
@@ -428,7 +431,8 @@ public final class AdminConsoleService {
             return CompletableFuture.completedFuture(server(ratesAfter));
         }
         // The query fails if this node has lost its quorum, and does not know it yet.
-        return shortages().thenCombineAsync(server.cluster().refresh(), (full, refreshed) -> server(ratesAfter), executor);
+        return shortages()
+                .thenCombineAsync(server.cluster().refresh(), (full, refreshed) -> server(ratesAfter), executor);
     }
 
     /** Returns the nodes of the cluster with their states, as {@code claviger cluster status} shows them to the caller. */
@@ -438,7 +442,8 @@ public final class AdminConsoleService {
 
     private Object server(long ratesAfter) {
         List<ClusterControl.NodeStatus> nodes = server.cluster().nodes();
-        long newest = nodes.stream().mapToLong(ClusterControl.NodeStatus::entry).max().orElse(0);
+        long newest =
+                nodes.stream().mapToLong(ClusterControl.NodeStatus::entry).max().orElse(0);
         Runtime runtime = Runtime.getRuntime();
         return new Views.Server(
                 System.currentTimeMillis(),
@@ -457,7 +462,8 @@ public final class AdminConsoleService {
                         .map(node -> Views.Node.of(node, newest, server.cluster()))
                         .toList(),
                 server.cluster().spareNodes(),
-                Views.EventView.all(labelFormat, server.history().newest("", AdminConsoleService::isAboutServers, 0, MAX_STARTS)),
+                Views.EventView.all(
+                        labelFormat, server.history().newest("", AdminConsoleService::isAboutServers, 0, MAX_STARTS)),
                 server.history().metrics().rates().after(ratesAfter));
     }
 

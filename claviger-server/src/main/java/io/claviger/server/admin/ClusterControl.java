@@ -111,7 +111,12 @@ public interface ClusterControl {
      * @param vitals empty if it has not responded to the last query
      */
     record NodeStatus(
-            Response.Node row, boolean leads, boolean responsive, long silentMillis, long entry, Optional<NodeVitals> vitals) {
+            Response.Node row,
+            boolean leads,
+            boolean responsive,
+            long silentMillis,
+            long entry,
+            Optional<NodeVitals> vitals) {
         public String name() {
             return row.name();
         }

@@ -59,7 +59,8 @@ final class JobListingWindow {
     /** The first key that did not fit. */
     private @Nullable SortKey end;
 
-    private JobListingWindow(RecordScanner records, String prefix, JobStatusScanner.Scope scope, @Nullable SortKey after) {
+    private JobListingWindow(
+            RecordScanner records, String prefix, JobStatusScanner.Scope scope, @Nullable SortKey after) {
         this.records = records;
         this.prefix = prefix;
         this.scope = scope;

@@ -28,11 +28,13 @@ final class JobMetricsCache {
         static JobStats read(RecordScanner records) {
             boolean hasWaiters = records.engine().query(LockMachine::waiterCount) > 0;
             JobGaugeSelector gauges = new JobGaugeSelector();
-            JobStatusScanner.Scope scope = hasWaiters ? JobStatusScanner.Scope.WATCHED_WITH_STAND_BYS : JobStatusScanner.Scope.WATCHED;
+            JobStatusScanner.Scope scope =
+                    hasWaiters ? JobStatusScanner.Scope.WATCHED_WITH_STAND_BYS : JobStatusScanner.Scope.WATCHED;
             JobStatusScanner scan = new JobStatusScanner(records, scope, gauges::add).read("");
             gauges.addUnknown(scan.omitted());
             return new JobStats(
-                    gauges.select(), scan.standBys() + (hasWaiters ? StandByWaiterCounter.ofLeaders(records.engine()) : 0));
+                    gauges.select(),
+                    scan.standBys() + (hasWaiters ? StandByWaiterCounter.ofLeaders(records.engine()) : 0));
         }
     }
 

@@ -134,7 +134,8 @@ final class JobPageSearch {
                 records.visitJob(
                         name,
                         lastKey,
-                        record -> !JobAndPoolNames.ownerOfRecord(record.key()).equals(Optional.of(name)) || visit(record));
+                        record -> !JobAndPoolNames.ownerOfRecord(record.key()).equals(Optional.of(name))
+                                || visit(record));
             }
         }
     }
@@ -153,7 +154,8 @@ final class JobPageSearch {
                 .filter(run -> run.name().startsWith(prefix) && run.name().compareTo(afterName) > 0)
                 .ifPresent(run -> {
                     List<FoundRun> runs = jobs.computeIfAbsent(run.name(), name -> new ArrayList<>());
-                    runs.add(new FoundRun(Run.of(run), run.state() == JobRun.State.RUNNING, run.token(), entry.version()));
+                    runs.add(new FoundRun(
+                            Run.of(run), run.state() == JobRun.State.RUNNING, run.token(), entry.version()));
                     runs.sort(NEWEST_FIRST);
                     if (runs.size() > RUNS_PER_JOB) {
                         runs.remove(RUNS_PER_JOB);

@@ -4,10 +4,10 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
 import io.claviger.engine.RecordView;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.once.JobStatusEvaluator;
+import io.claviger.once.JobRecordGrouper;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobStatus;
-import io.claviger.once.JobRecordGrouper;
+import io.claviger.once.JobStatusEvaluator;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -143,7 +143,8 @@ final class JobStatusScanner {
             JobStatusEvaluator job = unresolved.get(i);
             Lookup lookup = lookups.get(i);
             if (lookup.lock().isPresent()) {
-                standBys += StandByWaiterCounter.ofJob(job.status(), lookup.lock().orElseThrow());
+                standBys +=
+                        StandByWaiterCounter.ofJob(job.status(), lookup.lock().orElseThrow());
             } else if (job.unfinished().isPresent()) {
                 job.lostItsLock(lookup.record()
                         .filter(record -> records.caller().maySeeRecord(record.key()))

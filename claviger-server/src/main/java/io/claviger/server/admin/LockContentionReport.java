@@ -33,7 +33,10 @@ record LockContentionReport(EngineCounts state, int locks, List<ContendedLock> t
         Map<Long, List<String>> held = heldByWaiters();
         return top.stream()
                 .map(blocked -> Views.Lock.of(
-                        labelFormat, blocked.lock(), blocked.waitedSeconds(), waiters(labelFormat, blocked.lock(), held)))
+                        labelFormat,
+                        blocked.lock(),
+                        blocked.waitedSeconds(),
+                        waiters(labelFormat, blocked.lock(), held)))
                 .toList();
     }
 
@@ -58,7 +61,8 @@ record LockContentionReport(EngineCounts state, int locks, List<ContendedLock> t
         return held;
     }
 
-    private static List<Views.Claim> waiters(SessionLabelFormat labelFormat, LockView lock, Map<Long, List<String>> held) {
+    private static List<Views.Claim> waiters(
+            SessionLabelFormat labelFormat, LockView lock, Map<Long, List<String>> held) {
         List<Views.Claim> waiters = new ArrayList<>();
         for (int i = 0; i < lock.waiters().size(); i++) {
             ClaimView waiter = lock.waiters().get(i);

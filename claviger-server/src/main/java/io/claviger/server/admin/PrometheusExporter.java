@@ -131,7 +131,8 @@ public final class PrometheusExporter {
     private GaugeSnapshot snapshot(JobMetric metric) {
         GaugeSnapshot.Builder gauge =
                 GaugeSnapshot.builder().name(metric.meter().replace('.', '_')).help(metric.description());
-        for (JobGaugeSelector.JobGaugeValues job : jobs.map(found -> found.jobs().rows()).orElse(List.of())) {
+        for (JobGaugeSelector.JobGaugeValues job :
+                jobs.map(found -> found.jobs().rows()).orElse(List.of())) {
             gauge.dataPoint(GaugeSnapshot.GaugeDataPointSnapshot.builder()
                     .labels(Labels.of(JobMetric.LABEL, job.name()))
                     .value(job.value(metric))
@@ -149,7 +150,9 @@ public final class PrometheusExporter {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
         for (String name : names.isEmpty() ? List.of("") : names) {
             rows.add(MultiGauge.Row.of(
-                    Tags.of("node", name), cluster, nodes -> nodes.differingNodes().contains(name) ? 1 : 0));
+                    Tags.of("node", name),
+                    cluster,
+                    nodes -> nodes.differingNodes().contains(name) ? 1 : 0));
         }
         differing.register(rows);
     }
@@ -161,7 +164,10 @@ public final class PrometheusExporter {
     }
 
     private void scanned(String name, String description, ToDoubleFunction<JobMetricsCache.JobStats> value) {
-        Gauge.builder(name, this, exporter -> exporter.jobs.map(value::applyAsDouble).orElse(Double.NaN))
+        Gauge.builder(
+                        name,
+                        this,
+                        exporter -> exporter.jobs.map(value::applyAsDouble).orElse(Double.NaN))
                 .description(description)
                 .register(registry);
     }

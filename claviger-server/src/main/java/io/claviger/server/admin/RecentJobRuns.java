@@ -2,9 +2,9 @@ package io.claviger.server.admin;
 
 import io.claviger.engine.RecordView;
 import io.claviger.once.JobRun;
+import io.claviger.once.JobRunRecord;
 import io.claviger.once.JobStatus;
 import io.claviger.once.Occurrence;
-import io.claviger.once.JobRunRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -52,10 +52,14 @@ final class StandByWaiterCounter {
     }
 
     private static int candidates(LockMachine machine, LockSummary lock) {
-        return (int) machine.lock(lock.name(), 1, Math.min(lock.waiting(), STEP)).filter(StandByWaiterCounter::hasLeader).stream()
-                .flatMap(view -> view.waiters().stream())
-                .filter(StandByWaiterCounter::isCandidate)
-                .count();
+        return (int)
+                machine
+                        .lock(lock.name(), 1, Math.min(lock.waiting(), STEP))
+                        .filter(StandByWaiterCounter::hasLeader)
+                        .stream()
+                        .flatMap(view -> view.waiters().stream())
+                        .filter(StandByWaiterCounter::isCandidate)
+                        .count();
     }
 
     private static boolean hasLeader(LockView lock) {
@@ -63,6 +67,7 @@ final class StandByWaiterCounter {
     }
 
     private static boolean isCandidate(LockView.ClaimView claim) {
-        return CandidateActorNames.nameIn(ActorNameQualifier.unqualify(claim.actor())).isPresent();
+        return CandidateActorNames.nameIn(ActorNameQualifier.unqualify(claim.actor()))
+                .isPresent();
     }
 }

@@ -8,9 +8,9 @@ import io.claviger.engine.SessionClaim;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.SessionIdFormat;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.AccessRole;
 import io.claviger.server.metrics.LockRateTimeSeries;
 import io.claviger.wire.HistoryEvent;
 import java.util.LinkedHashMap;
@@ -123,7 +123,9 @@ final class Views {
             boolean kept,
             List<String> alsoHolds) {
         static List<Claim> all(SessionLabelFormat labelFormat, List<ClaimView> claims) {
-            return claims.stream().map(claim -> of(labelFormat, claim, List.of())).toList();
+            return claims.stream()
+                    .map(claim -> of(labelFormat, claim, List.of()))
+                    .toList();
         }
 
         /** Describes a claim of a client that also holds other locks, for which others wait. */
@@ -260,7 +262,8 @@ final class Views {
                     node.silentMillis() / MILLIS_PER_SECOND,
                     node.entry(),
                     newestEntry - node.entry(),
-                    vitals.map(reported -> reported.uptimeNanos() / NANOS_PER_SECOND).orElse(null),
+                    vitals.map(reported -> reported.uptimeNanos() / NANOS_PER_SECOND)
+                            .orElse(null),
                     vitals.filter(reported -> reported.diskNanos() > 0)
                             .map(reported -> reported.diskNanos() / NANOS_PER_SECOND)
                             .orElse(null),

@@ -24,7 +24,10 @@ final class ClusterAdminDispatcher implements ClusterControl {
     private final MemberAdminHandler memberAdmin;
     private final ConsistencyCheckScheduler consistencyChecks;
 
-    ClusterAdminDispatcher(ClusterHealthMonitor healthMonitor, MemberAdminHandler memberAdmin, ConsistencyCheckScheduler consistencyChecks) {
+    ClusterAdminDispatcher(
+            ClusterHealthMonitor healthMonitor,
+            MemberAdminHandler memberAdmin,
+            ConsistencyCheckScheduler consistencyChecks) {
         this.healthMonitor = healthMonitor;
         this.memberAdmin = memberAdmin;
         this.consistencyChecks = consistencyChecks;

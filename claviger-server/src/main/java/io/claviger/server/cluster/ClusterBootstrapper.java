@@ -7,8 +7,8 @@ import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.survey.NodeHello;
-import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.durable.LogRecovery;
+import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.log.NodeDataDirectory;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -103,8 +103,8 @@ final class ClusterBootstrapper {
         MovedMembers tracker = new MovedMembers(config, group, directory.peer(), raftLog, state.halt());
         movedMembers = tracker;
         tracker.requireNoDuplicate();
-        var unused =
-                announcer.scheduleWithFixedDelay(() -> announce(tracker), 0, MovedMembers.ANNOUNCE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = announcer.scheduleWithFixedDelay(
+                () -> announce(tracker), 0, MovedMembers.ANNOUNCE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void announce(MovedMembers tracker) {
@@ -244,7 +244,8 @@ final class ClusterBootstrapper {
             throw new IOException("the nodes " + String.join(" and ", withData)
                     + " have data of their own. Move the data directories of all but one away");
         }
-        return Stream.concat(withData.stream(), hellos.stream().map(NodeHello::node).sorted())
+        return Stream.concat(
+                        withData.stream(), hellos.stream().map(NodeHello::node).sorted())
                 .findFirst()
                 .orElseThrow();
     }

@@ -4,20 +4,20 @@ import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
+import io.claviger.server.cluster.port.PeerTransport;
+import io.claviger.server.cluster.raft.ConsistencyCheckScheduler;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.raft.SnapshotStep;
-import io.claviger.server.cluster.raft.ConsistencyCheckScheduler;
 import io.claviger.server.cluster.relay.ClientTunnels;
 import io.claviger.server.cluster.survey.ClusterHealthMonitor;
-import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.durable.LogRecovery;
-import io.claviger.server.history.LockEventHistory;
+import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.history.HistoryReplicator;
-import io.claviger.server.log.SynchronousWal;
+import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.log.NodeDataDirectory;
+import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.EventExecutor;
@@ -52,7 +52,8 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
     private static final long RETRY_MILLIS = 300;
     private static final long MONITOR_INTERVAL_MILLIS = 500;
 
-    private static final PeerQuery<String, String> EVENTS = new PeerQuery<>("events ", 5, TextCodec.TEXT, TextCodec.TEXT);
+    private static final PeerQuery<String, String> EVENTS =
+            new PeerQuery<>("events ", 5, TextCodec.TEXT, TextCodec.TEXT);
     private static final long CLOSE_SECONDS = 5;
     private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
 
@@ -125,7 +126,17 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
             RoleListener roleListener,
             Consumer<Throwable> halt)
             throws IOException {
-        this(config, path, SynchronousWal::open, transportFactory, ports, keptLease, machineLoop, history, roleListener, halt);
+        this(
+                config,
+                path,
+                SynchronousWal::open,
+                transportFactory,
+                ports,
+                keptLease,
+                machineLoop,
+                history,
+                roleListener,
+                halt);
     }
 
     /** Starts a node whose journal is on a disk of the caller's choice. */
@@ -156,24 +167,34 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
         try {
             PeerTransport port = transportFactory.apply(directory.peer());
             undo = port::close;
-            this.raftLog =
-                    new RaftLog(directory.log(), journalFactory, SnapshotStep.Listener.NONE, port, state, new ElectionHandler());
+            this.raftLog = new RaftLog(
+                    directory.log(), journalFactory, SnapshotStep.Listener.NONE, port, state, new ElectionHandler());
             undo = raftLog::close;
             this.bootstrapper = new ClusterBootstrapper(config, directory, raftLog, ports, state);
             this.consistencyChecks = new ConsistencyCheckScheduler(directory.peer(), raftLog);
             this.healthMonitor = new ClusterHealthMonitor(
                     config,
                     raftLog,
-                    new ClusterHealthMonitor.LocalNodeHooks(bootstrapper::hello, this::notServingReason, consistencyChecks::differing, this::appendNoOp));
+                    new ClusterHealthMonitor.LocalNodeHooks(
+                            bootstrapper::hello,
+                            this::notServingReason,
+                            consistencyChecks::differing,
+                            this::appendNoOp));
             this.control = new ClusterAdminDispatcher(
-                    healthMonitor, new MemberAdminHandler(config, bootstrapper, raftLog, healthMonitor, this::appendNoOp), consistencyChecks);
+                    healthMonitor,
+                    new MemberAdminHandler(config, bootstrapper, raftLog, healthMonitor, this::appendNoOp),
+                    consistencyChecks);
             this.tunnels = new ClientTunnels(raftLog.port(), roleListener::front);
             raftLog.queries().register(EVENTS, history::receive);
             bootstrapper.open();
             healthMonitor.start();
             consistencyChecks.start();
             electionThread.execute(this::createClusterIfDue);
-            electionThread.scheduleWithFixedDelay(guarded(this::monitorLeader), MONITOR_INTERVAL_MILLIS, MONITOR_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+            electionThread.scheduleWithFixedDelay(
+                    guarded(this::monitorLeader),
+                    MONITOR_INTERVAL_MILLIS,
+                    MONITOR_INTERVAL_MILLIS,
+                    TimeUnit.MILLISECONDS);
             complete.complete(null);
         } catch (IOException | RuntimeException failed) {
             undo.run();
@@ -186,7 +207,8 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
 
     private void createClusterIfDue() {
         if (!closed && !bootstrapper.createClusterIfDue()) {
-            guarded(() -> bootstrapper.explainWaiting(healthMonitor::noLeaderAdvice)).run();
+            guarded(() -> bootstrapper.explainWaiting(healthMonitor::noLeaderAdvice))
+                    .run();
             electionThread.schedule(this::createClusterIfDue, RETRY_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
@@ -297,7 +319,9 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
         if (raftLog.leads()) {
             return sequencer == null ? Optional.of("does not serve yet") : Optional.empty();
         }
-        return raftLog.leaderTerm().equals(followed) ? roleListener.problem() : Optional.of("is not connected to the leader");
+        return raftLog.leaderTerm().equals(followed)
+                ? roleListener.problem()
+                : Optional.of("is not connected to the leader");
     }
 
     /** Appends a no-op entry. */

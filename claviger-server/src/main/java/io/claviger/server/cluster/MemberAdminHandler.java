@@ -6,9 +6,9 @@ import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.raft.MemberChangeHandle;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.raft.UnfinishedMemberChangeException;
-import io.claviger.server.cluster.survey.NodeHello;
 import io.claviger.server.cluster.survey.ClusterHealth;
 import io.claviger.server.cluster.survey.ClusterHealthMonitor;
+import io.claviger.server.cluster.survey.NodeHello;
 import io.claviger.wire.ProtocolTexts;
 import io.claviger.wire.Request.ManageNodes;
 import io.claviger.wire.Response;
@@ -60,7 +60,8 @@ final class MemberAdminHandler {
     }
 
     /** A request that is being executed. */
-    private record RunningChange(ManageNodes request, MemberChangeHandle change, CompletableFuture<ChangeResult> result) {
+    private record RunningChange(
+            ManageNodes request, MemberChangeHandle change, CompletableFuture<ChangeResult> result) {
         boolean isFor(ManageNodes other) {
             return request.node().equals(other.node()) && request.address().equals(other.address());
         }
@@ -95,7 +96,8 @@ final class MemberAdminHandler {
         if (request.isCancel()) {
             return cancel();
         }
-        RunningChange own = new RunningChange(request, new MemberChangeHandle(System::nanoTime, appendNoOp), new CompletableFuture<>());
+        RunningChange own = new RunningChange(
+                request, new MemberChangeHandle(System::nanoTime, appendNoOp), new CompletableFuture<>());
         RunningChange other = running.compareAndExchange(null, own);
         if (other != null) {
             return other.isFor(request)
@@ -135,7 +137,8 @@ final class MemberAdminHandler {
     List<Response.Node> withProgress(List<Response.Node> members) {
         RunningChange current = running.get();
         List<Response.Node> rows = new ArrayList<>(members);
-        for (MemberChangeHandle.JoiningNode each : current == null ? List.<MemberChangeHandle.JoiningNode>of() : current.change.joining()) {
+        for (MemberChangeHandle.JoiningNode each :
+                current == null ? List.<MemberChangeHandle.JoiningNode>of() : current.change.joining()) {
             Member node = each.node();
             if (raftLog.members().stream().noneMatch(member -> member.peer().equals(node.peer()))) {
                 Response.Node row = new Response.Node(
@@ -223,7 +226,8 @@ final class MemberAdminHandler {
         if (node.equals(config.node())) {
             throw new IOException(
                     "node '" + node + "' leads the cluster"
-                            + healthMonitor.fresh()
+                            + healthMonitor
+                                    .fresh()
                                     .successor()
                                     .map(ProtocolTexts::leadFirst)
                                     .orElse(

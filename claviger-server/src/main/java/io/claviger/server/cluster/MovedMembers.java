@@ -3,9 +3,9 @@ package io.claviger.server.cluster;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
+import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import io.claviger.server.cluster.raft.MemberNetwork;
 import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.log.UserFacingIOException;
@@ -44,7 +44,10 @@ final class MovedMembers {
 
     /** A node queries two addresses before it responds to an announcement. */
     private static final PeerQuery<AddressAnnouncement, String> ANNOUNCE_QUERY = new PeerQuery<>(
-            "at ", 3 * PeerQuery.DEFAULT_TIMEOUT_SECONDS, new TextCodec<>(AddressAnnouncement::encode, AddressAnnouncement::decode), TextCodec.TEXT);
+            "at ",
+            3 * PeerQuery.DEFAULT_TIMEOUT_SECONDS,
+            new TextCodec<>(AddressAnnouncement::encode, AddressAnnouncement::decode),
+            TextCodec.TEXT);
 
     private static final String OK = "ok";
     private static final String DUPLICATE = "twin ";
@@ -100,11 +103,13 @@ final class MovedMembers {
      */
     MovedMembers(ClusterConfig config, UUID group, String peer, MemberNetwork network, Consumer<Throwable> halt) {
         this.config = config;
-        this.self = new ProcessIdentity(group.toString(), peer, UUID.randomUUID().toString());
+        this.self =
+                new ProcessIdentity(group.toString(), peer, UUID.randomUUID().toString());
         this.network = network;
         this.halt = halt;
         network.queries().register(IDENTITY_QUERY, none -> self);
-        network.queries().register(ANNOUNCE_QUERY, announcement -> handleAnnouncement(announcement.node, announcement.address));
+        network.queries()
+                .register(ANNOUNCE_QUERY, announcement -> handleAnnouncement(announcement.node, announcement.address));
     }
 
     /** Returns the address with which this node joined, if it has another one now. */

@@ -2,8 +2,8 @@ package io.claviger.server.durable;
 
 import io.claviger.engine.CorruptDataException;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.log.ReplicatedLog;
+import io.claviger.server.log.WriteAheadLog;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -90,7 +90,8 @@ public final class Backup {
                 throw new IOException(file + " is not a backup");
             }
             Instant createdAt = Instant.ofEpochMilli(in.getLong());
-            return new Backup(createdAt, LockMachine.restore(in, new SecureRandom().nextLong(), new HeapHeadroomGuard()::check));
+            return new Backup(
+                    createdAt, LockMachine.restore(in, new SecureRandom().nextLong(), new HeapHeadroomGuard()::check));
         } catch (InsufficientHeapException tooLarge) {
             throw tooLarge.asCommandFailure();
         } catch (CorruptDataException damaged) {

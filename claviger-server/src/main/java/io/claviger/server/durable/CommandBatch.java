@@ -22,7 +22,10 @@ final class CommandBatch {
      * @param bytes the memory of this item
      */
     record PendingCommand(
-            @Nullable Command command, @Nullable PendingRejection pendingRejection, CompletableFuture<Event.Reply> reply, int bytes) {}
+            @Nullable Command command,
+            @Nullable PendingRejection pendingRejection,
+            CompletableFuture<Event.Reply> reply,
+            int bytes) {}
 
     /**
      * The rejection of a command. It is sent only if no copy of the command has taken effect before its position in the

@@ -6,9 +6,9 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.log.NodeDataDirectory;
-import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.log.ReplicatedLog;
 import io.claviger.server.log.SnapshotTask;
+import io.claviger.server.log.WriteAheadLog;
 import io.claviger.spi.TimeSource;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
@@ -125,9 +125,14 @@ public final class LogRecovery {
 
     /** Like the other method, on an event loop of Netty. */
     public static ReplicatedSequencer lead(
-            EventExecutor executor, ReplicatedLog log, ReplicatedEngineState state, Duration keptLease, EngineObserver observer)
+            EventExecutor executor,
+            ReplicatedLog log,
+            ReplicatedEngineState state,
+            Duration keptLease,
+            EngineObserver observer)
             throws IOException {
-        return lead(executor, executor::inEventLoop, new EventLoopTimeSource(executor), log, state, keptLease, observer);
+        return lead(
+                executor, executor::inEventLoop, new EventLoopTimeSource(executor), log, state, keptLease, observer);
     }
 
     /**

@@ -9,10 +9,10 @@ import io.claviger.engine.Rejection;
 import io.claviger.server.log.ReplicatedLog;
 import io.claviger.server.sequencer.CommandAdmissionCheck;
 import io.claviger.server.sequencer.CommandMemoryEstimator;
-import io.claviger.server.sequencer.StateMachineClock;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.MemoryLimitGuard;
 import io.claviger.server.sequencer.SessionObserverRegistry;
-import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.StateMachineClock;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -225,7 +225,8 @@ public final class ReplicatedSequencer implements CommandSequencer {
         int bytes = CommandMemoryEstimator.of(command);
         boolean stores = storesSomethingNew(command);
         // A full disk still takes sessions, because a deletion needs one.
-        boolean isLowPriority = stores || command instanceof Command.OpenSession || bytes > PendingCommandLimiter.LONG_BYTES;
+        boolean isLowPriority =
+                stores || command instanceof Command.OpenSession || bytes > PendingCommandLimiter.LONG_BYTES;
         if ((diskFull && stores) || (isLowPriority && !limiter.hasRoomFor(bytes))) {
             reject(command, Rejection.NO_STORAGE, reply);
             return;
@@ -272,12 +273,14 @@ public final class ReplicatedSequencer implements CommandSequencer {
     }
 
     private void reject(Command command, Event.Rejected rejection, CompletableFuture<Event.Reply> reply) {
-        CommandBatch.PendingRejection pendingRejection = new CommandBatch.PendingRejection(rejection, machine.asRetry(command));
+        CommandBatch.PendingRejection pendingRejection =
+                new CommandBatch.PendingRejection(rejection, machine.asRetry(command));
         CommandBatch.PendingCommand item = new CommandBatch.PendingCommand(
                 null,
                 pendingRejection,
                 reply,
-                CommandMemoryEstimator.BASE + Character.BYTES * rejection.denial().length());
+                CommandMemoryEstimator.BASE
+                        + Character.BYTES * rejection.denial().length());
         limiter.add(item);
         next.addRejected(item);
         scheduleFlush();
@@ -473,7 +476,8 @@ public final class ReplicatedSequencer implements CommandSequencer {
                         return;
                     }
                     queries.add(result);
-                    replicatedLog.readBarrier()
+                    replicatedLog
+                            .readBarrier()
                             .whenComplete((current, failure) -> run(() -> runQuery(query, result, failure), result));
                 },
                 result);

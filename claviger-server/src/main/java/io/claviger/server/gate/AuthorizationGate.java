@@ -1,15 +1,15 @@
 package io.claviger.server.gate;
 
 import io.claviger.engine.ActorNameQualifier;
-import io.claviger.engine.Command;
-import io.claviger.engine.Event;
 import io.claviger.engine.ClientHoldingsView;
+import io.claviger.engine.Command;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.OwnerKey;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
-import io.claviger.server.access.AccessRole;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.CommandAdmissionCheck;
@@ -160,8 +160,8 @@ public final class AuthorizationGate {
             Subscriber subscriber = subscribers.get(reply.session());
             // If the lock was granted first, the grant stays (A4).
             if (reply instanceof Event.Withdrawn withdrawn && subscriber != null) {
-                String denial =
-                        notAllowed(subscriber.caller, Operation.LOCK, waiter.name()).denial();
+                String denial = notAllowed(subscriber.caller, Operation.LOCK, waiter.name())
+                        .denial();
                 subscriber.observer.accept(new Event.Dismissed(withdrawn.session(), withdrawn.key(), denial));
             }
         });
@@ -237,7 +237,8 @@ public final class AuthorizationGate {
          * without a role (A4). Must be called in a query.
          */
         public boolean holds(LockMachine machine, long session, OwnerKey key) {
-            return CommandPermissionChecker.isOwn(caller, session, machine.holdings().sessionOf(key), machine.holdings());
+            return CommandPermissionChecker.isOwn(
+                    caller, session, machine.holdings().sessionOf(key), machine.holdings());
         }
 
         /** Returns a command whose session or actor has the caller's identity (A2, A8). */
@@ -286,7 +287,8 @@ public final class AuthorizationGate {
 
         private CompletionStage<Event.Reply> submitWithinLimits(Command command) {
             IdentityQuota quota = quotas.computeIfAbsent(
-                    caller.name(), name -> new IdentityQuota(() -> shortageEndNanos = System.nanoTime() + SHORTAGE_NANOS));
+                    caller.name(),
+                    name -> new IdentityQuota(() -> shortageEndNanos = System.nanoTime() + SHORTAGE_NANOS));
             IdentityQuota.Reservation reservation = quota.new Reservation();
             CompletionStage<Event.Reply> reply = sequencer.submit(command, (same, machine) -> {
                 Event.Rejected rejection = checkRoles(command, machine);

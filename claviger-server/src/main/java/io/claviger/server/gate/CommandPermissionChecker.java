@@ -1,12 +1,12 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.Command;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.ClientHoldingsView;
+import io.claviger.engine.Command;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.server.access.Caller;
 import io.claviger.server.access.AccessRole;
+import io.claviger.server.access.Caller;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +43,9 @@ final class CommandPermissionChecker {
             return denial(caller, Operation.UNLOCK, revoke.name());
         } else if (command instanceof Command.AttachSession attach) {
             String address = holdings.addressOf(attach.session());
-            return !Caller.isOfIdentity(address) || address.equals(caller.address()) ? null : otherSessionDenial(caller);
+            return !Caller.isOfIdentity(address) || address.equals(caller.address())
+                    ? null
+                    : otherSessionDenial(caller);
         }
         return caller.name() + " may not send the command " + command.getClass().getSimpleName();
     }
@@ -57,7 +59,8 @@ final class CommandPermissionChecker {
     }
 
     /** A holder needs no role to renew or release its grant (A4). */
-    private static @Nullable String checkUnlessOwn(Caller caller, long session, OwnerKey key, ClientHoldingsView holdings) {
+    private static @Nullable String checkUnlessOwn(
+            Caller caller, long session, OwnerKey key, ClientHoldingsView holdings) {
         return isOwn(caller, session, holdings.sessionOf(key), holdings) ? null : checkKey(caller, key, holdings);
     }
 

@@ -1,10 +1,10 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.RecordUsage;
 import io.claviger.engine.AuxiliarySessionMarker;
-import io.claviger.engine.Command;
 import io.claviger.engine.ClientHoldingsView;
+import io.claviger.engine.Command;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.RecordUsage;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.FairShareReserve;
@@ -86,7 +86,8 @@ final class FairShareLimiter {
                         "Wait until some end, or raise the heap with -Xmx");
     }
 
-    private @Nullable String checkWrite(Caller caller, String key, RecordUsage growth, long inSessions, ClientHoldingsView holdings) {
+    private @Nullable String checkWrite(
+            Caller caller, String key, RecordUsage growth, long inSessions, ClientHoldingsView holdings) {
         RecordUsage room = holdings.freeRecords();
         if (growth.count() > room.count() || growth.bytes() > Math.min(room.bytes(), holdings.freeBytes())) {
             // The server is full for all identities, and the engine reports that itself.
@@ -105,7 +106,8 @@ final class FairShareLimiter {
                 : message(caller, "memory for records", "Delete some, or raise the heap with -Xmx");
     }
 
-    private static @Nullable String checkSession(Caller caller, Command.OpenSession open, long more, ClientHoldingsView holdings) {
+    private static @Nullable String checkSession(
+            Caller caller, Command.OpenSession open, long more, ClientHoldingsView holdings) {
         long writes = holdings.writes(open.address());
         long sessions = holdings.sessions(open.address());
         if (!AuxiliarySessionMarker.isWriteSession(open.session(), open.secret(), open.ttlNanos())) {

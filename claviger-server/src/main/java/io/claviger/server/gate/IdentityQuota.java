@@ -1,14 +1,14 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.RecordUsage;
 import io.claviger.engine.AuxiliarySessionMarker;
-import io.claviger.engine.Command;
 import io.claviger.engine.ClientHoldingsView;
+import io.claviger.engine.Command;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.RecordUsage;
 import io.claviger.once.Once;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
-import io.claviger.server.access.AccessRole;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +85,8 @@ final class IdentityQuota {
                     }
                     bytes = Math.max(0, more);
                 } else if (command instanceof Command.Release end
-                        && CommandPermissionChecker.isOwn(caller, end.origin().session(), holdings.sessionOf(end.key()), holdings)
+                        && CommandPermissionChecker.isOwn(
+                                caller, end.origin().session(), holdings.sessionOf(end.key()), holdings)
                         && holdings.endsWithRelease(end.key())
                         && released.add(end.key())) {
                     release = end.key();
@@ -131,8 +132,9 @@ final class IdentityQuota {
      * limit.
      */
     private boolean isAtClaimLimit(Caller caller, Command command, ClientHoldingsView holdings, long limit) {
-        long inSessions =
-                caller.address().isEmpty() ? holdings.claims(IdentityQuota::isShared) : holdings.claims(caller.address());
+        long inSessions = caller.address().isEmpty()
+                ? holdings.claims(IdentityQuota::isShared)
+                : holdings.claims(caller.address());
         // An adoption only moves a grant that is counted already.
         long used = inSessions + claims - released.size() - (command instanceof Command.Adopt ? 1 : 0);
         return used + holdings.grantsWithoutSession() >= limit

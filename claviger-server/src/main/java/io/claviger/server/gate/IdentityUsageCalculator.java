@@ -1,12 +1,12 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.RecordUsage;
 import io.claviger.engine.ClientHoldingsView;
+import io.claviger.engine.RecordUsage;
 import io.claviger.internal.JobAndPoolNames;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.AccessRole;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +79,8 @@ final class IdentityUsageCalculator {
     }
 
     private String nestedPrefixOf(String lock) {
-        return nestedLocks.prefixOf(
-                JobAndPoolNames.ofItemLock(lock).map(JobAndPoolNames.ParsedName::name).orElse(lock));
+        return nestedLocks.prefixOf(JobAndPoolNames.ofItemLock(lock)
+                .map(JobAndPoolNames.ParsedName::name)
+                .orElse(lock));
     }
 }

@@ -2,8 +2,8 @@ package io.claviger.server.gate;
 
 import io.claviger.engine.WatchSelection;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.server.access.Caller;
 import io.claviger.server.access.AccessRole;
+import io.claviger.server.access.Caller;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 

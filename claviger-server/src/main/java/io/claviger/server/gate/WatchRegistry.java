@@ -5,8 +5,8 @@ import io.claviger.engine.ChangeCursor;
 import io.claviger.engine.ChangeLog;
 import io.claviger.engine.KeyFilter;
 import io.claviger.engine.WatchSelection;
-import io.claviger.engine.WatchSnapshotLimiter;
 import io.claviger.engine.WatchSnapshot;
+import io.claviger.engine.WatchSnapshotLimiter;
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.WatchSnapshotCache.SnapshotKey;
 import io.claviger.server.limits.MemoryPlan;
@@ -100,7 +100,8 @@ public final class WatchRegistry {
     /** Opens a watch, which wakes its owner when it can be read or is refused. The owner must close it in any case. */
     public Watcher open(WatchOwner owner, Request.Watch request) {
         Watcher watcher = new Watcher(owner, request);
-        watcher.limitDenial = limits.reserve(owner.caller(), request.selection()).orElse(null);
+        watcher.limitDenial =
+                limits.reserve(owner.caller(), request.selection()).orElse(null);
         if (watcher.limitDenial != null) {
             watcher.wake();
             return watcher;
@@ -324,8 +325,8 @@ public final class WatchRegistry {
             }
             hasResponded = true;
             position = batch.position();
-            return Optional.of(
-                    new Response.Changes(id, view, batch, visibility == WatchVisibility.PART, from.commandsBehind() > 0));
+            return Optional.of(new Response.Changes(
+                    id, view, batch, visibility == WatchVisibility.PART, from.commandsBehind() > 0));
         }
 
         /** Records that the latest response no longer takes memory. */

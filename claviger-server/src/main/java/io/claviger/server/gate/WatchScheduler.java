@@ -126,7 +126,8 @@ final class WatchScheduler {
         if (watch.sharesResponses()) {
             SnapshotKey key = watch.snapshotKey();
             memoryQueue.stream()
-                    .filter(other -> other.sharesResponses() && other.snapshotKey().equals(key))
+                    .filter(other ->
+                            other.sharesResponses() && other.snapshotKey().equals(key))
                     .limit(MAX_IN_FLIGHT - inFlight.size())
                     .forEach(ScheduledWatch::wake);
         }

@@ -2,9 +2,9 @@ package io.claviger.server.gate;
 
 import io.claviger.engine.WatchSelection;
 import io.claviger.internal.JobAndPoolNames;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.AccessRole;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -1,11 +1,11 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.RecordUsage;
 import io.claviger.engine.ClientHoldingsView;
+import io.claviger.engine.RecordUsage;
 import io.claviger.internal.JobAndPoolNames;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
-import io.claviger.server.access.AccessRole;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -47,7 +47,9 @@ record WritableRecords(List<String> prefixes, List<String> keys) {
     RecordUsage amount(ClientHoldingsView holdings) {
         return Stream.concat(
                         prefixes.stream().map(holdings::recordsUnder),
-                        keys.stream().map(holdings::recordBytes).map(bytes -> new RecordUsage(Long.signum(bytes), bytes)))
+                        keys.stream()
+                                .map(holdings::recordBytes)
+                                .map(bytes -> new RecordUsage(Long.signum(bytes), bytes)))
                 .reduce(RecordUsage.NONE, RecordUsage::plus);
     }
 }

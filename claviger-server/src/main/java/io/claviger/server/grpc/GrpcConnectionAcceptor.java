@@ -1,8 +1,8 @@
 package io.claviger.server.grpc;
 
-import io.claviger.server.limits.ForcedClose;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
+import io.claviger.server.limits.ForcedClose;
 import io.claviger.server.net.NettyTransport;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.StateMachineLoop;
@@ -40,7 +40,11 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
 
     private record AcceptedConnection(Channel channel, Slot slot, Optional<ProtocolDetector> detector) {}
 
-    GrpcConnectionAcceptor(ConnectionSecurityGuard guard, OverLimitConnectionHandler refused, StateMachineLoop machine, @Nullable NativeSessionRegistry nativeSessions) {
+    GrpcConnectionAcceptor(
+            ConnectionSecurityGuard guard,
+            OverLimitConnectionHandler refused,
+            StateMachineLoop machine,
+            @Nullable NativeSessionRegistry nativeSessions) {
         this.guard = guard;
         this.refused = refused;
         this.machine = machine;

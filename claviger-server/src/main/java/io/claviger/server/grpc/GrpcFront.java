@@ -65,7 +65,11 @@ public final class GrpcFront implements Front {
      * @param nativeSessions the sessions of the native protocol; null = the native protocol is disabled
      */
     public GrpcFront(
-            ServerConfig config, ConnectionSecurityGuard guard, StateMachineLoop loop, LdlmSessionRegistry ldlm, @Nullable NativeSessionRegistry nativeSessions) {
+            ServerConfig config,
+            ConnectionSecurityGuard guard,
+            StateMachineLoop loop,
+            LdlmSessionRegistry ldlm,
+            @Nullable NativeSessionRegistry nativeSessions) {
         this.guard = guard;
         this.loop = loop;
         this.refused = new OverLimitConnectionHandler(guard.connections().refusedConnections());
@@ -98,8 +102,8 @@ public final class GrpcFront implements Front {
                 .directExecutor()
                 // The last interceptor runs first, so a refused client cannot try a password.
                 .intercept(refused)
-                .addService(
-                        ServerInterceptors.intercept(MalformedMessageInterceptor.wrap(ldlmService.bindService()), sessionInterceptor))
+                .addService(ServerInterceptors.intercept(
+                        MalformedMessageInterceptor.wrap(ldlmService.bindService()), sessionInterceptor))
                 .addTransportFilter(sessionInterceptor)
                 .addService(MalformedMessageInterceptor.wrap(health.bindService()))
                 .addService(MalformedMessageInterceptor.wrap(

@@ -46,8 +46,8 @@ final class Http2FrameLimiter extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object message) {
         Http2ConnectionHandler http = context.pipeline().get(Http2ConnectionHandler.class);
         if (http != null && http.decoder().frameListener() != null) {
-            CallMemoryCounter counter =
-                    new CallMemoryCounter(http.decoder().frameListener(), http.connection(), backlog.of(context.channel()));
+            CallMemoryCounter counter = new CallMemoryCounter(
+                    http.decoder().frameListener(), http.connection(), backlog.of(context.channel()));
             http.decoder().frameListener(counter);
             http.connection().addListener(counter.streamEndListener());
             context.pipeline().remove(this);

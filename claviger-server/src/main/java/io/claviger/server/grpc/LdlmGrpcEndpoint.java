@@ -33,7 +33,10 @@ final class LdlmGrpcEndpoint extends LDLMGrpc.LDLMImplBase {
 
     @Override
     public void tryLock(TryLockRequest request, StreamObserver<LockResponse> observer) {
-        acquire(observer, LdlmSessionInterceptor.current(), (session, responder) -> session.tryLock(request, responder));
+        acquire(
+                observer,
+                LdlmSessionInterceptor.current(),
+                (session, responder) -> session.tryLock(request, responder));
     }
 
     @Override

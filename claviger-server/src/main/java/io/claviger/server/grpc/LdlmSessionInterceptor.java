@@ -48,7 +48,9 @@ final class LdlmSessionInterceptor extends ServerTransportFilter implements Serv
     public Attributes transportReady(Attributes connection) {
         SocketAddress remote = connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
         acceptor.ready(remote);
-        return connection.toBuilder().set(CONNECTION_KEY, new ConnectionSession(remote)).build();
+        return connection.toBuilder()
+                .set(CONNECTION_KEY, new ConnectionSession(remote))
+                .build();
     }
 
     @Override
@@ -92,7 +94,8 @@ final class LdlmSessionInterceptor extends ServerTransportFilter implements Serv
 
         synchronized LdlmSession session(Caller caller) {
             if (session == null) {
-                session = sessions.newSession(caller, label(remote), ClientNetworkKey.of(remote), () -> acceptor.disconnect(remote));
+                session = sessions.newSession(
+                        caller, label(remote), ClientNetworkKey.of(remote), () -> acceptor.disconnect(remote));
             }
             return session;
         }

@@ -67,8 +67,11 @@ final class OverLimitConnectionHandler implements ServerInterceptor {
     private static final class CloseTimer extends ChannelInboundHandlerAdapter {
         @Override
         public void handlerAdded(ChannelHandlerContext context) {
-            Future<?> end =
-                    context.executor().schedule(() -> context.close(), RefusedConnectionLimiter.CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            Future<?> end = context.executor()
+                    .schedule(
+                            () -> context.close(),
+                            RefusedConnectionLimiter.CLOSE_TIMEOUT.toMillis(),
+                            TimeUnit.MILLISECONDS);
             context.channel().closeFuture().addListener(closed -> end.cancel(false));
         }
 

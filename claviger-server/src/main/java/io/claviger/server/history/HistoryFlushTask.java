@@ -52,7 +52,8 @@ public final class HistoryFlushTask implements AutoCloseable {
      *
      * @param directory the directory of the files, which exists; empty = no files
      */
-    public static HistoryFlushTask start(LockEventHistory history, Optional<Path> directory, HistoryReplicator.ClusterPeers nodes) {
+    public static HistoryFlushTask start(
+            LockEventHistory history, Optional<Path> directory, HistoryReplicator.ClusterPeers nodes) {
         HistoryFlushTask task = new HistoryFlushTask(history, directory, nodes);
         CompletableFuture<Void> read = CompletableFuture.runAsync(task::read, task.thread);
         task.thread.scheduleAtFixedRate(task::tick, 1, 1, TimeUnit.SECONDS);
@@ -71,7 +72,8 @@ public final class HistoryFlushTask implements AutoCloseable {
 
     /** Sends the newest events to the other nodes, before this one stops. <b>Blocks</b> for half a second at most. */
     public void sendLastEvents() {
-        replicator.send()
+        replicator
+                .send()
                 .completeOnTimeout(null, SEND_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .join();
     }

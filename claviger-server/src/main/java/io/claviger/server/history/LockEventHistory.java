@@ -333,7 +333,8 @@ public final class LockEventHistory implements EngineObserver {
 
     /** Returns this server's own events after the one with this number, the oldest first. */
     public List<HistoryEvent> after(long number) {
-        return ownEvents.after(number)
+        return ownEvents
+                .after(number)
                 .sorted(Comparator.comparingLong(HistoryEvent::number))
                 .toList();
     }

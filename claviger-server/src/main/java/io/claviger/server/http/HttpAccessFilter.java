@@ -2,15 +2,15 @@ package io.claviger.server.http;
 
 import io.claviger.server.access.Caller;
 import io.claviger.server.http.node.ForwardedCertificateHandler;
-import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpRefusalReason;
+import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.RelayedClientRegistry;
-import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.ClientAuthenticator;
 import io.claviger.server.security.ClientAuthenticator.AuthResult;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.TrustedProxies;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -114,7 +114,8 @@ final class HttpAccessFilter {
     private void identify(Context context, ClientAuthenticator clientAuthenticator) {
         String header = context.header("Authorization");
         if (header == null) {
-            clientAuthenticator.byCertificate(ForwardedCertificateHandler.of(connection(context)))
+            clientAuthenticator
+                    .byCertificate(ForwardedCertificateHandler.of(connection(context)))
                     .ifPresent(caller -> accept(context, caller));
             return;
         }
@@ -125,15 +126,18 @@ final class HttpAccessFilter {
         // Once a connection has sent the right password, wrong attempts of other clients do not delay its requests.
         // A proxy may give the connection to another client, which must not guess without a delay.
         HttpCallContext call = HttpCallContext.of(context);
-        clientAuthenticator.recognize(call.slot(), attempt)
+        clientAuthenticator
+                .recognize(call.slot(), attempt)
                 .filter(caller -> call.client().equals(connection(context).getAttribute(AUTHENTICATED_CLIENT)))
-                .ifPresentOrElse(caller -> accept(context, caller), () -> authenticate(context, clientAuthenticator, attempt));
+                .ifPresentOrElse(
+                        caller -> accept(context, caller), () -> authenticate(context, clientAuthenticator, attempt));
     }
 
     private void authenticate(Context context, ClientAuthenticator clientAuthenticator, byte[] attempt) {
-        AuthResult result = clientAuthenticator.authenticate(HttpCallContext.of(context).client(), attempt);
-        Executor later =
-                CompletableFuture.delayedExecutor(result.delayNanos(), TimeUnit.NANOSECONDS, HttpCallContext.threads(context));
+        AuthResult result =
+                clientAuthenticator.authenticate(HttpCallContext.of(context).client(), attempt);
+        Executor later = CompletableFuture.delayedExecutor(
+                result.delayNanos(), TimeUnit.NANOSECONDS, HttpCallContext.threads(context));
         context.future(() -> CompletableFuture.runAsync(() -> applyResult(context, result), later));
     }
 
@@ -141,7 +145,8 @@ final class HttpAccessFilter {
         switch (result.verdict()) {
             case RIGHT -> accept(context, result.caller());
             case TOO_MANY -> refuse(context, HttpRefusalReason.TOO_MANY_ATTEMPTS);
-            case WRONG -> log.warn("Wrong password from {}", HttpCallContext.of(context).ip());
+            case WRONG ->
+                log.warn("Wrong password from {}", HttpCallContext.of(context).ip());
         }
     }
 
@@ -151,7 +156,8 @@ final class HttpAccessFilter {
             return;
         }
         HttpCallContext.of(context).setCaller(caller);
-        connection(context).setAttribute(AUTHENTICATED_CLIENT, HttpCallContext.of(context).client());
+        connection(context)
+                .setAttribute(AUTHENTICATED_CLIENT, HttpCallContext.of(context).client());
     }
 
     /** Refuses each request that needs an identity, and is not authenticated. */

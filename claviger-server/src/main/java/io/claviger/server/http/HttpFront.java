@@ -3,8 +3,8 @@ package io.claviger.server.http;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.admin.AdminConsoleService;
-import io.claviger.server.cluster.relay.RoutingClientPort;
 import io.claviger.server.cluster.relay.LeaderRoute;
+import io.claviger.server.cluster.relay.RoutingClientPort;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.http.admin.AdminApi;
 import io.claviger.server.http.ldlm.LdlmRestApi;
@@ -13,16 +13,16 @@ import io.claviger.server.http.locks.LockAndRecordApi;
 import io.claviger.server.http.node.ForwardedCertificateHandler;
 import io.claviger.server.http.node.LeaderForwardingHandler;
 import io.claviger.server.http.node.NodeJettyConnector;
-import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.HttpApi;
-import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.http.route.RequestBodyReader;
+import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.UnreadResponseTracker;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.net.Front;
-import io.claviger.server.requests.LongPollService;
 import io.claviger.server.requests.LockRequestService;
+import io.claviger.server.requests.LongPollService;
 import io.claviger.server.requests.RecordRequestService;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.NodeSecurityGuard;
@@ -146,10 +146,11 @@ public final class HttpFront implements Front {
         Server server = web.join().connector().getServer();
         if (ldlm.outage().isPresent()) {
             leader = port.route();
-            server.insertHandler(new LeaderForwardingHandler(port.route(), node, this::isServedLocally, LimitedHttpConnectionFactory::slotOf));
+            server.insertHandler(new LeaderForwardingHandler(
+                    port.route(), node, this::isServedLocally, LimitedHttpConnectionFactory::slotOf));
         }
-        server.insertHandler(
-                new ForwardedCertificateHandler(node, guard.relayed().orElseThrow().key()));
+        server.insertHandler(new ForwardedCertificateHandler(
+                node, guard.relayed().orElseThrow().key()));
         start(port.address());
         return ((NodeJettyConnector) web.join().connector())::serve;
     }
@@ -161,7 +162,8 @@ public final class HttpFront implements Front {
     private boolean isServedLocally(Request request) {
         String path = Objects.requireNonNullElse(request.getHttpURI().getPath(), "");
         boolean isOverLimit = LimitedHttpConnectionFactory.slotOf(request.getConnectionMetaData()) == null;
-        return isLocalPage(path) || (isOverLimit && web.join().routes().find(path).access() != RouteAccessLevel.PROBE);
+        return isLocalPage(path)
+                || (isOverLimit && web.join().routes().find(path).access() != RouteAccessLevel.PROBE);
     }
 
     private boolean isLocalPage(String path) {
@@ -211,7 +213,8 @@ public final class HttpFront implements Front {
     }
 
     private RouteTable table() {
-        RequestBodyReader bodies = new RequestBodyReader(guard.backlog(), guard.memory().bodies(), HttpLimits.ENGINE_TIMEOUT);
+        RequestBodyReader bodies =
+                new RequestBodyReader(guard.backlog(), guard.memory().bodies(), HttpLimits.ENGINE_TIMEOUT);
         List<HttpApi> apis = new ArrayList<>();
         apis.add(new LdlmRestApi(config, sessions, bodies, new OpenApiHandler(console.isPresent())));
         console.ifPresent(data -> {
@@ -256,13 +259,15 @@ public final class HttpFront implements Front {
         http.setRequestHeaderSize(HttpLimits.MAX_HEADER_BYTES);
         // Otherwise each connection keeps a large table of the headers that it has seen.
         http.setHeaderCacheSize(0);
-        LimitedHttpConnectionFactory connections = new LimitedHttpConnectionFactory(http, guard.connections(), guard.backlog(), HttpLimits.ARRIVAL_TIMEOUT);
+        LimitedHttpConnectionFactory connections = new LimitedHttpConnectionFactory(
+                http, guard.connections(), guard.backlog(), HttpLimits.ARRIVAL_TIMEOUT);
         ServerConnector connector = guard.relayed()
                 .<ServerConnector>map(clients -> new NodeJettyConnector(server, connections, clients))
                 .orElseGet(() -> new ServerConnector(server, connections));
         connector.setIdleTimeout(HttpLimits.IDLE_TIMEOUT.toMillis());
         guard.jdkEngines().ifPresent(engines -> {
-            SslConnectionFactory tls = new SslConnectionFactory(new JettyTlsAdapter(engines), connections.getProtocol());
+            SslConnectionFactory tls =
+                    new SslConnectionFactory(new JettyTlsAdapter(engines), connections.getProtocol());
             // Otherwise Jetty refuses requests for host names that are not in the certificate. The client has to check
             // that.
             tls.setEnsureSecureRequestCustomizer(false);

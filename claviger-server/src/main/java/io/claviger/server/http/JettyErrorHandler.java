@@ -32,7 +32,9 @@ record JettyErrorHandler(RouteTable routes, BooleanSupplier isClosing) implement
         ApiResponse error = ApiResponse.status(status, code, HttpStatus.getMessage(status));
         if (status == HttpStatus.BAD_REQUEST_400 || status == HttpStatus.SERVICE_UNAVAILABLE_503) {
             String path = Objects.requireNonNullElse(request.getHttpURI().getPath(), "");
-            error = routes.find(path).api().refusal(status < 500 ? HttpRefusalReason.MALFORMED : HttpRefusalReason.CLOSING);
+            error = routes.find(path)
+                    .api()
+                    .refusal(status < 500 ? HttpRefusalReason.MALFORMED : HttpRefusalReason.CLOSING);
         }
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, error.contentType());
         response.write(true, ByteBuffer.wrap(error.body().getBytes(StandardCharsets.UTF_8)), callback);

@@ -52,7 +52,8 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
      * @param arrivalTimeout the time from the first byte of a request to its last, and from a new connection to its first
      *     request
      */
-    LimitedHttpConnectionFactory(HttpConfiguration http, ConnectionLimiter connections, Backlog backlog, Duration arrivalTimeout) {
+    LimitedHttpConnectionFactory(
+            HttpConfiguration http, ConnectionLimiter connections, Backlog backlog, Duration arrivalTimeout) {
         super(http);
         this.connections = connections;
         this.backlog = backlog;
@@ -108,12 +109,14 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
         @Override
         public void onOpen() {
             EndPoint client = getEndPoint();
-            slot = connections.tryAdmit(client.getRemoteSocketAddress(), HttpLimits.NEW_CONNECTION_BYTES, client::close)
+            slot = connections
+                    .tryAdmit(client.getRemoteSocketAddress(), HttpLimits.NEW_CONNECTION_BYTES, client::close)
                     .orElse(null);
             if (slot != null) {
                 setAttribute(SLOT, slot);
             } else if (connections.refusedConnections().tryAdmit()) {
-                refusalTimer = getConnector().getScheduler().schedule(client::close, RefusedConnectionLimiter.CLOSE_TIMEOUT);
+                refusalTimer =
+                        getConnector().getScheduler().schedule(client::close, RefusedConnectionLimiter.CLOSE_TIMEOUT);
             } else {
                 client.close();
                 return;

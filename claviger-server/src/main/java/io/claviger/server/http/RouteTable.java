@@ -1,13 +1,13 @@
 package io.claviger.server.http;
 
 import io.claviger.server.admin.RequestDeniedException;
-import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpApi;
-import io.claviger.server.http.route.InvalidRequestException;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpRefusalReason;
+import io.claviger.server.http.route.InvalidRequestException;
 import io.claviger.server.http.route.Route;
+import io.claviger.server.http.route.RouteAccessLevel;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.HttpResponseException;
@@ -73,14 +73,16 @@ final class RouteTable {
         javalin.before(context -> api(context).before(context));
         all.forEach(route -> javalin.addHttpHandler(route.method(), route.path(), route.handler()));
         javalin.after(context -> api(context).after(context));
-        javalin.exception(InvalidRequestException.class, (bad, context) -> bad.response().send(context));
+        javalin.exception(
+                InvalidRequestException.class, (bad, context) -> bad.response().send(context));
         javalin.exception(
                 RequestDeniedException.class,
                 (denied, context) -> ApiResponse.denied(denied).send(context));
         javalin.exception(MethodNotAllowedResponse.class, RouteTable::wrongMethod);
         javalin.exception(
                 HttpResponseException.class,
-                (none, context) -> api(context).refusal(HttpRefusalReason.UNKNOWN_PATH).send(context));
+                (none, context) ->
+                        api(context).refusal(HttpRefusalReason.UNKNOWN_PATH).send(context));
         javalin.exception(Exception.class, this::failed);
     }
 

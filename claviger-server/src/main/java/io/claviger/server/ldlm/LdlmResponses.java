@@ -1,8 +1,8 @@
 package io.claviger.server.ldlm;
 
 import io.claviger.backend.EngineErrorTranslator;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
 import io.claviger.protocol.ldlm.Error;
 import io.claviger.protocol.ldlm.ErrorCode;
@@ -78,7 +78,8 @@ final class LdlmResponses {
                 unknown("the lock has " + EngineLimits.MAX_WAITERS_PER_NAME + " waiters, the most allowed");
             case TOO_MANY_SESSIONS -> unknown("there are " + EngineLimits.MAX_SESSIONS + " sessions, the most allowed");
             case TOO_MANY_CLAIMS ->
-                unknown("the session has " + EngineLimits.MAX_CLAIMS_PER_SESSION + " locks and waiters, the most allowed");
+                unknown("the session has " + EngineLimits.MAX_CLAIMS_PER_SESSION
+                        + " locks and waiters, the most allowed");
             case NO_MEMORY, NO_STORAGE -> unknown(EngineErrorTranslator.describe(rejected.reason()));
             default -> unknown("the request was refused: " + describe(rejected.reason()));
         };

@@ -13,13 +13,13 @@ import io.claviger.protocol.ldlm.RenewRequest;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
-import io.claviger.server.access.Caller;
 import io.claviger.server.access.AccessRole;
+import io.claviger.server.access.Caller;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
-import io.claviger.server.sequencer.LockAcquisition;
 import io.claviger.server.sequencer.CommandMemoryEstimator;
 import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.LockAcquisition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +73,8 @@ public final class LdlmSession {
     }
 
     /** A lock request in the engine's units. The key is empty if the server chooses it. */
-    private record AcquireRequest(String name, int size, long leaseNanos, long waitNanos, boolean queueing, String key) {}
+    private record AcquireRequest(
+            String name, int size, long leaseNanos, long waitNanos, boolean queueing, String key) {}
 
     /** The result of a search for a lock by name and key. */
     private enum KeyMatch {
@@ -89,7 +90,12 @@ public final class LdlmSession {
         NOT_ALLOWED
     }
 
-    LdlmSession(LdlmSessionRegistry registry, AuthorizationGate.CommandSubmitter pass, String label, String address, Runnable disconnect) {
+    LdlmSession(
+            LdlmSessionRegistry registry,
+            AuthorizationGate.CommandSubmitter pass,
+            String label,
+            String address,
+            Runnable disconnect) {
         this.registry = registry;
         this.pass = pass;
         this.label = label;
@@ -202,8 +208,8 @@ public final class LdlmSession {
                     responder.respond(LdlmResponses.renewed(name, renewed));
                 } else {
                     boolean lost = reply instanceof Event.NotHeld;
-                    responder.respond(
-                            LdlmResponses.notLocked(name, lost ? LdlmResponses.NOT_RENEWED : LdlmResponses.toError(reply)));
+                    responder.respond(LdlmResponses.notLocked(
+                            name, lost ? LdlmResponses.NOT_RENEWED : LdlmResponses.toError(reply)));
                 }
             });
         });
@@ -230,7 +236,8 @@ public final class LdlmSession {
             then.run();
             return;
         }
-        Command end = registry.locksOutliveSessions() ? new Command.DetachSession(id(), 0) : new Command.EndSession(origin);
+        Command end =
+                registry.locksOutliveSessions() ? new Command.DetachSession(id(), 0) : new Command.EndSession(origin);
         CommandSequencer.deliver(pass.submit(end), ended -> then.run(), closing -> then.run());
         registry.gate().unsubscribe(id());
     }
@@ -251,7 +258,8 @@ public final class LdlmSession {
             }
             open = false;
         }
-        LockAcquisition acquisition = new LockAcquisition(pass, registry.loop(), waiting, id(), new AcquireCallback(requested, responder));
+        LockAcquisition acquisition =
+                new LockAcquisition(pass, registry.loop(), waiting, id(), new AcquireCallback(requested, responder));
         if (!open) {
             return acquisition;
         }
@@ -346,7 +354,8 @@ public final class LdlmSession {
      */
     private boolean admit(LdlmResponder<?> responder) {
         if (pendingBytes > registry.sequencer().allowanceBytes()) {
-            responder.unavailable("too many requests of this client wait for the disk; nothing was done. Try again later");
+            responder.unavailable(
+                    "too many requests of this client wait for the disk; nothing was done. Try again later");
             return false;
         }
         openIfNew();
@@ -432,7 +441,10 @@ public final class LdlmSession {
      * connection has no other. Then the command is sent in the session of the grant.
      */
     private void submitForGrant(
-            OwnerKey key, Function<Origin, Command> command, LdlmResponder<?> responder, Consumer<Event.Reply> onReply) {
+            OwnerKey key,
+            Function<Origin, Command> command,
+            LdlmResponder<?> responder,
+            Consumer<Event.Reply> onReply) {
         Consumer<Event.Reply> then = reply -> {
             if (!isDenied(reply, responder)) {
                 onReply.accept(reply);
@@ -525,7 +537,8 @@ public final class LdlmSession {
 
         @Override
         public void notGranted() {
-            responder.respond(LdlmResponses.notLocked(requested.name(), requested.queueing() ? LdlmResponses.WAIT_TIMED_OUT : null));
+            responder.respond(LdlmResponses.notLocked(
+                    requested.name(), requested.queueing() ? LdlmResponses.WAIT_TIMED_OUT : null));
         }
 
         @Override
@@ -542,7 +555,9 @@ public final class LdlmSession {
         @Override
         public void ended(LockAcquisition.WaitEndReason ending) {
             responder.unavailable(
-                    ending == LockAcquisition.WaitEndReason.SERVER_CLOSES ? "the server is closing" : "the session has ended");
+                    ending == LockAcquisition.WaitEndReason.SERVER_CLOSES
+                            ? "the server is closing"
+                            : "the session has ended");
         }
 
         @Override

@@ -109,7 +109,8 @@ final class LdlmSessionLogger {
             return event;
         }
         String remoteAddress = ProtocolTexts.addressInLdlmLabel(label).orElse(label);
-        event = event.addKeyValue("session_id", SessionIdFormat.format(session)).addKeyValue("remote_address", remoteAddress);
+        event = event.addKeyValue("session_id", SessionIdFormat.format(session))
+                .addKeyValue("remote_address", remoteAddress);
         return caller.isNamed() ? event.addKeyValue("identity", caller.name()) : event;
     }
 }

@@ -4,12 +4,12 @@ import io.claviger.engine.Command;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.LdlmConfig;
-import io.claviger.server.access.Caller;
 import io.claviger.server.access.AccessRole;
+import io.claviger.server.access.Caller;
 import io.claviger.server.gate.AuthorizationGate;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.LockAcquisition;
 import io.claviger.server.sequencer.StateMachineLoop;
-import io.claviger.server.sequencer.CommandSequencer;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -54,7 +54,12 @@ public final class LdlmSessionRegistry {
      * @param ids generates session ids; each id is used once
      * @param secrets generates random keys; called on the engine's thread only
      */
-    public LdlmSessionRegistry(AuthorizationGate gate, StateMachineLoop loop, LongSupplier ids, Supplier<OwnerKey> secrets, LdlmConfig config) {
+    public LdlmSessionRegistry(
+            AuthorizationGate gate,
+            StateMachineLoop loop,
+            LongSupplier ids,
+            Supplier<OwnerKey> secrets,
+            LdlmConfig config) {
         this.gate = gate;
         this.sequencer = gate.sequencer();
         this.loop = loop;

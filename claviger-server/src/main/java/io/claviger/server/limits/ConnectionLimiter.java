@@ -142,7 +142,8 @@ public final class ConnectionLimiter {
             return Optional.empty();
         }
         if (requiresAuthentication) {
-            slot.authTimeout = GlobalEventExecutor.INSTANCE.schedule(slot::closeIfUnauthenticated, AUTH_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            slot.authTimeout = GlobalEventExecutor.INSTANCE.schedule(
+                    slot::closeIfUnauthenticated, AUTH_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             oldestExcessUnauthenticated().ifPresent(Slot::closeIfUnauthenticated);
         }
         return Optional.of(slot);
@@ -170,7 +171,9 @@ public final class ConnectionLimiter {
 
     /** Returns how many more connections an address may open, whatever their memory. */
     private int slotsFor(int addressSlots) {
-        return Math.min(maxSlots - usedSlots, Math.max(MIN_SLOTS_PER_ADDRESS, (maxSlots - usedSlots + addressSlots) / 2) - addressSlots);
+        return Math.min(
+                maxSlots - usedSlots,
+                Math.max(MIN_SLOTS_PER_ADDRESS, (maxSlots - usedSlots + addressSlots) / 2) - addressSlots);
     }
 
     private long bytesFor(ConnectionCounter.Usage addressUsage) {
@@ -189,7 +192,8 @@ public final class ConnectionLimiter {
 
     private static boolean leavesReserve(ConnectionCounter.Usage used, long freeSlots, long freeBytes) {
         return used.count() == 0
-                || FairShareReserve.isLeft(used.count(), Math.min(freeSlots, freeBytes / (used.bytes() / used.count())));
+                || FairShareReserve.isLeft(
+                        used.count(), Math.min(freeSlots, freeBytes / (used.bytes() / used.count())));
     }
 
     private synchronized boolean reserve(Slot slot, int bytes, @Nullable SocketAddress from) {

@@ -22,7 +22,8 @@ public final class ForcedClose {
      * Closes a connection gracefully, so that pending calls can get their responses, and by force after a short time.
      */
     public static void closeSoon(Channel channel) {
-        Future<?> timer = GlobalEventExecutor.INSTANCE.schedule(() -> closeNow(channel), GRACE_SECONDS, TimeUnit.SECONDS);
+        Future<?> timer =
+                GlobalEventExecutor.INSTANCE.schedule(() -> closeNow(channel), GRACE_SECONDS, TimeUnit.SECONDS);
         channel.closeFuture().addListener(closed -> timer.cancel(false));
         channel.close();
     }

@@ -29,7 +29,13 @@ public final class DataDirectoryUpgrade {
 
     /** The files of a node of format 1, in the directory of its journal. */
     private static final List<String> LEGACY_FILES = List.of(
-            DiskSpacePreallocator.RESERVE, WriteAheadLog.LOG, WriteAheadLog.SNAPSHOT, "incoming", "outgoing", "lock", "claviger.properties");
+            DiskSpacePreallocator.RESERVE,
+            WriteAheadLog.LOG,
+            WriteAheadLog.SNAPSHOT,
+            "incoming",
+            "outgoing",
+            "lock",
+            "claviger.properties");
 
     private final Disk disk;
     private final int segmentBytes;
@@ -60,7 +66,8 @@ public final class DataDirectoryUpgrade {
      * @throws UserFacingIOException if the converted copy cannot be written
      */
     public static boolean run(Path converted, JournalConverter converter) throws IOException {
-        return new DataDirectoryUpgrade(new LocalDisk(), WriteAheadLog.SEGMENT_BYTES, converted.toAbsolutePath()).run(converter);
+        return new DataDirectoryUpgrade(new LocalDisk(), WriteAheadLog.SEGMENT_BYTES, converted.toAbsolutePath())
+                .run(converter);
     }
 
     boolean run(JournalConverter converter) throws IOException {

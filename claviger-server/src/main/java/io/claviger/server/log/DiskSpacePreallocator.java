@@ -39,7 +39,13 @@ final class DiskSpacePreallocator {
     // Only that thread uses this field.
     private boolean retrying;
 
-    DiskSpacePreallocator(Disk disk, Path directory, WalSegments segments, SnapshotStore snapshots, Replica replica, WalThreads threads) {
+    DiskSpacePreallocator(
+            Disk disk,
+            Path directory,
+            WalSegments segments,
+            SnapshotStore snapshots,
+            Replica replica,
+            WalThreads threads) {
         this.disk = disk;
         this.directory = directory;
         this.reserve = directory.resolve(RESERVE);

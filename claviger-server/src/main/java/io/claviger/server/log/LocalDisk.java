@@ -56,8 +56,8 @@ class LocalDisk implements Disk {
     /** Changes the owner of all files in a directory, for an administrator who prepares it for another user. */
     static void changeOwner(UserPrincipal owner, Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
-            for (Path file :
-                    files.filter(each -> !each.endsWith(WriteAheadLog.LOST_AND_FOUND)).toList()) {
+            for (Path file : files.filter(each -> !each.endsWith(WriteAheadLog.LOST_AND_FOUND))
+                    .toList()) {
                 if (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS)) {
                     changeOwner(owner, file);
                 }

@@ -27,7 +27,8 @@ public record ReadOnlyNodeDirectory(Path directory, String node, boolean hasLega
                     directory + " has no data yet: its node has not joined a cluster. Back up another node");
         }
         boolean isLegacy = DataDirectoryUpgrade.LEGACY_FORMAT.equals(known.getProperty("format"));
-        return Optional.ofNullable(known.getProperty("node")).map(node -> new ReadOnlyNodeDirectory(directory, node, isLegacy));
+        return Optional.ofNullable(known.getProperty("node"))
+                .map(node -> new ReadOnlyNodeDirectory(directory, node, isLegacy));
     }
 
     /** Returns the directory for the log of the cluster. */

@@ -42,9 +42,11 @@ public final class SnapshotTask implements Runnable {
      * @return the thread of the task. Other copies of the state must be made there too, because the memory has room for
      *     one at a time
      */
-    public static ScheduledExecutorService start(WriteAheadLog wal, long logBytes, Supplier<WriteAheadLog.SnapshotSource> empty) {
+    public static ScheduledExecutorService start(
+            WriteAheadLog wal, long logBytes, Supplier<WriteAheadLog.SnapshotSource> empty) {
         SnapshotTask task = new SnapshotTask(wal, logBytes, empty);
-        var unused = task.thread.scheduleWithFixedDelay(task, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = task.thread.scheduleWithFixedDelay(
+                task, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         return task.thread;
     }
 

@@ -1,7 +1,7 @@
 package io.claviger.server.log;
 
-import io.claviger.server.log.WalBlockCodec.Block;
 import io.claviger.server.log.ReplicatedLog.ReplayTarget;
+import io.claviger.server.log.WalBlockCodec.Block;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
@@ -130,7 +130,9 @@ final class WalSegmentReader {
         if (tornEnd > end) {
             return hasZeroSector(end, tornEnd) && isZero(tornEnd, bytes.length);
         }
-        return isZero(end, end + WalBlockCodec.SECTOR) && !hasBlock(end, maxBlockEnd(end)) && isZero(maxBlockEnd(end), bytes.length);
+        return isZero(end, end + WalBlockCodec.SECTOR)
+                && !hasBlock(end, maxBlockEnd(end))
+                && isZero(maxBlockEnd(end), bytes.length);
     }
 
     /** Returns the largest possible end of a block. */

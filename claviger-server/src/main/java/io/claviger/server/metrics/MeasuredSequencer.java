@@ -48,7 +48,9 @@ public final class MeasuredSequencer implements CommandSequencer {
     }
 
     private CompletionStage<Event.Reply> forward(Command command, CommandAdmissionCheck admission) {
-        return admission == CommandAdmissionCheck.ALL ? sequencer.submit(command) : sequencer.submit(command, admission);
+        return admission == CommandAdmissionCheck.ALL
+                ? sequencer.submit(command)
+                : sequencer.submit(command, admission);
     }
 
     @Override

@@ -36,7 +36,8 @@ final class DeletedRequestCache {
     void add(LockRequestKeys keys, boolean existed) {
         Map<Long, Deletion> deletions = of(keys);
         Deletion earlier = deletions.remove(keys.holding());
-        deletions.put(keys.holding(), new Deletion(nanoTime.getAsLong(), existed || (earlier != null && earlier.existed())));
+        deletions.put(
+                keys.holding(), new Deletion(nanoTime.getAsLong(), existed || (earlier != null && earlier.existed())));
         count += earlier == null ? 1 : 0;
         evict(deletions, Long.MAX_VALUE);
         if (count > maxEntries) {
@@ -66,7 +67,9 @@ final class DeletedRequestCache {
     /** Returns the outcome of a call whose request does not exist. */
     ApiCallOutcome outcomeIfMissing(LockRequestKeys keys) {
         Deletion found = of(keys).get(keys.holding());
-        return found != null && !isExpired(found) && found.existed() ? ApiCallOutcome.Status.RELEASED : ApiCallOutcome.Status.LOST;
+        return found != null && !isExpired(found) && found.existed()
+                ? ApiCallOutcome.Status.RELEASED
+                : ApiCallOutcome.Status.LOST;
     }
 
     private boolean isExpired(Deletion entry) {

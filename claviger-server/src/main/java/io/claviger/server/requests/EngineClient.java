@@ -8,8 +8,8 @@ import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
-import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.wire.ProtocolTexts;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +23,11 @@ import org.slf4j.LoggerFactory;
  * Submits the commands and queries of one requester to the engine. Used on the engine's thread, where all its stages
  * complete too.
  */
-record EngineClient(AuthorizationGate gate, AuthorizationGate.CommandSubmitter submitter, Requester requester, StateMachineLoop loop) {
+record EngineClient(
+        AuthorizationGate gate,
+        AuthorizationGate.CommandSubmitter submitter,
+        Requester requester,
+        StateMachineLoop loop) {
     private static final Logger log = LoggerFactory.getLogger(EngineClient.class);
 
     EngineClient(AuthorizationGate gate, Requester requester, StateMachineLoop loop) {

@@ -6,8 +6,8 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.requests.ApiCallOutcome.Status;
-import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
@@ -52,7 +52,8 @@ public final class LockRequestService {
     }
 
     /** Makes or repeats a request, and waits while it is queued. */
-    public CompletableFuture<ApiCallOutcome> put(Requester from, String id, LockRequestParameters parameters, CallWaitPolicy wait) {
+    public CompletableFuture<ApiCallOutcome> put(
+            Requester from, String id, LockRequestParameters parameters, CallWaitPolicy wait) {
         LockRequestKeys keys = LockRequestKeys.of(from.owner(), id);
         return call(from, keys, new PutStep(parameters, wait.nanos() > 0), ApiCallOutcome.Queued.class, wait);
     }
@@ -94,10 +95,15 @@ public final class LockRequestService {
     }
 
     private CompletableFuture<ApiCallOutcome> call(
-            Requester from, LockRequestKeys keys, Step step, Class<? extends ApiCallOutcome> waitsAfter, CallWaitPolicy wait) {
-        PendingCall call = new PendingCall(new EngineClient(gate, from, loop), step, waitsAfter, wait, new CompletableFuture<>());
-        loop.run(() ->
-                active.computeIfAbsent(keys.grant(), key -> new ActiveRequest(keys)).add(call));
+            Requester from,
+            LockRequestKeys keys,
+            Step step,
+            Class<? extends ApiCallOutcome> waitsAfter,
+            CallWaitPolicy wait) {
+        PendingCall call =
+                new PendingCall(new EngineClient(gate, from, loop), step, waitsAfter, wait, new CompletableFuture<>());
+        loop.run(() -> active.computeIfAbsent(keys.grant(), key -> new ActiveRequest(keys))
+                .add(call));
         return timeout.apply(call.replied(), TIMED_OUT).thenCompose(Function.identity());
     }
 
@@ -171,7 +177,10 @@ public final class LockRequestService {
             CompletionStage<ApiCallOutcome> step = CompletableFuture.completedStage(
                             new LockRequestTranslator(call.engine(), keys, deleted, watch))
                     .thenCompose(call.step());
-            CommandSequencer.deliver(step, outcome -> finish(call, outcome), failure -> finish(call, EngineClient.outcomeOfFailure(failure)));
+            CommandSequencer.deliver(
+                    step,
+                    outcome -> finish(call, outcome),
+                    failure -> finish(call, EngineClient.outcomeOfFailure(failure)));
         }
 
         private @Nullable PendingCall nextPending() {

@@ -2,11 +2,11 @@ package io.claviger.server.requests;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.claviger.engine.ClaimLookupResult;
 import io.claviger.engine.Command;
 import io.claviger.engine.Command.Renewing;
 import io.claviger.engine.Command.Waiting;
 import io.claviger.engine.Event;
-import io.claviger.engine.ClaimLookupResult;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
@@ -120,7 +120,8 @@ final class LockRequestTranslator {
                 engine.submit(new Command.Release(holding, state.claim().view().key(), true));
         engine.send(new Command.DetachSession(keys.holding(), 0));
         return EngineClient.inSession(opened, released)
-                .thenApply(reply -> failure(reply) instanceof ApiCallOutcome.Refused refused ? refused : describe(state));
+                .thenApply(
+                        reply -> failure(reply) instanceof ApiCallOutcome.Refused refused ? refused : describe(state));
     }
 
     private CompletionStage<ApiCallOutcome> withdraw(LockRequestState state) {
@@ -129,7 +130,8 @@ final class LockRequestTranslator {
         OwnerKey key = state.claim().view().key();
         CompletionStage<Event.Reply> released = engine.submit(new Command.Release(waiting, key, true));
         engine.send(new Command.EndSession(waiting));
-        return released.thenApply(reply -> failure(reply) instanceof ApiCallOutcome.Refused refused ? refused : Status.DONE);
+        return released.thenApply(
+                reply -> failure(reply) instanceof ApiCallOutcome.Refused refused ? refused : Status.DONE);
     }
 
     private CompletionStage<ApiCallOutcome> read(Function<LockRequestState, CompletionStage<ApiCallOutcome>> then) {
@@ -145,7 +147,8 @@ final class LockRequestTranslator {
     private ApiCallOutcome describe(LockRequestState state) {
         return switch (state.stage()) {
             case NONE, ENDED -> deleted.outcomeIfMissing(keys);
-            case QUEUED, READY_REVOKED -> new ApiCallOutcome.Queued(state.claim().name(), false);
+            case QUEUED, READY_REVOKED ->
+                new ApiCallOutcome.Queued(state.claim().name(), false);
             case READY, PARKED -> new ApiCallOutcome.Queued(state.claim().name(), true);
             case REVOKED -> Status.REVOKED;
             case HELD -> {
@@ -173,7 +176,9 @@ final class LockRequestTranslator {
 
     /** Returns the outcome for a command that did not do what it should. */
     private static ApiCallOutcome failure(Event.Reply reply) {
-        return reply instanceof Event.Rejected && !EngineClient.lacksSession(reply) ? new ApiCallOutcome.Refused(reply) : Status.LOST;
+        return reply instanceof Event.Rejected && !EngineClient.lacksSession(reply)
+                ? new ApiCallOutcome.Refused(reply)
+                : Status.LOST;
     }
 
     /** One {@code PUT} of the request. */
@@ -203,7 +208,8 @@ final class LockRequestTranslator {
             boolean busy = machine.lock(parameters.name(), 0, 0)
                     .filter(lock -> lock.waiting() > 0 || lock.available() < parameters.permits())
                     .isPresent();
-            return new ObservedState(stateIn(machine), LockRequestState.hasOtherParameters(machine, keys, secrets), busy);
+            return new ObservedState(
+                    stateIn(machine), LockRequestState.hasOtherParameters(machine, keys, secrets), busy);
         }
 
         private CompletionStage<ApiCallOutcome> proceed(ObservedState observed) {
@@ -227,7 +233,8 @@ final class LockRequestTranslator {
         }
 
         /** Only a holder continues without the role (A4). A waiter that has lost it leaves the queue (A3). */
-        private CompletionStage<ApiCallOutcome> ifAllowed(LockRequestState state, Supplier<CompletionStage<ApiCallOutcome>> step) {
+        private CompletionStage<ApiCallOutcome> ifAllowed(
+                LockRequestState state, Supplier<CompletionStage<ApiCallOutcome>> step) {
             Optional<ApiCallOutcome> denial = engine.denial(Operation.LOCK, parameters.name());
             if (denial.isEmpty()) {
                 return step.get();
@@ -268,18 +275,21 @@ final class LockRequestTranslator {
         }
 
         private CompletionStage<ApiCallOutcome> busy() {
-            return engine.query(machine -> new ApiCallOutcome.Busy(parameters.name(), machine.lock(parameters.name(), MAX_HOLDERS, 0)));
+            return engine.query(machine ->
+                    new ApiCallOutcome.Busy(parameters.name(), machine.lock(parameters.name(), MAX_HOLDERS, 0)));
         }
 
         private CompletionStage<ApiCallOutcome> enqueue() {
-            CompletionStage<Event.Reply> opened =
-                    open(engine.open(keys.waiting(), SessionKind.TIMED, WAITER_TTL_NANOS, secrets.waiting(), parameters.label()));
+            CompletionStage<Event.Reply> opened = open(engine.open(
+                    keys.waiting(), SessionKind.TIMED, WAITER_TTL_NANOS, secrets.waiting(), parameters.label()));
             // Notices from before the opening concern an earlier session.
             CompletionStage<Event.Reply> watched = opened.thenApply(reply -> {
                 watch.accept(keys.waiting());
                 return reply;
             });
-            return EngineClient.inSession(watched, engine.submit(acquire(waiting, keys.waiter(), COLLECT_TIMEOUT_NANOS, Waiting.QUEUE)))
+            return EngineClient.inSession(
+                            watched,
+                            engine.submit(acquire(waiting, keys.waiter(), COLLECT_TIMEOUT_NANOS, Waiting.QUEUE)))
                     .thenCompose(reply -> {
                         if (reply instanceof Event.Queued) {
                             return completedStage(new ApiCallOutcome.Queued(parameters.name(), false));
@@ -318,7 +328,12 @@ final class LockRequestTranslator {
             return detach(
                     opened,
                     engine.submitBeyondLimits(new Command.Adopt(
-                            holding, keys.ticket(), keys.grant(), parameters.ttlNanos(), Renewing.BY_KEY, parameters.actor())));
+                            holding,
+                            keys.ticket(),
+                            keys.grant(),
+                            parameters.ttlNanos(),
+                            Renewing.BY_KEY,
+                            parameters.actor())));
         }
 
         private CompletionStage<ApiCallOutcome> adopted(Event.Reply reply) {

@@ -10,9 +10,9 @@ import io.claviger.engine.SessionKind;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
 import io.claviger.server.requests.ApiCallOutcome.Status;
-import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
 import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -69,8 +69,10 @@ public final class RecordRequestService {
      * the connection epoch are derived from the write. So another write can neither attach, nor have an effect (S4).
      */
     public CompletableFuture<ApiCallOutcome> writeOnce(Requester from, RecordWrite write, String idempotencyKey) {
-        ByteBuffer keyDigest =
-                new KeyDerivationDigest("key").add(from.owner()).add(idempotencyKey).finish();
+        ByteBuffer keyDigest = new KeyDerivationDigest("key")
+                .add(from.owner())
+                .add(idempotencyKey)
+                .finish();
         long session = keyDigest.getLong();
         ByteBuffer writeDigest = write.fingerprint(keyDigest.getLong());
         OwnerKey secret = AuxiliarySessionMarker.secret(session, writeDigest.getLong());
@@ -78,7 +80,8 @@ public final class RecordRequestService {
         return call(
                 from,
                 engine -> ifAllowed(engine, session, write, () -> {
-                    Command open = engine.open(session, SessionKind.TIMED, AuxiliarySessionMarker.WRITE_NANOS, secret, "");
+                    Command open =
+                            engine.open(session, SessionKind.TIMED, AuxiliarySessionMarker.WRITE_NANOS, secret, "");
                     CompletionStage<Event.Reply> attached = EngineClient.inSession(
                             write.isExemptFromLimits() ? engine.submitBeyondLimits(open) : engine.submit(open),
                             engine.submit(new Command.AttachSession(session, secret, epoch)));
@@ -122,10 +125,12 @@ public final class RecordRequestService {
         return EngineClient.lacksSession(reply) ? Status.TIMED_OUT : new ApiCallOutcome.Refused(reply);
     }
 
-    private CompletableFuture<ApiCallOutcome> call(Requester from, Function<EngineClient, CompletionStage<ApiCallOutcome>> work) {
+    private CompletableFuture<ApiCallOutcome> call(
+            Requester from, Function<EngineClient, CompletionStage<ApiCallOutcome>> work) {
         CompletableFuture<ApiCallOutcome> result = new CompletableFuture<>();
         loop.run(() -> CommandSequencer.deliver(
-                CompletableFuture.completedStage(new EngineClient(gate, from, loop)).thenCompose(work),
+                CompletableFuture.completedStage(new EngineClient(gate, from, loop))
+                        .thenCompose(work),
                 result::complete,
                 failure -> result.complete(EngineClient.outcomeOfFailure(failure))));
         return timeout.apply(result, Status.TIMED_OUT);

@@ -2,8 +2,8 @@ package io.claviger.server.requests;
 
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.internal.JobAndPoolNames;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -16,7 +16,8 @@ import java.util.Optional;
  * @param expected the version that the record must have, {@link Command#ABSENT} or {@link Command#ANY_VERSION}
  * @param guard the grant that must be held; empty for none
  */
-public record RecordWrite(String key, Optional<Bytes> value, long ttlNanos, long expected, Optional<RecordWriteGuard> guard) {
+public record RecordWrite(
+        String key, Optional<Bytes> value, long ttlNanos, long expected, Optional<RecordWriteGuard> guard) {
 
     Command command(Origin origin) {
         return value.<Command>map(bytes -> new Command.PutRecord(origin, key, bytes, ttlNanos, expected, guard))

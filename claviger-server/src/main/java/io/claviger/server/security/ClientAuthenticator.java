@@ -1,8 +1,8 @@
 package io.claviger.server.security;
 
-import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;

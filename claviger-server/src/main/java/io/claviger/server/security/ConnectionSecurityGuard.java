@@ -2,8 +2,8 @@ package io.claviger.server.security;
 
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.limits.Backlog;
-import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.ConnectionLimiter;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.tls.BadSecurityFileException;
 import io.grpc.netty.NettyServerBuilder;
@@ -97,7 +97,8 @@ public final class ConnectionSecurityGuard implements AutoCloseable {
     }
 
     /** Does the same as the other method, within a plan. */
-    public static ConnectionSecurityGuard open(Security security, int maxConnections, MemoryPlan memory) throws BadSecurityFileException {
+    public static ConnectionSecurityGuard open(Security security, int maxConnections, MemoryPlan memory)
+            throws BadSecurityFileException {
         TlsFiles files = security.tls();
         Password password = security.loadPassword();
         return new ConnectionSecurityGuard(
@@ -191,10 +192,12 @@ public final class ConnectionSecurityGuard implements AutoCloseable {
             expiry.put("server", tls.files.current().validUntil());
             tls.files.current().clientCaValidUntil().ifPresent(end -> expiry.put("client_ca", end));
         }
-        node().flatMap(NodeSecurityGuard::tls).map(peerTls -> peerTls.files.current()).ifPresent(used -> {
-            expiry.merge("server", used.validUntil(), (one, other) -> one.isBefore(other) ? one : other);
-            expiry.put("node_ca", used.authorityValidUntil());
-        });
+        node().flatMap(NodeSecurityGuard::tls)
+                .map(peerTls -> peerTls.files.current())
+                .ifPresent(used -> {
+                    expiry.merge("server", used.validUntil(), (one, other) -> one.isBefore(other) ? one : other);
+                    expiry.put("node_ca", used.authorityValidUntil());
+                });
         return expiry;
     }
 
@@ -237,7 +240,8 @@ public final class ConnectionSecurityGuard implements AutoCloseable {
         handshakes.close();
     }
 
-    private static ScheduledExecutorService startReloader(@Nullable ReloadingTls tls, @Nullable ReloadingAccessFile access) {
+    private static ScheduledExecutorService startReloader(
+            @Nullable ReloadingTls tls, @Nullable ReloadingAccessFile access) {
         ScheduledExecutorService reloader =
                 Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-files", true));
         if (tls != null) {
@@ -250,6 +254,7 @@ public final class ConnectionSecurityGuard implements AutoCloseable {
     }
 
     private static void schedule(ScheduledExecutorService reloader, Runnable task, Duration interval) {
-        var unused = reloader.scheduleWithFixedDelay(task, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+        var unused =
+                reloader.scheduleWithFixedDelay(task, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 }

@@ -74,7 +74,8 @@ public final class GrpcAuthInterceptor implements ServerInterceptor {
         SocketAddress client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
         ConnectionLimiter.Slot slot = client == null ? null : slotOf.apply(client);
         if (values == null) {
-            return authenticator.byCertificate(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
+            return authenticator
+                    .byCertificate(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
                     .map(caller -> start(caller, slot, call, headers, next))
                     .orElseGet(() -> refuse(call, MISSING));
         }

@@ -53,7 +53,8 @@ public final class NodeCaValidator {
         List<X509Certificate> nodeCas =
                 List.of(PemFile.read(TlsFiles.NODE_CA, nodeCa).certificates());
         return Stream.of(PemFile.read(TlsFiles.CLIENT_CA, clientCa).certificates())
-                .anyMatch(clientCaCertificate -> nodeCas.stream().anyMatch(authority -> signsOrMatches(authority, clientCaCertificate)));
+                .anyMatch(clientCaCertificate ->
+                        nodeCas.stream().anyMatch(authority -> signsOrMatches(authority, clientCaCertificate)));
     }
 
     private static boolean signsOrMatches(X509Certificate authority, X509Certificate certificate) {

@@ -30,7 +30,11 @@ public final class NodeSecurityGuard {
     private final boolean isVerifiable;
     private final Optional<String> warning;
 
-    NodeSecurityGuard(Security security, @Nullable NodeTls peerTls, @Nullable ReloadingTls clientTls, TlsHandshakeExecutor handshakes)
+    NodeSecurityGuard(
+            Security security,
+            @Nullable NodeTls peerTls,
+            @Nullable ReloadingTls clientTls,
+            TlsHandshakeExecutor handshakes)
             throws BadSecurityFileException {
         Optional<Path> authority = Optional.ofNullable(peerTls).map(tls -> tls.paths.clientCa());
         this.warning = NodeCaValidator.check(security, authority);

@@ -95,7 +95,8 @@ public final class NodeTls {
                 .ifPresent(problem -> log.warn("TLS certificate file {}: {}", paths.certificate(), problem));
         files.require(changed -> {
             Optional<String> problem = handshakeProblem(parse(paths, changed), ownHost);
-            if (problem.isPresent() && handshakeProblem(files.current(), ownHost).isEmpty()) {
+            if (problem.isPresent()
+                    && handshakeProblem(files.current(), ownHost).isEmpty()) {
                 throw new BadSecurityFileException(TlsFiles.CERTIFICATE, paths.certificate(), problem.get());
             }
         });
@@ -116,7 +117,8 @@ public final class NodeTls {
             }
             return Optional.empty();
         } catch (SSLException refused) {
-            return Optional.of("a node at " + host + " would be refused, because " + PeerTlsErrorFormatter.explain(refused));
+            return Optional.of(
+                    "a node at " + host + " would be refused, because " + PeerTlsErrorFormatter.explain(refused));
         }
     }
 

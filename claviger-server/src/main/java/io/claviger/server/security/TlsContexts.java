@@ -63,7 +63,8 @@ record TlsContexts(
         SslContextBuilder text = SslContextBuilder.forServer(key, chain).sslProvider(SslProvider.JDK);
         SslContextBuilder grpc = GrpcSslContexts.configure(SslContextBuilder.forServer(key, chain), SslProvider.JDK);
         X509Certificate[] authorities = files.authorities(content);
-        TrustManagerFactory clients = files.requiresClientCertificate() ? trusting(authorities, files.clientCa() == null) : null;
+        TrustManagerFactory clients =
+                files.requiresClientCertificate() ? trusting(authorities, files.clientCa() == null) : null;
         if (clients != null) {
             text.trustManager(clients).clientAuth(ClientAuth.REQUIRE);
             grpc.trustManager(clients).clientAuth(ClientAuth.REQUIRE);

@@ -38,7 +38,8 @@ final class TlsFileReloader<T> {
     }
 
     /** @throws BadSecurityFileException if the files cannot be used */
-    TlsFileReloader(TlsFiles files, Parser<T> parser, Logger log, Consumer<T> reloaded) throws BadSecurityFileException {
+    TlsFileReloader(TlsFiles files, Parser<T> parser, Logger log, Consumer<T> reloaded)
+            throws BadSecurityFileException {
         TlsFiles.Content content = files.read();
         this.files = files;
         this.parser = parser;

@@ -1,8 +1,8 @@
 package io.claviger.server.sequencer;
 
 import io.claviger.engine.Command;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.RecordWriteGuard;
 import java.util.Optional;
 
 /**

@@ -79,7 +79,8 @@ public final class InMemorySequencer implements CommandSequencer {
         this.monotonic = monotonic;
         this.clock = new StateMachineClock(monotonic, 0);
         this.machine = new LockMachine(wallClockMicros(), new SecureRandom().nextLong(), plan.records(), plan.state());
-        this.clockTimer = executor.scheduleAtFixedRate(this::readClock, CLOCK_READ_INTERVAL_NANOS, CLOCK_READ_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
+        this.clockTimer = executor.scheduleAtFixedRate(
+                this::readClock, CLOCK_READ_INTERVAL_NANOS, CLOCK_READ_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
     }
 
     @Override

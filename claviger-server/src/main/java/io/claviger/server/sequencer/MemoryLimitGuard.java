@@ -36,15 +36,17 @@ public final class MemoryLimitGuard {
 
     /** Logs a warning if the reply is a rejection for lack of memory, at most every 10 s. */
     public void warnIfOutOfMemory(Event reply, LockMachine machine) {
-        if (reply instanceof Event.Rejected rejected && rejected.reason() == Rejection.NO_MEMORY && fullWarning.isDue()) {
+        if (reply instanceof Event.Rejected rejected
+                && rejected.reason() == Rejection.NO_MEMORY
+                && fullWarning.isDue()) {
             log.warn(
                     "The memory for clients is full, so new requests are refused: {} locks and waiters, {} sessions, {} records. {}",
                     machine.claimCount(),
                     machine.sessionCount(),
                     machine.recordCount(),
                     machine.sessionWithMostClaims()
-                            .map(largest -> "The client with the most locks and waiters is " + largest.label() + ", with "
-                                    + largest.claims())
+                            .map(largest -> "The client with the most locks and waiters is " + largest.label()
+                                    + ", with " + largest.claims())
                             .orElse(""));
         }
     }

@@ -25,7 +25,8 @@ final class HalfClosedSocketMonitor {
         if (epoll.tcpInfo().state() != TCP_CLOSE_WAIT) {
             channel.close();
         } else {
-            connection.schedule(TextLimits.HALF_CLOSED_CHECK_MILLIS, TimeUnit.MILLISECONDS, () -> watch(connection, channel));
+            connection.schedule(
+                    TextLimits.HALF_CLOSED_CHECK_MILLIS, TimeUnit.MILLISECONDS, () -> watch(connection, channel));
         }
     }
 }

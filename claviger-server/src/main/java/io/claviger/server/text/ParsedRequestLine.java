@@ -128,7 +128,9 @@ final class ParsedRequestLine {
     /** Returns the owner key; null if it is absent or not valid. */
     @Nullable
     OwnerKey key() {
-        return has(TextRequestParam.KEY) ? AsciiOwnerKeyCodec.parse(line, from[TextRequestParam.KEY.index()], to[TextRequestParam.KEY.index()]) : null;
+        return has(TextRequestParam.KEY)
+                ? AsciiOwnerKeyCodec.parse(line, from[TextRequestParam.KEY.index()], to[TextRequestParam.KEY.index()])
+                : null;
     }
 
     /**

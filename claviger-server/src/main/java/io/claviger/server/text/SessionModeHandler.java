@@ -155,7 +155,8 @@ final class SessionModeHandler implements TextLineHandler {
         if (id.length == 0) {
             return "missing id";
         }
-        boolean duplicate = request.action() != TextRequestAction.CANCEL && !pendingById.isEmpty() && pending(id) != null;
+        boolean duplicate =
+                request.action() != TextRequestAction.CANCEL && !pendingById.isEmpty() && pending(id) != null;
         return duplicate ? "duplicate id" : null;
     }
 

@@ -72,7 +72,9 @@ final class SingleLockHandler implements TextLineHandler {
     @Override
     public long retainedBytes() {
         // The slot of the connection covers a short name.
-        return lockRequest == null ? 0 : Character.BYTES * Math.max(0L, lockRequest.name().length() - SHORT_NAME);
+        return lockRequest == null
+                ? 0
+                : Character.BYTES * Math.max(0L, lockRequest.name().length() - SHORT_NAME);
     }
 
     @Override
@@ -276,7 +278,9 @@ final class SingleLockHandler implements TextLineHandler {
         }
         state = State.RENEWING;
         if (lockRequest.leaseNanos() != 0) {
-            open.submit(new Command.Renew(open.origin(), key, 0), reply -> onKeepAliveResult(reply instanceof Event.Renewed));
+            open.submit(
+                    new Command.Renew(open.origin(), key, 0),
+                    reply -> onKeepAliveResult(reply instanceof Event.Renewed));
             return;
         }
         // A query writes nothing, but a former leader cannot serve it (S18).

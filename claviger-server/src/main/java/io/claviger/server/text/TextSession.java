@@ -1,8 +1,8 @@
 package io.claviger.server.text;
 
 import io.claviger.engine.Command;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;

@@ -154,9 +154,11 @@ public final class NativeConnection extends ByteToMessageDecoder implements Nati
             return;
         }
         int length = in.getInt(in.readerIndex());
-        int maxLength = firstFrameReceived ? NativeProtocol.MAX_CLIENT_FRAME_BYTES : NativeProtocol.MAX_FIRST_FRAME_BYTES;
+        int maxLength =
+                firstFrameReceived ? NativeProtocol.MAX_CLIENT_FRAME_BYTES : NativeProtocol.MAX_FIRST_FRAME_BYTES;
         if (length < 0 || length > maxLength) {
-            fail("a frame of " + Integer.toUnsignedString(length) + " bytes; at most " + maxLength + " are allowed here");
+            fail("a frame of " + Integer.toUnsignedString(length) + " bytes; at most " + maxLength
+                    + " are allowed here");
         } else if (in.readableBytes() >= NativeProtocol.LENGTH_BYTES + length) {
             in.skipBytes(NativeProtocol.LENGTH_BYTES);
             dispatch(in.readSlice(length));
@@ -310,7 +312,8 @@ public final class NativeConnection extends ByteToMessageDecoder implements Nati
             accept(known.get(), accepted);
             return;
         }
-        AuthResult judgement = password.get().authenticate(channel.remoteAddress(), attempt.getBytes(StandardCharsets.UTF_8));
+        AuthResult judgement =
+                password.get().authenticate(channel.remoteAddress(), attempt.getBytes(StandardCharsets.UTF_8));
         Runnable verdict = () -> applyJudgement(judgement, attempt.isEmpty(), accepted);
         if (judgement.delayNanos() == 0) {
             verdict.run();

@@ -3,13 +3,13 @@ package io.claviger.server.wire;
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.Command;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.sequencer.CommandMemoryEstimator;
 import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
+import io.claviger.server.sequencer.CommandMemoryEstimator;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.NativeProtocol;
@@ -296,7 +296,8 @@ public final class NativeProtocolStream {
                         refused(rejected);
                     } else if (state != State.ENDED) {
                         attached = true;
-                        NativeProtocolStream older = sessions.attach(session, handler().pass(), this);
+                        NativeProtocolStream older =
+                                sessions.attach(session, handler().pass(), this);
                         if (older != null) {
                             older.superseded();
                         }
@@ -320,7 +321,9 @@ public final class NativeProtocolStream {
             add(new Response.EngineEvent(0, rejection));
             finish(
                     false,
-                    rejection.denial().isEmpty() ? "the session was refused: " + rejection.reason() : rejection.denial());
+                    rejection.denial().isEmpty()
+                            ? "the session was refused: " + rejection.reason()
+                            : rejection.denial());
         }
     }
 
@@ -493,7 +496,10 @@ public final class NativeProtocolStream {
         }
         if (responses.isOverfull()) {
             responses.clear();
-            finish(false, "the client does not read: more than " + ResponseFrameQueue.MAX_WAITING_BYTES + " bytes wait for it");
+            finish(
+                    false,
+                    "the client does not read: more than " + ResponseFrameQueue.MAX_WAITING_BYTES
+                            + " bytes wait for it");
         }
     }
 

@@ -2,9 +2,9 @@ package io.claviger.server.wire;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
+import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
-import io.claviger.server.access.AccessRole;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
 import io.claviger.server.history.LockEventHistory;
@@ -42,8 +42,9 @@ final class NativeRequestHandler {
         this.pass = sessions.gate().submitterFor(caller);
         this.caller = caller;
         this.sameUser = sameUser;
-        this.administrator =
-                opening instanceof Request.Administer administer ? LockEventHistory.truncate(caller.label(administer.label())) : "";
+        this.administrator = opening instanceof Request.Administer administer
+                ? LockEventHistory.truncate(caller.label(administer.label()))
+                : "";
     }
 
     AuthorizationGate.CommandSubmitter pass() {
@@ -60,7 +61,8 @@ final class NativeRequestHandler {
     /** Returns the reply to a command as the client may see it, and logs an administrative action. */
     Event.Reply visibleReply(Event.Reply reply) {
         if (reply instanceof Event.Revoked revoked) {
-            adminLog().addKeyValue("lock", revoked.name())
+            adminLog()
+                    .addKeyValue("lock", revoked.name())
                     .addKeyValue("holders", revoked.count())
                     .log("Unlocked by an administrator");
         }
@@ -103,7 +105,8 @@ final class NativeRequestHandler {
 
     /** Runs the steps of a query. If the roles change between two steps, the query restarts (A3). */
     @SuppressWarnings("ReferenceEquality") // Each version of an identity is one object.
-    private CompletionStage<Response> runSteps(Request query, long session, Identity roles, QueryHandler.IncrementalQuery work) {
+    private CompletionStage<Response> runSteps(
+            Request query, long session, Identity roles, QueryHandler.IncrementalQuery work) {
         return sessions.sequencer()
                 .query(work::step)
                 .thenCompose(found -> found.isPresent()
@@ -121,7 +124,8 @@ final class NativeRequestHandler {
         if (request.isCancel()) {
             adminLog().log("A change of the members was cancelled");
         } else if (request.nextLeader().isPresent()) {
-            adminLog().log(
+            adminLog()
+                    .log(
                             "The leadership was moved to the node {}",
                             LogSanitizer.of(request.nextLeader().get()));
         } else {

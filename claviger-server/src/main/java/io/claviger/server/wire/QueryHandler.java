@@ -14,10 +14,10 @@ import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.net.Front;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Request;
+import io.claviger.wire.ResourceShortage;
 import io.claviger.wire.Response;
 import io.claviger.wire.Response.ListeningPort;
 import io.claviger.wire.Response.ServerState;
-import io.claviger.wire.ResourceShortage;
 import io.claviger.wire.Version;
 import java.util.ArrayList;
 import java.util.List;
@@ -225,7 +225,8 @@ record QueryHandler(ServerStatus server, Caller caller, long session, boolean sh
                 lock.name(),
                 lock.capacity(),
                 lock.available(),
-                redacted(fitting(lock.holders(), QueryHandler::length, server.memory().page())),
+                redacted(fitting(
+                        lock.holders(), QueryHandler::length, server.memory().page())),
                 redacted(lock.waiters()),
                 lock.waiting());
     }

@@ -1,12 +1,12 @@
 package io.claviger.server.wire;
 
-import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
-import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.ClientAuthenticator;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.StateMachineLoop;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -42,7 +42,8 @@ public final class UnixSocketServer implements AutoCloseable {
     private static final long CLOSE_MILLIS = 2_000;
 
     /** Administration needs few connections. If there are too many, idle ones without a session are closed first. */
-    private final ConnectionLimiter adminConnections = new ConnectionLimiter(ConnectionLimiter.MIN_SLOTS_PER_ADDRESS, true);
+    private final ConnectionLimiter adminConnections =
+            new ConnectionLimiter(ConnectionLimiter.MIN_SLOTS_PER_ADDRESS, true);
 
     private final ConnectionSecurityGuard guard;
     private final Consumer<AccessRules> rulesChanged;
@@ -68,7 +69,8 @@ public final class UnixSocketServer implements AutoCloseable {
      * @param file the path of the socket; its folder must exist
      * @throws SocketFileException if the socket cannot be created; then nothing has changed
      */
-    public static UnixSocketServer open(Path file, NativeSessionRegistry sessions, StateMachineLoop machine, ConnectionSecurityGuard guard)
+    public static UnixSocketServer open(
+            Path file, NativeSessionRegistry sessions, StateMachineLoop machine, ConnectionSecurityGuard guard)
             throws SocketFileException {
         UnixSocketFile made = UnixSocketFile.create(file);
         try {
@@ -114,8 +116,8 @@ public final class UnixSocketServer implements AutoCloseable {
                 ? Optional.of(Caller.UNRESTRICTED)
                 : guard.access().flatMap(file -> Caller.of(file, rules -> rules.byUser(user.getName())));
         // Other users count as ordinary clients, so that they cannot keep an administrator out.
-        Optional<Slot> slot =
-                peer.flatMap(known -> (administrator ? adminConnections : guard.connections()).tryAdmit(null, channel::close));
+        Optional<Slot> slot = peer.flatMap(
+                known -> (administrator ? adminConnections : guard.connections()).tryAdmit(null, channel::close));
         if (slot.isEmpty()) {
             log.warn("A connection of the user {} to {} was refused", user.getName(), socket.file());
             channel.close();

@@ -33,6 +33,7 @@ class AccessPatternLinterTest {
                         "a%20b",
                         "c++",
                         "a:*"))
-                .allSatisfy(pattern -> assertThat(AccessPatternLinter.of(pattern)).isEmpty());
+                .allSatisfy(
+                        pattern -> assertThat(AccessPatternLinter.of(pattern)).isEmpty());
     }
 }

@@ -105,7 +105,9 @@ class AccessRulesTest {
         assertThat(rules.byPassword(HASH.getBytes(UTF_8))).isEmpty();
         assertThat(rules.byUser("Billing")).isEmpty();
         assertThat(billing.limits()).isEqualTo(new Limits(200, Limits.UNLIMITED, 16 << 20));
-        assertThat(billing.permissionFor(AccessRole.READ, "billing/1").orElseThrow().line())
+        assertThat(billing.permissionFor(AccessRole.READ, "billing/1")
+                        .orElseThrow()
+                        .line())
                 .isEqualTo(7);
         assertThat(billing.may(AccessRole.LOCK, "config/mode")).isFalse();
         assertThat(billing.may(AccessRole.READ, "config/mode2")).isFalse();

@@ -112,11 +112,14 @@ class JobListingsTest {
     }
 
     private JobMetricsCache.JobStats figures() {
-        return scans.runWithoutSlot(JobMetricsCache.JobStats::read, Duration.ofHours(1)).join();
+        return scans.runWithoutSlot(JobMetricsCache.JobStats::read, Duration.ofHours(1))
+                .join();
     }
 
     private List<String> listed() {
-        return figures().jobs().rows().stream().map(JobGaugeSelector.JobGaugeValues::name).toList();
+        return figures().jobs().rows().stream()
+                .map(JobGaugeSelector.JobGaugeValues::name)
+                .toList();
     }
 
     private List<String> with(JobMetric metric) {
@@ -172,7 +175,9 @@ class JobListingsTest {
         putRun("b/.item", "failed");
         putRun("b", "failed");
         for (String name : List.of("a", "b")) {
-            put(JobAndPoolNames.onceStartNote(name), "format=1&key=k&host=web1&started_ms=" + now + occurrence(now, DAY));
+            put(
+                    JobAndPoolNames.onceStartNote(name),
+                    "format=1&key=k&host=web1&started_ms=" + now + occurrence(now, DAY));
         }
         assertThat(listed()).containsExactlyInAnyOrder("a", "a/.item", "b", "b/.item");
     }
@@ -231,7 +236,12 @@ class JobListingsTest {
         put(JobAndPoolNames.onceRecord("migrate", "v42"), run("running", queue("migrate", "", ""), now));
         queue("no leader", "worker", CandidateActorNames.newActor("web1"));
         assertThat(figures().standBys()).isZero();
-        queue("scheduler", "web1 #00000000000000a1", CandidateActorNames.newActor("web2"), "admin", CandidateActorNames.newActor("web3"));
+        queue(
+                "scheduler",
+                "web1 #00000000000000a1",
+                CandidateActorNames.newActor("web2"),
+                "admin",
+                CandidateActorNames.newActor("web3"));
         assertThat(figures().standBys()).isEqualTo(2);
     }
 
@@ -260,14 +270,16 @@ class JobListingsTest {
             (job % 2 == 0 ? failed : others).add("job" + job);
         }
         failed.addAll(others);
-        JobStatusQueries inMoreMemory = new JobStatusQueries(new RecordScanScheduler(this::query, 80 << 10), Caller.UNRESTRICTED);
+        JobStatusQueries inMoreMemory =
+                new JobStatusQueries(new RecordScanScheduler(this::query, 80 << 10), Caller.UNRESTRICTED);
         inMoreMemory.page("", 1).join();
         int ofOneScan = queries - AdminConsoleService.PAGE_SIZE;
         for (int page : List.of(1, 10, 21, 40)) {
             queries = 0;
             assertThat(((JobStatusQueries.Listing) inMoreMemory.page("", page).join()).jobs())
                     .map(JobStatusQueries.Job::name)
-                    .isEqualTo(failed.subList((page - 1) * AdminConsoleService.PAGE_SIZE, page * AdminConsoleService.PAGE_SIZE));
+                    .isEqualTo(failed.subList(
+                            (page - 1) * AdminConsoleService.PAGE_SIZE, page * AdminConsoleService.PAGE_SIZE));
             assertThat(queries).isLessThanOrEqualTo(2 * ofOneScan + AdminConsoleService.PAGE_SIZE);
         }
     }
@@ -304,8 +316,9 @@ class JobListingsTest {
         List<JobPageSearch.Job> all = new ArrayList<>();
         for (boolean more = true; more; ) {
             String after = all.isEmpty() ? "" : all.get(all.size() - 1).name();
-            JobPageSearch.Jobs page = (JobPageSearch.Jobs) scans.submit(Caller.UNRESTRICTED, new JobPageSearch.Scan("", after), 1)
-                    .join();
+            JobPageSearch.Jobs page =
+                    (JobPageSearch.Jobs) scans.submit(Caller.UNRESTRICTED, new JobPageSearch.Scan("", after), 1)
+                            .join();
             assertThat(page.complete()).isTrue();
             all.addAll(page.jobs());
             more = page.more();

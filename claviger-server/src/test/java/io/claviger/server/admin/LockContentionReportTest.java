@@ -22,7 +22,8 @@ class LockContentionReportTest {
     }
 
     private static ContendedLock lock(String name, long holder, ClaimView... waiters) {
-        return new ContendedLock(new LockView(name, 1, 0, List.of(claim(holder, 60)), List.of(waiters), waiters.length), 1);
+        return new ContendedLock(
+                new LockView(name, 1, 0, List.of(claim(holder, 60)), List.of(waiters), waiters.length), 1);
     }
 
     /** Returns the locks that the shown waiters also hold, as {@code lock: [others]}. */

@@ -41,7 +41,11 @@ class ParsedClientLabelTest {
     void onlyAServerWithAnAccessFileReadsAnIdentityFromALabel(
             String label, String identity, String program, String host) {
         assertThat(SessionLabelFormat.WITH_IDENTITY.client(label))
-                .extracting(ParsedClientLabel::label, ParsedClientLabel::identity, ParsedClientLabel::program, ParsedClientLabel::host)
+                .extracting(
+                        ParsedClientLabel::label,
+                        ParsedClientLabel::identity,
+                        ParsedClientLabel::program,
+                        ParsedClientLabel::host)
                 .containsExactly(label, identity, program, host);
         assertThat(SessionLabelFormat.PLAIN.client(label)).isEqualTo(ParsedClientLabel.of(label));
     }

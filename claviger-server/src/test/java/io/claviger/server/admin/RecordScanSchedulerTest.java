@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
+import io.claviger.server.access.ReloadingAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,7 +54,8 @@ class RecordScanSchedulerTest {
     }
 
     /** Goes on until the future completes. Its pages are their numbers. */
-    private record Until(CompletableFuture<?> end, List<String> readers, String name) implements RecordScanScheduler.Scan {
+    private record Until(CompletableFuture<?> end, List<String> readers, String name)
+            implements RecordScanScheduler.Scan {
         @Override
         public IntFunction<Object> run(RecordScanner records) {
             readers.add(records.caller().name() + name);
@@ -76,7 +77,8 @@ class RecordScanSchedulerTest {
     @Test
     void O27_requestsForAnyPageShareAPass_ifTheirCallersSeeTheSame() {
         List<CompletableFuture<Object>> pages = IntStream.rangeClosed(1, 16)
-                .mapToObj(page -> scans.submit(page % 2 == 0 ? caller("monitor") : Caller.UNRESTRICTED, slow("/"), page))
+                .mapToObj(
+                        page -> scans.submit(page % 2 == 0 ? caller("monitor") : Caller.UNRESTRICTED, slow("/"), page))
                 .toList();
         CompletableFuture<Object> ofTeam = scans.submit(caller("alpha"), slow("/"), 1);
         lastRecord.complete(null);
@@ -115,7 +117,8 @@ class RecordScanSchedulerTest {
         assertThatThrownBy(scans.submit(caller("alpha"), quick(""), 1)::join)
                 .hasCauseInstanceOf(RejectedExecutionException.class);
         assertThat(scans.submit(caller("beta"), quick(""), 2).join()).isEqualTo(2);
-        assertThat(scans.runWithoutSlot(RecordScanner::count, Duration.ofHours(1)).join())
+        assertThat(scans.runWithoutSlot(RecordScanner::count, Duration.ofHours(1))
+                        .join())
                 .isZero();
         assertThat(readers).containsOnlyOnce("beta").isSubsetOf("alpha 0", "beta");
     }

@@ -174,7 +174,9 @@ class MovedMembersTest {
     void S12_aCopyDoesNotStartWhileTheOriginalRuns() {
         Node original = start("b", JOINED);
         Node copy = start("b", "a=a2,b=b2,c=c2");
-        assertThatIOException().isThrownBy(copy.moves::requireNoDuplicate).withMessageContaining("also runs at b1:7660");
+        assertThatIOException()
+                .isThrownBy(copy.moves::requireNoDuplicate)
+                .withMessageContaining("also runs at b1:7660");
         assertThat(original.halts).isEmpty();
     }
 

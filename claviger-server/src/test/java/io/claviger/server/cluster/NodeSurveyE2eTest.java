@@ -206,7 +206,8 @@ class NodeSurveyE2eTest {
     }
 
     private static void lead(Node from, Node to) throws Exception {
-        await(() -> from.server.log().transferLeadershipTo(to.server.log().port().self())
-                && to.server.log().leads());
+        await(() ->
+                from.server.log().transferLeadershipTo(to.server.log().port().self())
+                        && to.server.log().leads());
     }
 }

@@ -145,8 +145,8 @@ class LogRecoveryTest {
             var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
         }
         assertThat(properties).content().contains("format=2\n");
-        assertThat(Objects.requireNonNull(
-                                WriteAheadLog.copy(directory, ReplayedState::new).machine())
+        assertThat(Objects.requireNonNull(WriteAheadLog.copy(directory, ReplayedState::new)
+                                .machine())
                         .lastToken())
                 .isGreaterThan(1_000);
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;

@@ -50,7 +50,8 @@ class StateDigestTest {
             Command command = OldLogsTest.command(
                     random,
                     session -> new Origin(session, 1, sequence, Math.max(0, sequence - 1 - random.nextInt(50))));
-            byte[] entry = LogEntryCodec.stamped(LogEntryCodec.of(List.of(CommandCodec.encode(command))), index * STEP_NANOS);
+            byte[] entry =
+                    LogEntryCodec.stamped(LogEntryCodec.of(List.of(CommandCodec.encode(command))), index * STEP_NANOS);
             for (ReplayedState node : List.of(replaying, restarting, loading)) {
                 node.apply(index, entry);
             }

@@ -12,8 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.engine.Event;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.AccessServer;
 import io.claviger.server.ClavigerServer;

@@ -2,9 +2,9 @@ package io.claviger.server.gate;
 
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.RecordWriteGuard;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.UUID;

@@ -14,9 +14,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
@@ -134,7 +134,8 @@ class LimitsTest {
     void A5_aJobThatHasBegunRecordsItsEndAtTheLimit() {
         try (AccessServer server = start(false, "record-bytes: 1KiB");
                 TestConnection team = server.open("team")) {
-            Optional<RecordWriteGuard> guard = Optional.of(new RecordWriteGuard("t/1", ((Event.Granted) team.apply(acquire("t/1"))).token()));
+            Optional<RecordWriteGuard> guard =
+                    Optional.of(new RecordWriteGuard("t/1", ((Event.Granted) team.apply(acquire("t/1"))).token()));
             String record = JobAndPoolNames.onceRecord("t/1", "v");
             assertThat(team.apply(put(record, "running", guard))).isInstanceOf(Event.RecordPut.class);
             assertThat(team.apply(put(record, "x".repeat(2_000), guard))).isInstanceOf(Event.RecordPut.class);

@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
 import io.claviger.server.grpc.GrpcRows;

@@ -15,10 +15,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.LockView;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordView;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
@@ -80,7 +80,8 @@ class SecrecyTest {
                 keys.add(key());
                 secret.apply(acquire(name, keys.get(keys.size() - 1), "secret-actor"));
                 secret.apply(acquire(JobAndPoolNames.itemLock(name, "a")));
-                for (String record : List.of(name, JobAndPoolNames.onceRecord(name, "a"), JobAndPoolNames.poolRecord(name))) {
+                for (String record :
+                        List.of(name, JobAndPoolNames.onceRecord(name, "a"), JobAndPoolNames.poolRecord(name))) {
                     secret.apply(put(record, "secret-value"));
                 }
             }

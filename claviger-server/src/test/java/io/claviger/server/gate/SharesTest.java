@@ -10,9 +10,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.AccessServer;
 import io.claviger.server.ServerConfig;
@@ -96,7 +96,8 @@ class SharesTest {
             String job = identity + "/" + key.low() + "j".repeat(200);
             Event granted = client.apply(lasting(job, key));
             assertThat(granted).isInstanceOf(Event.Granted.class);
-            Optional<RecordWriteGuard> guard = Optional.of(new RecordWriteGuard(job, ((Event.Granted) granted).token()));
+            Optional<RecordWriteGuard> guard =
+                    Optional.of(new RecordWriteGuard(job, ((Event.Granted) granted).token()));
             assertThat(client.apply(put(JobAndPoolNames.onceRecord(job, "day"), "running", guard)))
                     .isInstanceOf(Event.RecordPut.class);
             assertThat(client.apply(handOff(key, key()))).isInstanceOf(Event.HandedOff.class);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.Rejection;
 import io.claviger.server.FullServer;
@@ -173,7 +173,8 @@ class FullServerTest {
 
     @ParameterizedTest
     @CsvSource({"DISK, no storage", "MEMORY, no memory"})
-    void L9_aTextClientLearnsTheCause_andItsConnectionRecovers(ResourceShortage resource, String cause) throws IOException {
+    void L9_aTextClientLearnsTheCause_andItsConnectionRecovers(ResourceShortage resource, String cause)
+            throws IOException {
         server.fill(resource);
         try (Text single = new Text();
                 Text session = new Text()) {

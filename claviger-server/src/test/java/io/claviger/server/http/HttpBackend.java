@@ -198,7 +198,8 @@ final class HttpBackend implements LockBackend {
         private String body(double waitSeconds) {
             JsonObject body = new JsonObject();
             body.addProperty("name", wanted.name());
-            if (wanted.capacity() == EngineLimits.READ_WRITE_CAPACITY && (wanted.isExclusive() || wanted.permits() == 1)) {
+            if (wanted.capacity() == EngineLimits.READ_WRITE_CAPACITY
+                    && (wanted.isExclusive() || wanted.permits() == 1)) {
                 body.addProperty("mode", wanted.isExclusive() ? "write" : "read");
             } else {
                 body.addProperty("capacity", wanted.capacity());

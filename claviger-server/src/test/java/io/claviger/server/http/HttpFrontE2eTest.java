@@ -115,7 +115,9 @@ class HttpFrontE2eTest {
         };
         Server jetty = new Server(null, timers, null);
         ServerConnector listener = new ServerConnector(
-                jetty, new LimitedHttpConnectionFactory(new HttpConfiguration(), new ConnectionLimiter(100, false), new Backlog(), ARRIVAL));
+                jetty,
+                new LimitedHttpConnectionFactory(
+                        new HttpConfiguration(), new ConnectionLimiter(100, false), new Backlog(), ARRIVAL));
         listener.setHost("127.0.0.1");
         jetty.addConnector(listener);
         jetty.setHandler(new Repeater());

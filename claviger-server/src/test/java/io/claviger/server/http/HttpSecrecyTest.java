@@ -96,7 +96,8 @@ class HttpSecrecyTest {
             acquire(holder, name);
             acquire(waiter, name);
             acquire(holder, JobAndPoolNames.itemLock(name, prefix + "item"));
-            for (String key : List.of(name, JobAndPoolNames.poolRecord(name), JobAndPoolNames.onceRecord(name, "day"))) {
+            for (String key :
+                    List.of(name, JobAndPoolNames.poolRecord(name), JobAndPoolNames.onceRecord(name, "day"))) {
                 assertThat(http.send("PUT", "/api/v1/record?ttl=9000&key=" + key, RUN.replace("HOST", name))
                                 .statusCode())
                         .isEqualTo(204);
@@ -144,7 +145,9 @@ class HttpSecrecyTest {
         for (RouteRow row : RouteRow.all()) {
             for (String identity : List.of(TEAM, RouteRow.STRANGER)) {
                 HttpResponse<String> response = row.send(server, identity, "team/0");
-                assertThat(response.headers().map() + response.body()).as("%s", row).doesNotContain(SECRET);
+                assertThat(response.headers().map() + response.body())
+                        .as("%s", row)
+                        .doesNotContain(SECRET);
             }
         }
     }

@@ -4,12 +4,12 @@ import static io.claviger.server.AccessServer.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import io.claviger.engine.WatchedChange;
 import io.claviger.engine.ChangeBatch;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.WatchSelection;
+import io.claviger.engine.WatchedChange;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
 import io.claviger.server.gate.Commands;
@@ -119,7 +119,8 @@ class LongPollApiTest {
                 "of=records&prefix=" + "a".repeat(1_025))) {
             get(400, query);
         }
-        IntStream.range(0, 11).forEach(i -> ops.apply(Commands.put("a/" + i, "x".repeat(EngineLimits.MAX_VALUE_BYTES))));
+        IntStream.range(0, 11)
+                .forEach(i -> ops.apply(Commands.put("a/" + i, "x".repeat(EngineLimits.MAX_VALUE_BYTES))));
         assertThat(get(422, "of=records&prefix=").get("message").getAsString()).endsWith("use a longer prefix");
         assertThat(column(get(200, "of=records&prefix=a/1"), "snapshot", "key")).containsExactly("a/1", "a/10");
     }

@@ -4,9 +4,9 @@ import static io.claviger.server.AccessServer.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import io.claviger.engine.WatchedChange;
 import io.claviger.engine.EngineLimits;
 import io.claviger.engine.WatchSelection;
+import io.claviger.engine.WatchedChange;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
 import io.claviger.server.gate.Commands;
@@ -74,7 +74,8 @@ class ManyWatchersTest {
 
     @Test
     void W7_snapshotsThatExceedTheMemoryTogetherAllArrive() {
-        IntStream.range(0, VALUES).forEach(i -> ops.apply(Commands.put("a/" + i, "x".repeat(EngineLimits.MAX_VALUE_BYTES))));
+        IntStream.range(0, VALUES)
+                .forEach(i -> ops.apply(Commands.put("a/" + i, "x".repeat(EngineLimits.MAX_VALUE_BYTES))));
         List<CompletableFuture<Integer>> sizes = IntStream.range(0, 2 * CLIENTS)
                 .mapToObj(i -> inThread(() -> {
                     if (i % 2 == 0) {

@@ -3,10 +3,10 @@ package io.claviger.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.http.route.ApiResponse;
-import io.claviger.server.http.route.InvalidRequestException;
-import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.http.route.InvalidRequestException;
+import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.Backlogs;
 import io.javalin.Javalin;
@@ -47,7 +47,8 @@ class RequestBodyReaderTest {
                             InvalidRequestException.class,
                             (bad, context) -> bad.response().send(context));
                     config.routes.post(
-                            "/quick", context -> context.future(() -> bodies.read(HttpCallContext.jetty(context), RULES)));
+                            "/quick",
+                            context -> context.future(() -> bodies.read(HttpCallContext.jetty(context), RULES)));
                     config.routes.post(
                             "/slow",
                             context -> context.future(() -> bodies.read(HttpCallContext.jetty(context), RULES)

@@ -41,7 +41,8 @@ class ConnectionLimiterTest {
     void aClientThatIsPassedOnNeedsNoPasswordHere_butHasProvedNone() {
         ConnectionLimiter places = new ConnectionLimiter(8, true);
         AtomicBoolean isClosed = new AtomicBoolean();
-        ConnectionLimiter.Slot passed = places.tryAdmit(null, () -> isClosed.set(true)).orElseThrow();
+        ConnectionLimiter.Slot passed =
+                places.tryAdmit(null, () -> isClosed.set(true)).orElseThrow();
         passed.markRelayed();
         places.tryAdmit(null, () -> {}).orElseThrow().release();
         assertThat(isClosed).isFalse();

@@ -42,7 +42,8 @@ class RelayedClientRegistryTest {
         AtomicInteger closed = new AtomicInteger();
         List<Runnable> ends = new ArrayList<>();
         for (int port = 1; port <= ConnectionLimiter.MIN_SLOTS_PER_ADDRESS + 2; port++) {
-            InetAddress client = InetAddress.getByName(port <= ConnectionLimiter.MIN_SLOTS_PER_ADDRESS + 1 ? "198.51.100.7" : "198.51.100.8");
+            InetAddress client = InetAddress.getByName(
+                    port <= ConnectionLimiter.MIN_SLOTS_PER_ADDRESS + 1 ? "198.51.100.7" : "198.51.100.8");
             ends.add(places.tryAdmit(follower(port), closed::incrementAndGet).orElseThrow()::release);
             ends.add(clients.accept(follower(port), RelayedClientRegistry.header(clients.key(), client)));
         }

@@ -112,7 +112,8 @@ class DataDirectoryUpgradeTest {
         int operation = 1;
         for (writeFormat1(); isInterrupted(operation) && format().equals("1"); writeFormat1()) {
             disk.restart();
-            try (WalSegmentWriter newest = new WalSegments(disk, FORMER.resolve(WriteAheadLog.LOG), SEGMENT_BYTES).openNewest()) {
+            try (WalSegmentWriter newest =
+                    new WalSegments(disk, FORMER.resolve(WriteAheadLog.LOG), SEGMENT_BYTES).openNewest()) {
                 newest.append(longer.size(), List.of("later".getBytes(ISO_8859_1)));
             }
             upgrade();

@@ -165,7 +165,8 @@ class WalDamageTest {
     /** With a known pad, a client could write a value that looks like a block. */
     @Test
     void S12_eachSegmentHasAPadOfItsOwn() {
-        assertThat(WalBlockCodec.create().pad()).isNotEqualTo(WalBlockCodec.create().pad());
+        assertThat(WalBlockCodec.create().pad())
+                .isNotEqualTo(WalBlockCodec.create().pad());
     }
 
     @Test

@@ -123,7 +123,8 @@ class GuardedGrpcTest {
                 builder,
                 delays,
                 client -> places.computeIfAbsent(
-                        client, first -> guard.connections().tryAdmit(first, () -> {}).orElseThrow()));
+                        client,
+                        first -> guard.connections().tryAdmit(first, () -> {}).orElseThrow()));
         Server server = builder.build().start();
         servers.add(server);
         return server;

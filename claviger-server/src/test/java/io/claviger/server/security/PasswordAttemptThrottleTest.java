@@ -2,9 +2,9 @@ package io.claviger.server.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.security.ClientAuthenticator.AuthResult;
 import io.claviger.server.security.ClientAuthenticator.Verdict;
 import java.net.InetSocketAddress;

@@ -4,8 +4,8 @@ import static io.claviger.server.AccessServer.identity;
 import static io.claviger.server.AccessServer.password;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.security.ClientAuthenticator.AuthResult;
@@ -64,7 +64,8 @@ class SharedLimitsTest {
         assertThat(judge(check, shared).verdict()).isEqualTo(Verdict.TOO_MANY);
         assertThat(judge(check, password("hr")).verdict()).isEqualTo(Verdict.RIGHT);
 
-        ConnectionLimiter.Slot place = new ConnectionLimiter(10, true).tryAdmit(PROXY, () -> {}).orElseThrow();
+        ConnectionLimiter.Slot place =
+                new ConnectionLimiter(10, true).tryAdmit(PROXY, () -> {}).orElseThrow();
         place.authenticateAs(caller("hr"));
         assertThat(check.recognize(place, shared.getBytes(StandardCharsets.UTF_8)))
                 .isEmpty();

@@ -26,7 +26,8 @@ class PiecesTest {
             AsciiOwnerKeyCodec.write(key, text, 1);
             assertThat(new String(text, 1, AsciiOwnerKeyCodec.LENGTH, StandardCharsets.US_ASCII))
                     .isEqualTo(key.text());
-            assertThat(AsciiOwnerKeyCodec.parse(text, 1, AsciiOwnerKeyCodec.LENGTH + 1)).isEqualTo(key);
+            assertThat(AsciiOwnerKeyCodec.parse(text, 1, AsciiOwnerKeyCodec.LENGTH + 1))
+                    .isEqualTo(key);
         }
         for (String bad : new String[] {
             "", "x", "0".repeat(36), "00000000-0000-0000-0000-00000000000g", "000000000-000-0000-0000-000000000001"

@@ -18,7 +18,9 @@ import java.util.stream.Stream;
 public final class TextRows implements PermissionTable.Protocol {
     @Override
     public Set<String> requestTypes() {
-        return Stream.of(TextRequestAction.values()).map(TextRequestAction::name).collect(Collectors.toSet());
+        return Stream.of(TextRequestAction.values())
+                .map(TextRequestAction::name)
+                .collect(Collectors.toSet());
     }
 
     @Override

@@ -16,9 +16,9 @@ import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter;
-import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.InMemorySequencer;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
@@ -99,7 +99,8 @@ class NativeMemoryTest {
                         channel,
                         new ConnectionLimiter(1, false).tryAdmit(null, () -> {}).orElseThrow(),
                         new Backlog()));
-        channel.writeInbound(Unpooled.wrappedBuffer(new byte[] {(byte) NativeProtocol.FIRST_BYTE, NativeProtocol.VERSION}));
+        channel.writeInbound(
+                Unpooled.wrappedBuffer(new byte[] {(byte) NativeProtocol.FIRST_BYTE, NativeProtocol.VERSION}));
         send(1, new Request.Open("", TTL, "test"));
     }
 
@@ -117,8 +118,8 @@ class NativeMemoryTest {
         for (ByteBuf frame = channel.readOutbound(); frame != null; frame = channel.readOutbound()) {
             if (frame.isReadable()) {
                 ServerFrame.read(
-                                new ByteReader(
-                                        frame.skipBytes(NativeProtocol.LENGTH_BYTES).nioBuffer()),
+                                new ByteReader(frame.skipBytes(NativeProtocol.LENGTH_BYTES)
+                                        .nioBuffer()),
                                 0)
                         .responses()
                         .forEach(response -> sequences.add(response.sequence()));

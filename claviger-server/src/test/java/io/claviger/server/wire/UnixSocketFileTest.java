@@ -94,7 +94,8 @@ class UnixSocketFileTest {
         Path link = Files.createSymbolicLink(folder.resolve("link"), file);
         assertThatThrownBy(() -> UnixSocketFile.create(link)).hasMessage(link + " exists and is not a socket");
         Path directory = Files.createDirectory(folder.resolve("directory"));
-        assertThatThrownBy(() -> UnixSocketFile.create(directory)).hasMessage(directory + " exists and is not a socket");
+        assertThatThrownBy(() -> UnixSocketFile.create(directory))
+                .hasMessage(directory + " exists and is not a socket");
         assertThat(entries()).containsExactly("directory", "ldlm-ipc.sock", "link");
     }
 

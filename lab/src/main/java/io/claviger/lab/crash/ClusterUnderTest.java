@@ -234,7 +234,9 @@ final class ClusterUnderTest {
 
     /** Waits until a member leads, and returns it. */
     Node awaitLeader() throws IOException, InterruptedException {
-        return setup.isCluster() ? retrier.get("a leader", () -> leader(callAsAdmin(RemoteAdmin::nodes))) : members.get(0);
+        return setup.isCluster()
+                ? retrier.get("a leader", () -> leader(callAsAdmin(RemoteAdmin::nodes)))
+                : members.get(0);
     }
 
     /** Waits until the cluster has these members at their addresses, and all follow one leader. Returns the leader. */

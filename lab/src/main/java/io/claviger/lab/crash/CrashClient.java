@@ -1,8 +1,8 @@
 package io.claviger.lab.crash;
 
 import io.claviger.Lease;
-import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.SignalSender;
 import io.claviger.testkit.HistoryChecker.Grant;
 import java.io.BufferedReader;

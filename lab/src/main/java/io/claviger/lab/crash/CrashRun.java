@@ -1,8 +1,8 @@
 package io.claviger.lab.crash;
 
 import io.claviger.ClavigerException;
-import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.ldlm.LdlmException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -214,7 +214,8 @@ public final class CrashRun {
         return new CrashTestClients(server, rounds.seed() + round, checker);
     }
 
-    private void play(FaultRound round, CrashTestClients clients, ShuffleBag<Fault> faults) throws IOException, InterruptedException {
+    private void play(FaultRound round, CrashTestClients clients, ShuffleBag<Fault> faults)
+            throws IOException, InterruptedException {
         long began = System.nanoTime();
         ClusterUnderTest server = round.server();
         server.begin(round.number());

@@ -55,8 +55,7 @@ final class CrashTestCertificates {
     }
 
     List<String> serverOptions(boolean isNode) {
-        List<String> options =
-                new ArrayList<>(isNode ? List.of("--node-ca", ca().toString()) : List.of());
+        List<String> options = new ArrayList<>(isNode ? List.of("--node-ca", ca().toString()) : List.of());
         options.addAll(List.of("--tls-cert", folder.resolve("server.pem").toString()));
         options.addAll(List.of("--tls-key", folder.resolve("server-key.pem").toString()));
         return options;
@@ -65,8 +64,7 @@ final class CrashTestCertificates {
     /** Returns the end of a URI. */
     String query() {
         return "?ca="
-                + URLEncoder.encode(ca().toString(), StandardCharsets.UTF_8)
-                        .replace("+", "%20");
+                + URLEncoder.encode(ca().toString(), StandardCharsets.UTF_8).replace("+", "%20");
     }
 
     LdlmTls forLdlm() {

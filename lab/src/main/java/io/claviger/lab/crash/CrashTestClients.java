@@ -22,7 +22,8 @@ final class CrashTestClients {
     private int holders;
 
     /** A new client that holds two locks during a fault, one of them with waiters. */
-    record HoldingClient(LockClient client, AvailabilityProbe probe, List<HeldLockChecker> locks) implements AutoCloseable {
+    record HoldingClient(LockClient client, AvailabilityProbe probe, List<HeldLockChecker> locks)
+            implements AutoCloseable {
         @Override
         public void close() {
             probe.close();
@@ -35,7 +36,8 @@ final class CrashTestClients {
      *
      * @param checker the program of {@code lab/linearizability}
      */
-    CrashTestClients(ClusterUnderTest server, long seed, Optional<Path> checker) throws IOException, InterruptedException {
+    CrashTestClients(ClusterUnderTest server, long seed, Optional<Path> checker)
+            throws IOException, InterruptedException {
         this.server = server;
         job = server.retrier().get("the lock of the job", () -> new LongRunningHolder(server.uri()));
         load = server.retrier().get("a session", () -> CrashWorkload.started(server.uri(), seed));

@@ -196,7 +196,8 @@ final class CrashWorkload {
         }
         long granted = System.nanoTime();
         lease.get().onLost(reason -> lost(lock.name(), reason));
-        long heldUntilNanos = hold(lease.get(), granted, TimeUnit.MILLISECONDS.toNanos(random.nextInt(MAX_HOLD_MILLIS)));
+        long heldUntilNanos =
+                hold(lease.get(), granted, TimeUnit.MILLISECONDS.toNanos(random.nextInt(MAX_HOLD_MILLIS)));
         long token = lease.get().token().value();
         add(new Grant(lock.name(), 1, capacity, token, requestedNanos, granted, granted, heldUntilNanos));
         lease.get().release();
@@ -314,8 +315,8 @@ final class CrashWorkload {
         for (int i = 0; i < before.length; i++) {
             while (workers.get(i).cycles().get() == before[i]) {
                 if (System.nanoTime() - end > 0) {
-                    violation("L1: the " + workers.get(i).name() + " completed no request for " + Retrier.TIMEOUT_SECONDS
-                            + " s although the server was back");
+                    violation("L1: the " + workers.get(i).name() + " completed no request for "
+                            + Retrier.TIMEOUT_SECONDS + " s although the server was back");
                     break;
                 }
                 Thread.sleep(1);

@@ -31,7 +31,8 @@ final class CrashablePostgres {
     private int primary;
 
     /** Starts the server, and installs the schema of a release, or else of this build, with this pause after a fail-over. */
-    CrashablePostgres(Path folder, long pauseSeconds, Optional<Release> release) throws IOException, InterruptedException {
+    CrashablePostgres(Path folder, long pauseSeconds, Optional<Release> release)
+            throws IOException, InterruptedException {
         this.folder = folder;
         this.pauseSeconds = pauseSeconds;
         run(SCRIPT, "start", "postgresql", server(primary).toString());

@@ -5,8 +5,8 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.postgresql.PostgresConfig;
 import io.claviger.testkit.FaultProxy;
 import io.claviger.testkit.FaultProxy.Direction;
@@ -253,9 +253,10 @@ public final class DatabaseRun {
             Thread.sleep(details.nextInt(500));
             victim.resume();
             long paused = System.nanoTime() - requestedNanos;
-            long heldUntilNanos =
-                    CrashWorkload.hold(lease, granted, System.nanoTime() - granted + TimeUnit.MILLISECONDS.toNanos(300));
-            load.add(new Grant(lease.name(), 1, 1, lease.token().value(), requestedNanos, granted, granted, heldUntilNanos));
+            long heldUntilNanos = CrashWorkload.hold(
+                    lease, granted, System.nanoTime() - granted + TimeUnit.MILLISECONDS.toNanos(300));
+            load.add(new Grant(
+                    lease.name(), 1, 1, lease.token().value(), requestedNanos, granted, granted, heldUntilNanos));
             return "SIGSTOP of a busy client for " + TimeUnit.NANOSECONDS.toMillis(paused) + " ms";
         }
     }
@@ -307,8 +308,8 @@ public final class DatabaseRun {
         }
         awaitGrant("promoted-" + number);
         database.endSynchronousReplication();
-        return "the synchronous standby was away for " + millis + " ms" + (outlastsSessions ? "" : " with cancelled commits")
-                + ", and was promoted without a pause";
+        return "the synchronous standby was away for " + millis + " ms"
+                + (outlastsSessions ? "" : " with cancelled commits") + ", and was promoted without a pause";
     }
 
     /**
@@ -321,7 +322,8 @@ public final class DatabaseRun {
     }
 
     /** Sets the database back. One holder cannot reach it, and so relies on its validity alone: otherwise it would learn of its loss at once. */
-    private void loseGrants(int number, Random details, DataLossFault dataLoss) throws IOException, InterruptedException {
+    private void loseGrants(int number, Random details, DataLossFault dataLoss)
+            throws IOException, InterruptedException {
         try (FaultProxy lonely = FaultProxy.to(database.address());
                 LockClient holder = LockClient.connect(
                         CrashablePostgres.uri(lonely.address()) + "&session-ttl=" + SESSION_SECONDS + "s")) {

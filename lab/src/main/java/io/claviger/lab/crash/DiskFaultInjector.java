@@ -4,8 +4,8 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.kv.Value;
-import io.claviger.lab.crash.FaultyDisk.LibcCall;
 import io.claviger.lab.crash.FaultyDisk.Errno;
+import io.claviger.lab.crash.FaultyDisk.LibcCall;
 import java.io.IOException;
 import java.util.List;
 

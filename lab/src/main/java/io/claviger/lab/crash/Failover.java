@@ -2,8 +2,8 @@ package io.claviger.lab.crash;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
+import io.claviger.lab.NameValueArguments;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

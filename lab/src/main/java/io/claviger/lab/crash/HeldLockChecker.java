@@ -29,7 +29,8 @@ final class HeldLockChecker {
     private final List<Waiter> waiters = new ArrayList<>();
 
     /** Acquires the lock. Blocks until it is granted. */
-    HeldLockChecker(CrashWorkload load, LockClient client, String name, LockOptions options) throws InterruptedException {
+    HeldLockChecker(CrashWorkload load, LockClient client, String name, LockOptions options)
+            throws InterruptedException {
         this.load = load;
         lock = client.lock(name, options);
         lease = lock.acquire();
@@ -100,8 +101,8 @@ final class HeldLockChecker {
                 load.violation("L1: a waiter for '" + lock.name() + "' failed: " + failed.getCause());
             }
         } catch (TimeoutException late) {
-            load.violation(
-                    "L1: '" + lock.name() + "' is free, but its waiter got nothing for " + Retrier.TIMEOUT_SECONDS + " s");
+            load.violation("L1: '" + lock.name() + "' is free, but its waiter got nothing for "
+                    + Retrier.TIMEOUT_SECONDS + " s");
         }
     }
 }

@@ -57,7 +57,8 @@ final class MembershipFaultInjector {
     /** Adds a node and removes another one, in either order. */
     static String exchange(FaultRound round) throws IOException, InterruptedException {
         int size = round.server().members().size();
-        if (size == CrashRunSetup.MAX_NODES || (size > MIN_NODES && round.random().nextBoolean())) {
+        if (size == CrashRunSetup.MAX_NODES
+                || (size > MIN_NODES && round.random().nextBoolean())) {
             return remove(round) + ", " + add(round);
         }
         return add(round) + ", " + remove(round);

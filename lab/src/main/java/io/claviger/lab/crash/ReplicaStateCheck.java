@@ -13,7 +13,8 @@ final class ReplicaStateCheck {
     private ReplicaStateCheck() {}
 
     /** Compares the digests of all members, as soon as each has caught up. */
-    static void compare(ClusterUnderTest cluster, Consumer<String> violations) throws IOException, InterruptedException {
+    static void compare(ClusterUnderTest cluster, Consumer<String> violations)
+            throws IOException, InterruptedException {
         StateComparison found = cluster.retrier().get("a digest of each node", () -> {
             StateComparison next = cluster.callAsAdmin(RemoteAdmin::compareStates);
             if (next.verdict() == Verdict.UNKNOWN) {

@@ -44,7 +44,8 @@ final class Retrier {
                 return attempt.run();
             } catch (IOException | ClavigerException | LdlmException notYet) {
                 if (System.nanoTime() - end > 0) {
-                    throw new IOException("waited " + TIMEOUT_SECONDS + " s for " + goal + ": " + notYet.getMessage(), notYet);
+                    throw new IOException(
+                            "waited " + TIMEOUT_SECONDS + " s for " + goal + ": " + notYet.getMessage(), notYet);
                 }
             }
             Thread.sleep(backoff);

@@ -2,8 +2,8 @@ package io.claviger.lab.crash;
 
 import io.claviger.LockClient;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.lab.crash.FaultyDisk.LibcCall;
 import io.claviger.lab.crash.FaultyDisk.Errno;
+import io.claviger.lab.crash.FaultyDisk.LibcCall;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -157,7 +157,8 @@ final class SnapshotFaultInjector {
         throw new IOException("no node has reached the step of " + fault);
     }
 
-    private static boolean holdMaker(FaultRound round, Node node, SnapshotStep step) throws IOException, InterruptedException {
+    private static boolean holdMaker(FaultRound round, Node node, SnapshotStep step)
+            throws IOException, InterruptedException {
         step.hold(node);
         round.fillLog(node);
         return isCaught(round, node);

@@ -60,7 +60,8 @@ final class TextAndLdlmWorkload {
                 released = connection.request("release").equals("released");
             } finally {
                 // Only the response to the release proves that the lock was held until then.
-                load.add(new Grant(name, 1, 1, token, requestedNanos, granted, granted, released ? releasing : granted));
+                load.add(
+                        new Grant(name, 1, 1, token, requestedNanos, granted, granted, released ? releasing : granted));
             }
         }
     }

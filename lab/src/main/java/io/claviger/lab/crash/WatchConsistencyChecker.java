@@ -67,7 +67,8 @@ final class WatchConsistencyChecker implements AutoCloseable {
         Optional<Entry> seen = store.get(COUNTER);
         store.atomicPut(
                 COUNTER,
-                Value.text(Long.toString(seen.map(WatchConsistencyChecker::number).orElse(0L) + 1)),
+                Value.text(
+                        Long.toString(seen.map(WatchConsistencyChecker::number).orElse(0L) + 1)),
                 seen.map(Entry::version).orElse(KeyValueStore.ABSENT));
         String key = PREFIX + random.nextInt(KEYS);
         switch (random.nextInt(3)) {

@@ -103,8 +103,8 @@ final class DrivenDynalock implements DynamoDriver.DrivenClient {
         response.addProperty("version", pair.version());
         response.addProperty("expires", pair.expires());
         pair.bytesValue()
-                .ifPresent(
-                        bytes -> response.addProperty("bytes", Base64.getEncoder().encodeToString(bytes)));
+                .ifPresent(bytes ->
+                        response.addProperty("bytes", Base64.getEncoder().encodeToString(bytes)));
         pair.attributeValue().ifPresent(value -> response.add("value", AttributeJson.write(value)));
         return response;
     }

@@ -38,7 +38,8 @@ final class LdlmDrivenClient {
     static LdlmDrivenClient open(JsonObject request) {
         LdlmClientBuilder builder = LdlmClient.builder(request.get("address").getAsString())
                 .retries(request.get("retries").getAsInt())
-                .autoRenewLocks(request.has("auto_renew") && request.get("auto_renew").getAsBoolean());
+                .autoRenewLocks(
+                        request.has("auto_renew") && request.get("auto_renew").getAsBoolean());
         seconds(request, "retry_delay_seconds").ifPresent(builder::retryDelay);
         seconds(request, "lock_timeout_seconds").ifPresent(builder::lockTimeout);
         if (request.has("password")) {
@@ -178,7 +179,9 @@ final class LdlmDrivenClient {
     }
 
     private static Optional<Duration> seconds(JsonObject request, String field) {
-        return Optional.ofNullable(request.get(field)).map(JsonElement::getAsLong).map(Duration::ofSeconds);
+        return Optional.ofNullable(request.get(field))
+                .map(JsonElement::getAsLong)
+                .map(Duration::ofSeconds);
     }
 
     private static LdlmTls tls(JsonObject files) {

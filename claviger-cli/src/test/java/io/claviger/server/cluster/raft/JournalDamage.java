@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.LogEntry;
-import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.ReadOnlyWalView;
+import io.claviger.server.log.SynchronousWal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -18,9 +18,12 @@ public final class JournalDamage {
 
     /** Replaces a text in the entries of a node by another one of the same length. */
     public static void replace(Path dataDirectory, String right, String wrong) throws IOException {
-        Path folder =
-                dataDirectory.resolve("cluster").resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("journal");
-        List<LogEntry> entries = ReadOnlyWalView.read(folder, journal -> List.copyOf(OfflineRaftLog.entriesIn(journal)));
+        Path folder = dataDirectory
+                .resolve("cluster")
+                .resolve(LegacyJournalConverter.JRAFT_DIRECTORY)
+                .resolve("journal");
+        List<LogEntry> entries =
+                ReadOnlyWalView.read(folder, journal -> List.copyOf(OfflineRaftLog.entriesIn(journal)));
         List<byte[]> records = new ArrayList<>(
                 List.of(RaftJournalIndex.keep(entries.get(0).getId().getIndex(), 0)));
         for (LogEntry entry : entries) {

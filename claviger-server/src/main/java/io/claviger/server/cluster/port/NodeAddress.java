@@ -35,10 +35,11 @@ public record NodeAddress(
         ServerAddress own = config.address();
         ServerAddress listen = config.listen().orElse(own);
         InetAddress host = names.apply(listen.host())
-                .orElseThrow(() -> new UserFacingIOException("the host '" + listen.host() + "' is unknown. Correct it in "
-                        + (config.listen().isPresent()
-                                ? "--node-listen"
-                                : "--cluster, or name the address to listen on with --node-listen")));
+                .orElseThrow(
+                        () -> new UserFacingIOException("the host '" + listen.host() + "' is unknown. Correct it in "
+                                + (config.listen().isPresent()
+                                        ? "--node-listen"
+                                        : "--cluster, or name the address to listen on with --node-listen")));
         Optional<InetAddress> ownHost = names.apply(own.host());
         boolean isLoopback = ownHost.filter(InetAddress::isLoopbackAddress).isPresent();
         // Debian's /etc/hosts gives a machine's own name the address 127.0.1.1. Other machines know the real one.
@@ -55,7 +56,9 @@ public record NodeAddress(
                         || ownHost.filter(NodeAddress::isOfThisMachine).isEmpty());
         return new NodeAddress(
                 own,
-                listensOnAllInterfaces ? new InetSocketAddress(listen.port()) : new InetSocketAddress(host, listen.port()),
+                listensOnAllInterfaces
+                        ? new InetSocketAddress(listen.port())
+                        : new InetSocketAddress(host, listen.port()),
                 isOneMachine,
                 isTranslated);
     }

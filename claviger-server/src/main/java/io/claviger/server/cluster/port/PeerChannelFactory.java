@@ -77,7 +77,8 @@ final class PeerChannelFactory {
     final EventLoopGroup loop = NettyTransport.newLoops(1, "claviger-raft");
 
     /** Runs the tasks that may block. */
-    final ExecutorService blockingExecutor = Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-node", true));
+    final ExecutorService blockingExecutor =
+            Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-node", true));
 
     /** Runs the computations of TLS handshakes, so that they do not delay messages. */
     private final ExecutorService handshakeExecutor =
@@ -97,7 +98,8 @@ final class PeerChannelFactory {
      * @param address the address to listen on
      * @param tls the certificates; null = without TLS
      */
-    PeerChannelFactory(ServerAddress advertised, InetSocketAddress address, @Nullable NodeTls tls, Duration electionTimeout) {
+    PeerChannelFactory(
+            ServerAddress advertised, InetSocketAddress address, @Nullable NodeTls tls, Duration electionTimeout) {
         this.connectMillis = (int) electionTimeout.toMillis();
         this.advertised = advertised;
         this.address = address;
@@ -116,7 +118,8 @@ final class PeerChannelFactory {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        SslHandler sslHandler = tls == null ? null : tls.accept().newHandler(channel.alloc(), handshakeExecutor);
+                        SslHandler sslHandler =
+                                tls == null ? null : tls.accept().newHandler(channel.alloc(), handshakeExecutor);
                         prepare(channel, sslHandler, handlers.apply(channel));
                     }
                 })
@@ -173,7 +176,8 @@ final class PeerChannelFactory {
                     protected void initChannel(Channel channel) {
                         SslHandler sslHandler = tls == null
                                 ? null
-                                : tls.connect().newHandler(channel.alloc(), node.host(), node.port(), handshakeExecutor);
+                                : tls.connect()
+                                        .newHandler(channel.alloc(), node.host(), node.port(), handshakeExecutor);
                         prepare(channel, sslHandler, handler);
                     }
                 });

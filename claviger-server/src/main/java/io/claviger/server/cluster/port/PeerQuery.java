@@ -26,7 +26,8 @@ public record PeerQuery<Q, A>(String prefix, int timeoutSeconds, TextCodec<Q> ar
 
     /** Returns a query without an argument, which a node can serve at once. */
     public static <A> PeerQuery<NoArgument, A> of(String text, TextCodec<A> response) {
-        return new PeerQuery<>(text, DEFAULT_TIMEOUT_SECONDS, new TextCodec<>(none -> "", empty -> NoArgument.NONE), response);
+        return new PeerQuery<>(
+                text, DEFAULT_TIMEOUT_SECONDS, new TextCodec<>(none -> "", empty -> NoArgument.NONE), response);
     }
 
     /** Returns this query with another timeout. */

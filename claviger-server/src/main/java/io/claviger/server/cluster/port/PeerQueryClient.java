@@ -65,7 +65,8 @@ final class PeerQueryClient {
     }
 
     /** Returns a connection that is ready for a query, or a new one that has failed. */
-    private QueryConnection connectionTo(ServerAddress node, long deadlineNanos) throws InterruptedException, TimeoutException {
+    private QueryConnection connectionTo(ServerAddress node, long deadlineNanos)
+            throws InterruptedException, TimeoutException {
         for (QueryConnection pooled : List.copyOf(idle)) {
             if (pooled.node.equals(node) && idle.remove(pooled) && awaitHandshake(pooled, deadlineNanos)) {
                 return pooled;
@@ -77,7 +78,8 @@ final class PeerQueryClient {
     }
 
     /** Returns whether a connection works. One that does not has closed itself. */
-    private boolean awaitHandshake(QueryConnection connection, long deadlineNanos) throws InterruptedException, TimeoutException {
+    private boolean awaitHandshake(QueryConnection connection, long deadlineNanos)
+            throws InterruptedException, TimeoutException {
         try {
             Channel channel = connection.secured.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
             return channel.isActive() && !connection.responses.next.isDone();
@@ -126,7 +128,8 @@ final class PeerQueryClient {
 
         CompletableFuture<String> query(String query) {
             CompletableFuture<String> response = responses.next;
-            secured.thenAccept(channel -> PeerChannelFactory.write(channel, PeerChannelFactory.QUERY, query.getBytes(UTF_8)));
+            secured.thenAccept(
+                    channel -> PeerChannelFactory.write(channel, PeerChannelFactory.QUERY, query.getBytes(UTF_8)));
             return response;
         }
 

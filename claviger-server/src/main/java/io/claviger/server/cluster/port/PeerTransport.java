@@ -101,7 +101,8 @@ public final class PeerTransport {
      */
     public void listen(UnaryOperator<String> queryHandler, RpcReceiver receiver) throws IOException {
         channels.listen(channel -> accept(channel, new InboundPeerHandler(queryHandler, receiver)));
-        channels.loop.scheduleWithFixedDelay(this::expire, EXPIRE_INTERVAL_MILLIS, EXPIRE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        channels.loop.scheduleWithFixedDelay(
+                this::expire, EXPIRE_INTERVAL_MILLIS, EXPIRE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Accepts the calls of this group from now on. */
@@ -181,7 +182,9 @@ public final class PeerTransport {
         private void handleQuery(Channel channel, String query) {
             try {
                 PeerChannelFactory.write(
-                        channel, PeerChannelFactory.RESPONSE, queryHandler.apply(query).getBytes(UTF_8));
+                        channel,
+                        PeerChannelFactory.RESPONSE,
+                        queryHandler.apply(query).getBytes(UTF_8));
             } catch (RuntimeException malformed) {
                 log.debug("A query of another node failed", malformed);
                 channel.close();
@@ -231,15 +234,16 @@ public final class PeerTransport {
 
     /** Calls a member. Calls are sent in the order in which they are made. The result completes on the event loop. */
     public void call(Member to, byte[] request, long millis, CompletableFuture<byte[]> result) {
-        PeerRpcConnection.PendingCall call =
-                new PeerRpcConnection.PendingCall(request, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis), result);
+        PeerRpcConnection.PendingCall call = new PeerRpcConnection.PendingCall(
+                request, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis), result);
         // Also on the event loop itself: otherwise this call could overtake one of another thread.
-        channels.loop.execute(
-                () -> connections.computeIfAbsent(routed(to), this::newConnection).send(call));
+        channels.loop.execute(() ->
+                connections.computeIfAbsent(routed(to), this::newConnection).send(call));
     }
 
     private PeerRpcConnection newConnection(Member to) {
-        return new PeerRpcConnection(channels, to.address(), group + "\n" + self.peer() + "\n" + to.peer(), electionTimeout);
+        return new PeerRpcConnection(
+                channels, to.address(), group + "\n" + self.peer() + "\n" + to.peer(), electionTimeout);
     }
 
     private void expire() {

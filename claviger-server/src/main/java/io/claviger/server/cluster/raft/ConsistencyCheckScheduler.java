@@ -36,7 +36,10 @@ import org.slf4j.LoggerFactory;
 public final class ConsistencyCheckScheduler {
     private static final PeerQuery<PeerQuery.NoArgument, String> REQUEST = PeerQuery.of("compare soon", TextCodec.TEXT);
     private static final PeerQuery<DivergenceAlarms, String> ALARMS = new PeerQuery<>(
-            "alarms ", PeerQuery.DEFAULT_TIMEOUT_SECONDS, new TextCodec<>(DivergenceAlarms::encode, DivergenceAlarms::decode), TextCodec.TEXT);
+            "alarms ",
+            PeerQuery.DEFAULT_TIMEOUT_SECONDS,
+            new TextCodec<>(DivergenceAlarms::encode, DivergenceAlarms::decode),
+            TextCodec.TEXT);
     private static final String OK = "ok";
     private static final int FORMAT = 1;
     private static final String TO = "to";
@@ -84,7 +87,8 @@ public final class ConsistencyCheckScheduler {
         }
 
         String encode() {
-            UrlEncodedFields fields = UrlEncodedFields.ofFormat(FORMAT).add(TO, to).add(INDEX, index);
+            UrlEncodedFields fields =
+                    UrlEncodedFields.ofFormat(FORMAT).add(TO, to).add(INDEX, index);
             peers.forEach(peer -> fields.add(PEER, peer));
             return fields.encoded();
         }
@@ -108,7 +112,8 @@ public final class ConsistencyCheckScheduler {
     }
 
     public void start() {
-        var unused = thread.scheduleWithFixedDelay(this::compareIfDue, POLL_INTERVAL_MILLIS, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = thread.scheduleWithFixedDelay(
+                this::compareIfDue, POLL_INTERVAL_MILLIS, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void compareIfDue() {
@@ -191,7 +196,8 @@ public final class ConsistencyCheckScheduler {
         Set<String> found = comparison.alarmsAfter(alarms);
         setAlarms(found, comparison.index());
         for (DigestComparison.MemberDigest memberDigest : comparison.answers()) {
-            if (!memberDigest.digest().isEmpty() && !memberDigest.member().peer().equals(self)) {
+            if (!memberDigest.digest().isEmpty()
+                    && !memberDigest.member().peer().equals(self)) {
                 sendAlarms(memberDigest.member(), found, comparison.index());
             }
         }

@@ -40,7 +40,8 @@ record DigestComparison(long index, List<MemberDigest> answers) {
     private boolean differs(MemberDigest memberDigest) {
         return !memberDigest.digest.isEmpty()
                 && !agreesWithMajority(memberDigest)
-                && answers.stream().anyMatch(other -> !other.digest.isEmpty() && !other.digest.equals(memberDigest.digest));
+                && answers.stream()
+                        .anyMatch(other -> !other.digest.isEmpty() && !other.digest.equals(memberDigest.digest));
     }
 
     /** Returns whether all members have the same digest. */
@@ -54,7 +55,8 @@ record DigestComparison(long index, List<MemberDigest> answers) {
      */
     Set<String> alarmsAfter(Set<String> before) {
         return answers.stream()
-                .filter(memberDigest -> differs(memberDigest) || (before.contains(memberDigest.member.peer()) && !agreesWithMajority(memberDigest)))
+                .filter(memberDigest -> differs(memberDigest)
+                        || (before.contains(memberDigest.member.peer()) && !agreesWithMajority(memberDigest)))
                 .map(memberDigest -> memberDigest.member.peer())
                 .collect(Collectors.toCollection(HashSet::new));
     }

@@ -149,7 +149,8 @@ final class InboundRaftRpcHandler implements PeerTransport.RpcReceiver {
     }
 
     private RpcRequestClosure closure(Message request, Consumer<byte[]> response) {
-        ResponseContext context = new ResponseContext(message -> response.accept(RaftMessageCodec.encode(message, disk.get())));
+        ResponseContext context =
+                new ResponseContext(message -> response.accept(RaftMessageCodec.encode(message, disk.get())));
         return new RpcRequestClosure(context, RaftMessageCodec.emptyResponseTo(request));
     }
 

@@ -15,8 +15,8 @@ import io.claviger.engine.ByteReader;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.durable.ReplayedState;
-import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.log.DataDirectoryUpgrade;
+import io.claviger.server.log.WriteAheadLog;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -96,7 +96,8 @@ final class LegacyJournalConverter implements DataDirectoryUpgrade.JournalConver
 
     /** Reads the journal in a directory, even while a node of format 1 writes it. Changes no file. */
     static OfflineRaftLog read(Path directory) throws IOException {
-        LegacyJournalConverter converter = WriteAheadLog.copy(directory, () -> new LegacyJournalConverter(directory.resolve(JRAFT_DIRECTORY), 0));
+        LegacyJournalConverter converter =
+                WriteAheadLog.copy(directory, () -> new LegacyJournalConverter(directory.resolve(JRAFT_DIRECTORY), 0));
         LogId last = new LogId(converter.base.getLastIncludedIndex(), converter.base.getLastIncludedTerm());
         return new OfflineRaftLog(converter.engine, last, List.copyOf(converter.entries));
     }
@@ -160,7 +161,8 @@ final class LegacyJournalConverter implements DataDirectoryUpgrade.JournalConver
         initialEntries.add(entry);
         boolean hasData = entry.getType() == EntryType.ENTRY_TYPE_DATA;
         if (engine.isEmpty()
-                && (!hasData || ReplayedState.isNonFinalInitialPart(entry.getData().array()))) {
+                && (!hasData
+                        || ReplayedState.isNonFinalInitialPart(entry.getData().array()))) {
             return;
         }
         // Each entry moves to the engine, so that the heap does not hold the initial state twice.

@@ -47,7 +47,8 @@ public final class MemberChangeCoordinator {
     private volatile @Nullable MemberChangeHandle running;
 
     /** {@code ownStored} returns the index of the last entry on this node's disk. */
-    MemberChangeCoordinator(String self, RaftNode node, MemberList list, PeerContactTracker contacts, LongSupplier ownStored) {
+    MemberChangeCoordinator(
+            String self, RaftNode node, MemberList list, PeerContactTracker contacts, LongSupplier ownStored) {
         this.self = self;
         this.node = node;
         this.list = list;
@@ -96,8 +97,8 @@ public final class MemberChangeCoordinator {
         }
         Function<Predicate<Member>, Optional<String>> refusal =
                 working -> MemberChangeQuorumCheck.refusal(members, working.or(added::contains), contacts, self);
-        Optional<String> refused =
-                refusal.apply(awaitAcknowledged(working -> refusal.apply(working).isEmpty()));
+        Optional<String> refused = refusal.apply(
+                awaitAcknowledged(working -> refusal.apply(working).isEmpty()));
         if (refused.isPresent()) {
             throw new IOException(refused.get());
         }
@@ -113,7 +114,8 @@ public final class MemberChangeCoordinator {
                     ? ownStored.getAsLong() >= last
                     : contact.matchIndex() >= last && contact.receivedNanos() - begun > 0;
         };
-        while (!isEnough.test(working) && System.nanoTime() - begun < TimeUnit.MILLISECONDS.toNanos(ACK_TIMEOUT_MILLIS)) {
+        while (!isEnough.test(working)
+                && System.nanoTime() - begun < TimeUnit.MILLISECONDS.toNanos(ACK_TIMEOUT_MILLIS)) {
             pause(ACK_POLL_MILLIS);
         }
         return working;
@@ -149,7 +151,8 @@ public final class MemberChangeCoordinator {
 
         ChangeMonitor(List<Member> members, MemberChangeHandle handle) {
             this.handle = handle;
-            members.forEach(member -> added.put(member, new NewMemberCatchUpTracker(member, contacts, handle::nanoTime)));
+            members.forEach(
+                    member -> added.put(member, new NewMemberCatchUpTracker(member, contacts, handle::nanoTime)));
             lastNoOpNanos = handle.nanoTime();
             caughtUpNanos = lastNoOpNanos;
         }

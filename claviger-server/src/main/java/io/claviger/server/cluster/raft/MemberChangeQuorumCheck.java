@@ -17,7 +17,8 @@ final class MemberChangeQuorumCheck {
      * @param works whether a member has just acknowledged an entry, or has to before the change takes effect
      * @param self the id of the leader
      */
-    static Optional<String> refusal(List<Member> members, Predicate<Member> works, PeerContactTracker contacts, String self) {
+    static Optional<String> refusal(
+            List<Member> members, Predicate<Member> works, PeerContactTracker contacts, String self) {
         List<Member> missing = members.stream().filter(works.negate()).toList();
         int needed = members.size() / 2 + 1;
         int working = members.size() - missing.size();

@@ -97,15 +97,17 @@ final class NewMemberCatchUpTracker {
                     case READY -> "";
                     case FULL -> ", and its disk is full";
                     case HANGING ->
-                        matchIndex > 0 || secondsSince(startNanos) >= PeerContactTracker.UNRESPONSIVE_SECONDS ? ", and its disk hangs" : "";
+                        matchIndex > 0 || secondsSince(startNanos) >= PeerContactTracker.UNRESPONSIVE_SECONDS
+                                ? ", and its disk hangs"
+                                : "";
                 };
     }
 
     /** Returns why the leader should give up now, as a phrase to put after the name of the node. */
     Optional<String> problem() {
         if (silentSeconds() >= SILENCE_TIMEOUT_SECONDS) {
-            return Optional.of("has not answered for " + SILENCE_TIMEOUT_SECONDS + " s. Check that it runs at " + node.address()
-                    + ", and read its log");
+            return Optional.of("has not answered for " + SILENCE_TIMEOUT_SECONDS + " s. Check that it runs at "
+                    + node.address() + ", and read its log");
         }
         boolean isStalled = secondsSince(lastProgressNanos) >= STALL_TIMEOUT_SECONDS;
         if (!isStalled && secondsSince(startNanos) < TimeUnit.MINUTES.toSeconds(TOTAL_TIMEOUT_MINUTES)) {

@@ -42,7 +42,11 @@ final class OutboundRaftRpcSender {
      * @param disk returns the state of this node's disk
      * @param isAllowed decides whether a request is sent. To JRaft, one that is not sent looks like a lost one
      */
-    OutboundRaftRpcSender(PeerTransport port, PeerContactTracker contacts, Supplier<DiskState> disk, BiPredicate<Member, Message> isAllowed) {
+    OutboundRaftRpcSender(
+            PeerTransport port,
+            PeerContactTracker contacts,
+            Supplier<DiskState> disk,
+            BiPredicate<Member, Message> isAllowed) {
         this.port = port;
         this.contacts = contacts;
         this.disk = disk;
@@ -62,9 +66,11 @@ final class OutboundRaftRpcSender {
         long last = lastEntry(request);
         CompletableFuture<byte[]> result = new CompletableFuture<>();
         byte[] encoded = RaftMessageCodec.encode(staleMembers.toSend(to, request), disk.get());
-        InvokeCallback watchedCallback = watchdogs.computeIfAbsent(to.peer(), peer -> new ReplicationWatchdog(System::nanoTime))
+        InvokeCallback watchedCallback = watchdogs
+                .computeIfAbsent(to.peer(), peer -> new ReplicationWatchdog(System::nanoTime))
                 .sent(request, callback);
-        result.thenApply(response -> recordResponse(to, last, response)).whenCompleteAsync(watchedCallback::complete, executor);
+        result.thenApply(response -> recordResponse(to, last, response))
+                .whenCompleteAsync(watchedCallback::complete, executor);
         try {
             port.call(to, encoded, Math.max(millis, MIN_TIMEOUT_MILLIS), result);
         } catch (RejectedExecutionException closed) {

@@ -46,7 +46,8 @@ final class PinnedSnapshotReader extends SnapshotReader {
      *
      * @param address the address of this node for followers
      */
-    PinnedSnapshotReader(RefCountedSnapshot snapshot, @Nullable Endpoint address, Executor background, SnapshotStep.Listener steps) {
+    PinnedSnapshotReader(
+            RefCountedSnapshot snapshot, @Nullable Endpoint address, Executor background, SnapshotStep.Listener steps) {
         this.snapshot = snapshot;
         this.address = address;
         this.background = background;

@@ -11,13 +11,13 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.google.protobuf.Message;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.cluster.port.PeerQueryDispatcher;
+import io.claviger.server.cluster.port.PeerTransport;
 import io.claviger.server.durable.ReplicatedEngineState;
-import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.DamagedLogException;
-import io.claviger.server.log.UserFacingIOException;
 import io.claviger.server.log.ReplicatedLog;
+import io.claviger.server.log.SynchronousWal;
+import io.claviger.server.log.UserFacingIOException;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -139,8 +139,8 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         Path files = directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY);
         try {
             LegacyJournalConverter.convert(directory);
-            storage =
-                    new JournalLogStorage(journalFactory.open(files.resolve("journal")), new RaftJournalIndex(), new DiskEventHandler());
+            storage = new JournalLogStorage(
+                    journalFactory.open(files.resolve("journal")), new RaftJournalIndex(), new DiskEventHandler());
         } catch (DamagedLogException | CorruptDataException damaged) {
             throw withAdvice(damaged);
         }
@@ -149,7 +149,12 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
             gauges = new RaftLogGauges(storage, snapshotStorage, contacts, leaderTracker);
             // The port delivers no call before this node joins a group.
             incoming = new InboundRaftRpcHandler(
-                    this::raft, contacts, timeout, gauges::diskState, new SerialTaskExecutor("claviger-raft-entries"), slowExecutor);
+                    this::raft,
+                    contacts,
+                    timeout,
+                    gauges::diskState,
+                    new SerialTaskExecutor("claviger-raft-entries"),
+                    slowExecutor);
         } catch (CorruptDataException damaged) {
             storage.journal().close();
             throw withAdvice(damaged);

@@ -20,7 +20,11 @@ public final class RaftLogGauges {
      */
     public record ReplicationStatus(long silentMillis, long matchIndex, boolean diskHangs, boolean diskFull) {}
 
-    RaftLogGauges(JournalLogStorage storage, RaftSnapshotStorage snapshots, PeerContactTracker contacts, LeaderTracker leaderTracker) {
+    RaftLogGauges(
+            JournalLogStorage storage,
+            RaftSnapshotStorage snapshots,
+            PeerContactTracker contacts,
+            LeaderTracker leaderTracker) {
         this.storage = storage;
         this.snapshots = snapshots;
         this.contacts = contacts;

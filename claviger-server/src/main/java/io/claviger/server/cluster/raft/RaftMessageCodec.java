@@ -74,7 +74,9 @@ final class RaftMessageCodec {
 
     static Message decode(byte[] encoded) {
         try {
-            return KINDS.get(encoded[0]).getParserForType().parseFrom(encoded, HEADER_BYTES, encoded.length - HEADER_BYTES);
+            return KINDS.get(encoded[0])
+                    .getParserForType()
+                    .parseFrom(encoded, HEADER_BYTES, encoded.length - HEADER_BYTES);
         } catch (IOException malformed) {
             throw new UncheckedIOException(malformed);
         }

@@ -127,7 +127,8 @@ final class RaftNode {
 
     private Optional<PeerId> ownName(List<PeerId> members) {
         return members.stream()
-                .filter(member -> PeerRpcFactory.member(member.getEndpoint()).peer().equals(self.peer()))
+                .filter(member ->
+                        PeerRpcFactory.member(member.getEndpoint()).peer().equals(self.peer()))
                 .findFirst();
     }
 
@@ -265,7 +266,8 @@ final class RaftNode {
         PeerId name = get().getServerId();
         shutDown().join();
         // Checked again, because a new leader may have called meanwhile.
-        StaleMembershipVoteRules.ownRemoval(self, storage.content()).ifPresent(index -> storage.truncateSuffix(index - 1));
+        StaleMembershipVoteRules.ownRemoval(self, storage.content())
+                .ifPresent(index -> storage.truncateSuffix(index - 1));
         open(name, options(new Configuration()));
     }
 

@@ -115,7 +115,8 @@ final class RaftSnapshotStorage extends LocalSnapshotStorage {
             }
         } catch (NumberFormatException notASnapshot) {
             throw new IOException(
-                    directory + " contains a file that is named like a snapshot, but is none. Move it away", notASnapshot);
+                    directory + " contains a file that is named like a snapshot, but is none. Move it away",
+                    notASnapshot);
         }
         Utils.fsync(directory.resolve("..").toFile());
     }
@@ -261,7 +262,8 @@ final class RaftSnapshotStorage extends LocalSnapshotStorage {
         try {
             draft.write(damaged.meta(), state);
             Path target = Files.createDirectories(damaged.directory());
-            for (String name : List.of(RaftStateMachine.STATE_FILE, VerifiedSnapshot.LABEL, Snapshot.JRAFT_SNAPSHOT_META_FILE)) {
+            for (String name :
+                    List.of(RaftStateMachine.STATE_FILE, VerifiedSnapshot.LABEL, Snapshot.JRAFT_SNAPSHOT_META_FILE)) {
                 steps.before(SnapshotStep.REPLACE);
                 Files.move(draft.directory().resolve(name), target.resolve(name), StandardCopyOption.ATOMIC_MOVE);
             }

@@ -11,8 +11,8 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.limits.LogRateLimiter;
-import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.log.RetryableWrite;
+import io.claviger.server.log.WriteAheadLog;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -126,7 +126,8 @@ final class RaftSnapshotter {
             begin(() -> repair(request, liveState));
         } else if (newBytes.get() >= Math.max(minBytes, lastBytes) || isDemanded() || canFreeSpace()) {
             begin(() -> request.accept(this::ended));
-        } else if (System.nanoTime() - checkedNanos > Math.max(CHECK_INTERVAL_NANOS, lastBytes * CHECK_NANOS_PER_BYTE)) {
+        } else if (System.nanoTime() - checkedNanos
+                > Math.max(CHECK_INTERVAL_NANOS, lastBytes * CHECK_NANOS_PER_BYTE)) {
             checkedNanos = System.nanoTime();
             begin(this::check);
         }

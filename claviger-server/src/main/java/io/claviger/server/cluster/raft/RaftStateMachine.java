@@ -104,9 +104,11 @@ final class RaftStateMachine extends StateMachineAdapter implements RaftSnapshot
             applied = index;
             return true;
         } catch (IOException unreadable) {
-            failureHandler.accept(new UserFacingIOException(RefCountedSnapshot.notReadable(reader.getPath(), unreadable), unreadable));
+            failureHandler.accept(new UserFacingIOException(
+                    RefCountedSnapshot.notReadable(reader.getPath(), unreadable), unreadable));
         } catch (RuntimeException | InternalError damaged) {
-            failureHandler.accept(new CorruptDataException(reader.getPath() + " cannot be loaded: " + damaged.getMessage()));
+            failureHandler.accept(
+                    new CorruptDataException(reader.getPath() + " cannot be loaded: " + damaged.getMessage()));
         } catch (Error broken) {
             // JRaft would only log it, and wait for the snapshot for ever.
             failureHandler.accept(new UserFacingIOException(reader.getPath() + " cannot be loaded: " + broken, broken));
@@ -126,7 +128,8 @@ final class RaftStateMachine extends StateMachineAdapter implements RaftSnapshot
 
     @Override
     public void onStartFollowing(LeaderChangeContext change) {
-        leaderTracker.follow(PeerRpcFactory.member(change.getLeaderId().getEndpoint()).peer(), change.getTerm());
+        leaderTracker.follow(
+                PeerRpcFactory.member(change.getLeaderId().getEndpoint()).peer(), change.getTerm());
     }
 
     @Override

@@ -65,7 +65,10 @@ final class ReplicationWatchdog {
     }
 
     private void completeHeartbeat(
-            AppendEntriesRequest heartbeat, @Nullable Object response, @Nullable Throwable failure, InvokeCallback raftCallback) {
+            AppendEntriesRequest heartbeat,
+            @Nullable Object response,
+            @Nullable Throwable failure,
+            InvokeCallback raftCallback) {
         if (!(response instanceof AppendEntriesResponse accepted) || !accepted.getSuccess()) {
             raftCallback.complete(response, failure);
             return;
@@ -73,7 +76,8 @@ final class ReplicationWatchdog {
         switch (resultOf(heartbeat)) {
             case RESPONSE -> raftCallback.complete(accepted, null);
             case LOSS -> raftCallback.complete(null, new IOException("the replication has stalled"));
-            case REFUSAL -> raftCallback.complete(accepted.toBuilder().setSuccess(false).build(), null);
+            case REFUSAL ->
+                raftCallback.complete(accepted.toBuilder().setSuccess(false).build(), null);
         }
     }
 

@@ -40,7 +40,11 @@ final class SnapshotDownload extends SnapshotCopier {
      *
      * @param backoff is notified whether this node could store the snapshot
      */
-    SnapshotDownload(RaftSnapshotStorage files, Executor background, SnapshotRetryBackoff backoff, LogRateLimiter failureWarning) {
+    SnapshotDownload(
+            RaftSnapshotStorage files,
+            Executor background,
+            SnapshotRetryBackoff backoff,
+            LogRateLimiter failureWarning) {
         this.files = files;
         this.draft = files.create();
         this.background = background;

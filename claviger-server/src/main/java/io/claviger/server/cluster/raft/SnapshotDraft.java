@@ -54,7 +54,8 @@ final class SnapshotDraft extends LocalSnapshotWriter {
     void writeState(WriteAheadLog.SnapshotContent state) throws IOException {
         begin();
         steps.before(SnapshotStep.WRITE);
-        try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(directory.resolve(RaftStateMachine.STATE_FILE)))) {
+        try (OutputStream out =
+                new BufferedOutputStream(Files.newOutputStream(directory.resolve(RaftStateMachine.STATE_FILE)))) {
             state.writeTo(out);
         }
     }

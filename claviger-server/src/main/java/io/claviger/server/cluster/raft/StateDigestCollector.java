@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.alipay.sofa.jraft.entity.LogId;
 import io.claviger.internal.UrlEncodedFields;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
+import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import io.claviger.server.cluster.raft.DigestComparison.MemberDigest;
 import io.claviger.server.durable.ReplayedState;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -109,7 +109,8 @@ final class StateDigestCollector {
     private UrlEncodedFields query(Member member, UrlEncodedFields query, int seconds) throws IOException {
         UrlEncodedFields response;
         try {
-            response = raftLog.queries().query(member.address(), QUERY.withTimeout(seconds), query.add(PEER, member.peer()));
+            response = raftLog.queries()
+                    .query(member.address(), QUERY.withTimeout(seconds), query.add(PEER, member.peer()));
         } catch (PeerQueryDispatcher.VersionMismatchException unknown) {
             throw new IOException(OTHER_VERSION, unknown);
         } catch (IOException silent) {

@@ -122,8 +122,8 @@ record VerifiedSnapshot(Path directory, LocalSnapshotMetaTable description) {
                     && encoded.slice(Integer.BYTES, type.length).equals(ByteBuffer.wrap(type))
                     && encoded.position(Integer.BYTES + type.length).getInt() == encoded.remaining()
                     // Parsed here first, because JRaft would log a failure.
-                    && table.loadFromIoBufferAsRemote(
-                            ByteBuffer.wrap(LocalSnapshotPbMeta.parseFrom(encoded).toByteArray()));
+                    && table.loadFromIoBufferAsRemote(ByteBuffer.wrap(
+                            LocalSnapshotPbMeta.parseFrom(encoded).toByteArray()));
         } catch (IOException | RuntimeException malformed) {
             isRead = false;
         }

@@ -146,8 +146,11 @@ public final class LeaderRoute {
             private void open(RolePeriod period, LeaderEndpoint target, Runnable retry) {
                 connect(period, target, loop, local, retry, opened -> {
                     opened.pipeline().remove(RelayHandler.class);
-                    result.complete(Optional.of(
-                            new LeaderChannel(opened, target.key(), period.role instanceof ClientPortRole.Leading, period::recordCallResult)));
+                    result.complete(Optional.of(new LeaderChannel(
+                            opened,
+                            target.key(),
+                            period.role instanceof ClientPortRole.Leading,
+                            period::recordCallResult)));
                 });
             }
 
@@ -171,9 +174,12 @@ public final class LeaderRoute {
     private void attempt(EventLoop loop, WaitingClient client, long arrivedNanos) {
         RolePeriod tried = current;
         client.attempt(tried, () -> {
-            boolean isOutageOlder = tried.role instanceof ClientPortRole.WithoutLeader && tried.sinceNanos - arrivedNanos < 0;
+            boolean isOutageOlder =
+                    tried.role instanceof ClientPortRole.WithoutLeader && tried.sinceNanos - arrivedNanos < 0;
             long waitedNanos = System.nanoTime() - (isOutageOlder ? tried.sinceNanos : arrivedNanos);
-            if (waitedNanos < ELECTION_WAIT_NANOS || tried.role instanceof ClientPortRole.Elected || !tried.equals(current)) {
+            if (waitedNanos < ELECTION_WAIT_NANOS
+                    || tried.role instanceof ClientPortRole.Elected
+                    || !tried.equals(current)) {
                 loop.schedule(() -> attempt(loop, client, arrivedNanos), RETRY_MILLIS, TimeUnit.MILLISECONDS);
             } else {
                 client.giveUp(tried);

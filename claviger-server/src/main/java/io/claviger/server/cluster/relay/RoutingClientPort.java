@@ -65,7 +65,11 @@ public final class RoutingClientPort implements Front {
      * @throws IOException if the address cannot be bound
      */
     public RoutingClientPort(
-            String name, ConnectionLimiter connectionLimiter, ServerBootstrap bootstrap, InetSocketAddress address, LeaderRoute route)
+            String name,
+            ConnectionLimiter connectionLimiter,
+            ServerBootstrap bootstrap,
+            InetSocketAddress address,
+            LeaderRoute route)
             throws IOException {
         this.name = name;
         this.connectionLimiter = connectionLimiter;
@@ -183,7 +187,8 @@ public final class RoutingClientPort implements Front {
         public void giveUp(RolePeriod period) {
             onEventLoop(() -> {
                 period.connections.add(client);
-                Future<?> timeout = client.eventLoop().schedule(() -> client.close(), STANDBY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                Future<?> timeout =
+                        client.eventLoop().schedule(() -> client.close(), STANDBY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
                 client.closeFuture().addListener(closed -> timeout.cancel(false));
             });
             handTo(Objects.requireNonNull(standby));

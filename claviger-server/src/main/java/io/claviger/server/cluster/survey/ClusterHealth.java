@@ -40,7 +40,12 @@ public final class ClusterHealth {
      * @param former the members before an unfinished change; empty if there is none
      * @param differing the names of the nodes whose state differs
      */
-    ClusterHealth(ObservedNode self, List<ObservedNode> nodes, List<ObservedNode> former, HealthCriteria criteria, Set<String> differing) {
+    ClusterHealth(
+            ObservedNode self,
+            List<ObservedNode> nodes,
+            List<ObservedNode> former,
+            HealthCriteria criteria,
+            Set<String> differing) {
         this.self = self;
         this.own = self.report().orElseThrow();
         this.nodes = nodes;
@@ -115,7 +120,8 @@ public final class ClusterHealth {
             return Optional.of(node.isDiskFull() ? ProtocolTexts.DISK_FULL : ProtocolTexts.DISK_HANGS);
         }
         return node.stored()
-                .filter(stored -> stored < criteria.requiredIndex && !own.leader().isEmpty())
+                .filter(stored ->
+                        stored < criteria.requiredIndex && !own.leader().isEmpty())
                 .map(stored -> "lags by " + lag(node) + (lag(node) == 1 ? " entry" : " entries"));
     }
 
@@ -142,7 +148,9 @@ public final class ClusterHealth {
             String waits = "waits for the first start";
             return node.isDiskFull() ? ProtocolTexts.withFault(waits, ProtocolTexts.DISK_FULL) : waits;
         }
-        if (node.replication().isPresent() && respondsToLeader(node) && node.response().isStillReplicating()) {
+        if (node.replication().isPresent()
+                && respondsToLeader(node)
+                && node.response().isStillReplicating()) {
             return ProtocolTexts.withFault(
                     ProtocolTexts.memberState(false),
                     "new connections fail: " + node.response().failure());
@@ -177,7 +185,8 @@ public final class ClusterHealth {
                 .flatMap(member -> member.details().stream())
                 .max(Comparator.comparingLong(NodeReport.StatusDetails::stored))
                 .filter(newestIndex -> newestIndex.members().size() > 1)
-                .filter(newestIndex -> newestIndex.members().stream().map(Member::nodeOf).noneMatch(node.name()::equals))
+                .filter(newestIndex ->
+                        newestIndex.members().stream().map(Member::nodeOf).noneMatch(node.name()::equals))
                 .isPresent();
     }
 
@@ -271,7 +280,9 @@ public final class ClusterHealth {
                         row(node),
                         node.peer().equals(own.leader()) && !node.peer().isEmpty(),
                         respondsToLeader(node),
-                        node.replication().map(RaftLogGauges.ReplicationStatus::silentMillis).orElse(0L),
+                        node.replication()
+                                .map(RaftLogGauges.ReplicationStatus::silentMillis)
+                                .orElse(0L),
                         node.stored().orElse(0L),
                         node.report().map(NodeReport::vitals)))
                 .toList();
@@ -291,7 +302,8 @@ public final class ClusterHealth {
         if (state(self) != NodeState.WITH_LEADER || isBootstrapping()) {
             return Optional.of(outage());
         }
-        if (own.leads() && nodes.stream().filter(node -> stallReason(node).isEmpty()).count() < quorumOf(nodes.size())) {
+        if (own.leads()
+                && nodes.stream().filter(node -> stallReason(node).isEmpty()).count() < quorumOf(nodes.size())) {
             String cause = nodes.stream().anyMatch(ObservedNode::waitsForSpace) ? ": disk full" : "";
             return Optional.of(
                     name + " leads but no majority confirms changes" + cause + ". See claviger cluster status");

@@ -6,8 +6,8 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ClusterControl.NodeVitals;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerQueryDispatcher;
-import io.claviger.server.cluster.raft.RaftLogGauges;
 import io.claviger.server.cluster.raft.RaftLog;
+import io.claviger.server.cluster.raft.RaftLogGauges;
 import io.claviger.wire.Version;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -194,8 +194,13 @@ public final class ClusterHealthMonitor {
         NodeReport own = report(hello);
         String peer = own.hello().peer();
         ObservedNode self = new ObservedNode(
-                config.node(), config.address(), peer, ObservedNode.StatusResponse.of(own, own.stateAsSeenBy(peer)), Optional.empty());
-        Function<Member, ObservedNode> toObserved = member -> observe(self, member.node(), member.address(), member.peer());
+                config.node(),
+                config.address(),
+                peer,
+                ObservedNode.StatusResponse.of(own, own.stateAsSeenBy(peer)),
+                Optional.empty());
+        Function<Member, ObservedNode> toObserved =
+                member -> observe(self, member.node(), member.address(), member.peer());
         List<Member> members = raftLog.members();
         // During the bootstrap, the bootstrapping node is the only member.
         Stream<ObservedNode> nodes = members.size() > 1
@@ -214,7 +219,8 @@ public final class ClusterHealthMonitor {
         synchronized (lagThreshold) {
             boolean hasLeader = !leader().isEmpty();
             long newest = gauges.newest();
-            return new ClusterHealth.HealthCriteria(newest, lagThreshold.requiredIndex(newest, hasLeader), silenceMillis);
+            return new ClusterHealth.HealthCriteria(
+                    newest, lagThreshold.requiredIndex(newest, hasLeader), silenceMillis);
         }
     }
 
@@ -222,7 +228,8 @@ public final class ClusterHealthMonitor {
         if (name.equals(self.name())) {
             return new ObservedNode(name, address, peer, self.response(), Optional.empty());
         }
-        boolean hasReplicationStatus = !peer.isEmpty() && self.report().orElseThrow().leads();
+        boolean hasReplicationStatus =
+                !peer.isEmpty() && self.report().orElseThrow().leads();
         return new ObservedNode(
                 name,
                 address,
@@ -241,7 +248,9 @@ public final class ClusterHealthMonitor {
         CompletableFuture<?> written = probe();
         queryAll(others()).join();
         ClusterHealth health = latest();
-        for (long backoffMillis = FIRST_POLL_MILLIS; !health.isSettled(index); backoffMillis = Math.min(2 * backoffMillis, POLL_INTERVAL_MILLIS)) {
+        for (long backoffMillis = FIRST_POLL_MILLIS;
+                !health.isSettled(index);
+                backoffMillis = Math.min(2 * backoffMillis, POLL_INTERVAL_MILLIS)) {
             if (!raftLog.leads() || written.isCompletedExceptionally() || System.nanoTime() - deadline > 0) {
                 break;
             }
@@ -334,7 +343,8 @@ public final class ClusterHealthMonitor {
         long failingMillis = TimeUnit.NANOSECONDS.toMillis(now - silentSinceNanos.getOrDefault(node, now));
         return raftLog.members().stream()
                 .filter(member -> member.address().equals(node))
-                .anyMatch(member -> gauges.replicationStatus(member.peer()).silentMillis() + POLL_INTERVAL_MILLIS < failingMillis);
+                .anyMatch(member ->
+                        gauges.replicationStatus(member.peer()).silentMillis() + POLL_INTERVAL_MILLIS < failingMillis);
     }
 
     private ObservedNode.StatusResponse queryStatus(ServerAddress node) {
@@ -348,7 +358,8 @@ public final class ClusterHealthMonitor {
                 NodeReport report = queries.query(node, NodeReport.LEGACY_QUERY);
                 boolean mayOmitThisNode = leader().isEmpty() && !report.leader().isEmpty();
                 return ObservedNode.StatusResponse.of(
-                        report, mayOmitThisNode ? queries.query(node, NodeState.QUERY, peer) : report.stateAsSeenBy(peer));
+                        report,
+                        mayOmitThisNode ? queries.query(node, NodeState.QUERY, peer) : report.stateAsSeenBy(peer));
             }
         } catch (IOException silent) {
             return ObservedNode.StatusResponse.none(String.valueOf(silent.getMessage()), isStillReplicating(node));

@@ -41,7 +41,8 @@ final class NoLeaderAdvice {
         }
         boolean wasMember =
                 health.former().stream().anyMatch(node -> node.peer().equals(hello.peer()));
-        List<ObservedNode> hanging = health.members().filter(ObservedNode::diskHangs).toList();
+        List<ObservedNode> hanging =
+                health.members().filter(ObservedNode::diskHangs).toList();
         return ofMissedChange(health.own(), reports)
                 .or(() -> ofUnfinishedChange(others(health, health.former()), wasMember))
                 .filter(cause -> count(others, NodeState::hasLeader) == 0)
@@ -79,7 +80,8 @@ final class NoLeaderAdvice {
                 + adviceForMember(node, address, others, !hanging.isEmpty());
     }
 
-    private static String adviceForMember(String node, ServerAddress address, List<OtherNode> others, boolean diskHangs) {
+    private static String adviceForMember(
+            String node, ServerAddress address, List<OtherNode> others, boolean diskHangs) {
         long members = count(others, NodeState::isMember);
         if (count(others, NodeState.WITHOUT_THIS_NODE::equals) > 0) {
             return "This node was removed or replaced, or adding it has not finished. Stop it, and delete its data"
@@ -171,7 +173,8 @@ final class NoLeaderAdvice {
         }
         if (count(others, NodeState.SILENT::equals) > 0) {
             return "This node is new, and the cluster has no leader: "
-                    + others.stream().map(OtherNode::text).collect(Collectors.joining("; ")) + ". Start the missing nodes";
+                    + others.stream().map(OtherNode::text).collect(Collectors.joining("; "))
+                    + ". Start the missing nodes";
         }
         if (hasData || count(others, NodeState.HAS_OWN_DATA::equals) > 0) {
             return "The cluster cannot be bootstrapped yet: the former cluster is still on " + members

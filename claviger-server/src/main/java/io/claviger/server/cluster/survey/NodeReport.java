@@ -34,7 +34,8 @@ record NodeReport(NodeHello hello, String leader, NodeVitals vitals, Optional<St
      * @param notServingReason why it serves no client despite a leader, as a phrase to put after its name; empty if it
      *     serves them
      */
-    record StatusDetails(List<String> members, long stored, boolean diskHangs, boolean snapshotDamaged, String notServingReason) {
+    record StatusDetails(
+            List<String> members, long stored, boolean diskHangs, boolean snapshotDamaged, String notServingReason) {
         private void addTo(UrlEncodedFields fields) {
             members.forEach(peer -> fields.add("member", peer));
             fields.add("stored", stored)

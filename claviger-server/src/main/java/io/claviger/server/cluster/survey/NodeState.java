@@ -16,7 +16,10 @@ enum NodeState {
 
     /** Queries whether a node has a leader, and lists the member with an id. Only nodes of 0.1.0 need this query. */
     static final PeerQuery<String, NodeState> QUERY = new PeerQuery<>(
-            "standing ", PeerQuery.DEFAULT_TIMEOUT_SECONDS, TextCodec.TEXT, new TextCodec<>(NodeState::name, NodeState::valueOf));
+            "standing ",
+            PeerQuery.DEFAULT_TIMEOUT_SECONDS,
+            TextCodec.TEXT,
+            new TextCodec<>(NodeState::name, NodeState::valueOf));
 
     private final String text;
 

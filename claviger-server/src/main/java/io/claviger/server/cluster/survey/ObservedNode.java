@@ -11,7 +11,12 @@ import java.util.Optional;
  * @param response the last response from its address
  * @param replication present for the other members while this node leads
  */
-record ObservedNode(String name, ServerAddress address, String peer, StatusResponse response, Optional<RaftLogGauges.ReplicationStatus> replication) {
+record ObservedNode(
+        String name,
+        ServerAddress address,
+        String peer,
+        StatusResponse response,
+        Optional<RaftLogGauges.ReplicationStatus> replication) {
     /**
      * The response to a status query that was sent to an address.
      *
@@ -21,7 +26,8 @@ record ObservedNode(String name, ServerAddress address, String peer, StatusRespo
      * @param isStillReplicating whether the calls of Raft, which have an older connection, continue although the
      *     queries fail
      */
-    record StatusResponse(Optional<NodeReport> report, NodeState reportedState, String failure, boolean isStillReplicating) {
+    record StatusResponse(
+            Optional<NodeReport> report, NodeState reportedState, String failure, boolean isStillReplicating) {
         static StatusResponse of(NodeReport report, NodeState reportedState) {
             return new StatusResponse(Optional.of(report), reportedState, "", false);
         }
@@ -33,7 +39,9 @@ record ObservedNode(String name, ServerAddress address, String peer, StatusRespo
 
     /** Returns the name of another node that responds at this member's address. */
     Optional<String> occupant() {
-        return response.report.map(report -> report.hello().node()).filter(other -> !peer.isEmpty() && !other.equals(name));
+        return response.report
+                .map(report -> report.hello().node())
+                .filter(other -> !peer.isEmpty() && !other.equals(name));
     }
 
     /** Returns the report of this node; empty if it has sent none. */
@@ -47,11 +55,14 @@ record ObservedNode(String name, ServerAddress address, String peer, StatusRespo
 
     /** Returns the index of the last entry on its disk, if that is known. */
     Optional<Long> stored() {
-        return replication.map(RaftLogGauges.ReplicationStatus::matchIndex).or(() -> details().map(NodeReport.StatusDetails::stored));
+        return replication
+                .map(RaftLogGauges.ReplicationStatus::matchIndex)
+                .or(() -> details().map(NodeReport.StatusDetails::stored));
     }
 
     boolean diskHangs() {
-        return replication.map(RaftLogGauges.ReplicationStatus::diskHangs)
+        return replication
+                .map(RaftLogGauges.ReplicationStatus::diskHangs)
                 .or(() -> details().map(NodeReport.StatusDetails::diskHangs))
                 .orElse(false);
     }
@@ -59,7 +70,9 @@ record ObservedNode(String name, ServerAddress address, String peer, StatusRespo
     /** A node before 0.3.0 no longer reports a full disk when its reserve is used up, but the leader remembers it. */
     boolean isDiskFull() {
         return report().filter(report -> report.vitals().diskFull()
-                        || replication.filter(RaftLogGauges.ReplicationStatus::diskFull).isPresent())
+                        || replication
+                                .filter(RaftLogGauges.ReplicationStatus::diskFull)
+                                .isPresent())
                 .isPresent();
     }
 

@@ -9,18 +9,18 @@ import com.google.gson.Gson;
 import com.google.gson.JsonObject;
 import io.claviger.server.access.Caller;
 import io.claviger.server.admin.AdminConsoleService;
-import io.claviger.server.admin.RequestDeniedException;
 import io.claviger.server.admin.JobStatusQueries;
 import io.claviger.server.admin.LockFilter;
 import io.claviger.server.admin.LockSortOrder;
-import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.server.admin.RequestDeniedException;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpApi;
-import io.claviger.server.http.route.InvalidRequestException;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.http.route.HttpRefusalReason;
+import io.claviger.server.http.route.InvalidRequestException;
 import io.claviger.server.http.route.Route;
+import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -95,9 +95,15 @@ public final class AdminApi implements HttpApi {
             return Optional.empty();
         }
         if (!HttpCallContext.of(context).access().needsPassword()) {
-            Map<String, ApiResponse> probes =
-                    Map.of(LIVE, HealthCheckHandler.LIVE, READY, HealthCheckHandler.NOT_READY, SERVING, HealthCheckHandler.NOT_SERVING);
-            return Optional.ofNullable(probes.get(context.path())).map(probe -> HealthCheckHandler.withMessage(probe, reason));
+            Map<String, ApiResponse> probes = Map.of(
+                    LIVE,
+                    HealthCheckHandler.LIVE,
+                    READY,
+                    HealthCheckHandler.NOT_READY,
+                    SERVING,
+                    HealthCheckHandler.NOT_SERVING);
+            return Optional.ofNullable(probes.get(context.path()))
+                    .map(probe -> HealthCheckHandler.withMessage(probe, reason));
         }
         JsonObject body = new JsonObject();
         body.addProperty("error", reason);
@@ -119,7 +125,8 @@ public final class AdminApi implements HttpApi {
                 new Route(HEAD, READY, RouteAccessLevel.PUBLIC, ready),
                 new Route(HEAD, SERVING, RouteAccessLevel.PROBE, serving),
                 new Route(GET, METRICS, RouteAccessLevel.PRIVATE, this::metrics)));
-        ConsoleAssetHandler.PATHS.forEach(path -> routes.add(new Route(GET, path, RouteAccessLevel.PUBLIC, ConsoleAssetHandler::send)));
+        ConsoleAssetHandler.PATHS.forEach(
+                path -> routes.add(new Route(GET, path, RouteAccessLevel.PUBLIC, ConsoleAssetHandler::send)));
         routes.addAll(node.routes());
         routes.addAll(dataRoutes());
         return routes;
@@ -169,7 +176,8 @@ public final class AdminApi implements HttpApi {
                                 threads(context)))),
                 get(
                         "jobs",
-                        scanHandler(context -> console.jobs(caller(context), text(context, "q"), text(context, "after")))),
+                        scanHandler(
+                                context -> console.jobs(caller(context), text(context, "q"), text(context, "after")))),
                 get("job-states", scanHandler(this::jobStates)),
                 get(
                         "records",
@@ -244,7 +252,8 @@ public final class AdminApi implements HttpApi {
 
     /** Returns an endpoint that propagates the timeout to its scan, so that the scan ends. */
     private Handler scanHandler(Function<Context, CompletableFuture<Object>> scan) {
-        return queryHandler(context -> scan.apply(context).orTimeout(HttpLimits.ENGINE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+        return queryHandler(
+                context -> scan.apply(context).orTimeout(HttpLimits.ENGINE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     private static void fail(Context context, Throwable failure) {
@@ -259,7 +268,8 @@ public final class AdminApi implements HttpApi {
         if (!(failure instanceof TimeoutException || failure.getCause() instanceof TimeoutException)) {
             log.warn("A request to {} failed: {}", context.path(), failure.toString());
         }
-        ApiResponse.error(503, "the server did not answer in time. try again later").send(context);
+        ApiResponse.error(503, "the server did not answer in time. try again later")
+                .send(context);
     }
 
     private void respond(Context context, int status, Object value) {
@@ -267,7 +277,9 @@ public final class AdminApi implements HttpApi {
     }
 
     private static <T> CompletableFuture<T> withTimeout(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().copy().orTimeout(HttpLimits.ENGINE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        return stage.toCompletableFuture()
+                .copy()
+                .orTimeout(HttpLimits.ENGINE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private static Caller caller(Context context) {

@@ -2,10 +2,10 @@ package io.claviger.server.http.admin;
 
 import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.http.node.NodeJettyConnector;
-import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.Route;
+import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -24,8 +24,8 @@ record NodeStatusEndpoints(AdminConsoleService console, ConnectionSecurityGuard 
             404,
             "this node relays its connections to the leader, and has no pages of its own. Give all nodes the same version and TLS options");
 
-    private static final ApiResponse DISK_FULL =
-            HealthCheckHandler.withMessage(HealthCheckHandler.READY, "disk full: this node still serves renewals and releases. Free some space");
+    private static final ApiResponse DISK_FULL = HealthCheckHandler.withMessage(
+            HealthCheckHandler.READY, "disk full: this node still serves renewals and releases. Free some space");
 
     List<Route> routes() {
         return List.of(
@@ -35,9 +35,11 @@ record NodeStatusEndpoints(AdminConsoleService console, ConnectionSecurityGuard 
     }
 
     /** The client of a relayed connection has connected to another node. */
-    private static Route localRoute(HandlerType method, String path, RouteAccessLevel access, Function<Context, ApiResponse> page) {
+    private static Route localRoute(
+            HandlerType method, String path, RouteAccessLevel access, Function<Context, ApiResponse> page) {
         return new Route(method, path, access, context -> {
-            boolean isRelayed = NodeJettyConnector.isRelayed(HttpCallContext.jetty(context).getConnectionMetaData());
+            boolean isRelayed =
+                    NodeJettyConnector.isRelayed(HttpCallContext.jetty(context).getConnectionMetaData());
             (isRelayed ? RELAYED : page.apply(context)).send(context);
         });
     }
@@ -50,6 +52,8 @@ record NodeStatusEndpoints(AdminConsoleService console, ConnectionSecurityGuard 
 
     private ApiResponse metrics(Context context) {
         return new ApiResponse(
-                200, AdminApi.PROMETHEUS, console.nodeMetrics(HttpCallContext.of(context).caller(), guard.certificateExpiry()));
+                200,
+                AdminApi.PROMETHEUS,
+                console.nodeMetrics(HttpCallContext.of(context).caller(), guard.certificateExpiry()));
     }
 }

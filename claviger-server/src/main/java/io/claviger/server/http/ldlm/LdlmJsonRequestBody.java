@@ -35,7 +35,8 @@ final class LdlmJsonRequestBody {
      */
     static LdlmJsonRequestBody read(byte[] utf8, Set<LdlmJsonField> known) throws InvalidRequestException {
         LdlmJsonRequestBody body = new LdlmJsonRequestBody(known);
-        String text = StrictJsonSyntax.decode(utf8).orElseThrow(() -> new InvalidRequestException("the body is not UTF-8"));
+        String text =
+                StrictJsonSyntax.decode(utf8).orElseThrow(() -> new InvalidRequestException("the body is not UTF-8"));
         if (!text.isBlank()) {
             JsonReader reader = new JsonReader(new StringReader(text));
             reader.setStrictness(Strictness.STRICT);

@@ -14,14 +14,14 @@ import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.http.ldlm.LdlmRestSessionRegistry.SessionRequest;
-import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpApi;
-import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.http.route.HttpRefusalReason;
+import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.http.route.Route;
+import io.claviger.server.http.route.RouteAccessLevel;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.time.Instant;
@@ -56,7 +56,8 @@ public final class LdlmRestApi implements HttpApi {
     private final Handler description;
 
     /** @param description sends the OpenAPI description of the port */
-    public LdlmRestApi(ServerConfig config, LdlmRestSessionRegistry sessions, RequestBodyReader bodies, Handler description) {
+    public LdlmRestApi(
+            ServerConfig config, LdlmRestSessionRegistry sessions, RequestBodyReader bodies, Handler description) {
         this.sessions = sessions;
         this.cookie = new SessionCookie(
                 config.ldlm().restSessionIdle(), config.security().encrypts());
@@ -73,7 +74,11 @@ public final class LdlmRestApi implements HttpApi {
                 new Route(POST, "/session", RouteAccessLevel.LDLM, this::openSession),
                 new Route(DELETE, "/session", RouteAccessLevel.LDLM, this::endSession),
                 new Route(POST, "/v1/lock", RouteAccessLevel.LDLM, endpoint(lockFields, this::lock)),
-                new Route(POST, "/v1/unlock", RouteAccessLevel.LDLM, engine(LdlmJsonField.UNLOCK_FIELDS, LdlmRestApi::unlock, LdlmJsonFormatter::of)),
+                new Route(
+                        POST,
+                        "/v1/unlock",
+                        RouteAccessLevel.LDLM,
+                        engine(LdlmJsonField.UNLOCK_FIELDS, LdlmRestApi::unlock, LdlmJsonFormatter::of)),
                 new Route(POST, "/v1/renew", RouteAccessLevel.LDLM, renew),
                 // LDLM before version 1.2 calls renew by this name.
                 new Route(POST, "/v1/refreshlock", RouteAccessLevel.LDLM, renew),
@@ -108,7 +113,8 @@ public final class LdlmRestApi implements HttpApi {
             return;
         }
         String id = SessionCookie.of(context);
-        LdlmRestSession session = id == null ? null : sessions.find(HttpCallContext.of(context).caller(), id);
+        LdlmRestSession session =
+                id == null ? null : sessions.find(HttpCallContext.of(context).caller(), id);
         if (session != null && session.begin()) {
             context.attribute(SESSION, session);
             Request.addCompletionListener(HttpCallContext.jetty(context), failure -> session.finish(System.nanoTime()));
@@ -130,8 +136,9 @@ public final class LdlmRestApi implements HttpApi {
     }
 
     private void openSession(Context context) {
-        CompletionStage<Optional<LdlmRestSession>> opening =
-                sessions.create(HttpCallContext.of(context).caller(), HttpCallContext.of(context).ip());
+        CompletionStage<Optional<LdlmRestSession>> opening = sessions.create(
+                HttpCallContext.of(context).caller(),
+                HttpCallContext.of(context).ip());
         context.future(() -> opening.thenAccept(created -> created.ifPresentOrElse(
                         session -> {
                             context.header(SET_COOKIE, cookie.setHeader(session.id(), Instant.now()));
@@ -144,7 +151,8 @@ public final class LdlmRestApi implements HttpApi {
     /** Ends the session. Sends the response after its locks are released. */
     private void endSession(Context context) {
         String id = SessionCookie.of(context);
-        LdlmRestSession session = id == null ? null : sessions.find(HttpCallContext.of(context).caller(), id);
+        LdlmRestSession session =
+                id == null ? null : sessions.find(HttpCallContext.of(context).caller(), id);
         if (session == null) {
             (id == null ? LdlmRestResponses.NO_COOKIE : LdlmRestResponses.NO_SESSION).send(context);
             return;
@@ -152,7 +160,8 @@ public final class LdlmRestApi implements HttpApi {
         context.header(SET_COOKIE, cookie.clearHeader());
         context.future(() -> sessions.end(session)
                 .thenApply(first -> first ? LdlmRestResponses.session(200, "") : LdlmRestResponses.NO_SESSION)
-                .completeOnTimeout(LdlmRestResponses.TIMED_OUT, HttpLimits.ENGINE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .completeOnTimeout(
+                        LdlmRestResponses.TIMED_OUT, HttpLimits.ENGINE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .thenAcceptAsync(response -> response.send(context), threads(context)));
     }
 
@@ -201,10 +210,14 @@ public final class LdlmRestApi implements HttpApi {
     }
 
     /** Returns an endpoint that passes requests with the given fields to the engine. */
-    private <T> Handler engine(Set<LdlmJsonField> fields, Function<LdlmJsonRequestBody, SessionRequest<T>> sessionRequest, Function<T, ApiResponse> formatter) {
+    private <T> Handler engine(
+            Set<LdlmJsonField> fields,
+            Function<LdlmJsonRequestBody, SessionRequest<T>> sessionRequest,
+            Function<T, ApiResponse> formatter) {
         return endpoint(
                 fields,
-                (context, session, body) -> sessions.execute(session, sessionRequest.apply(body), formatter, threads(context)));
+                (context, session, body) ->
+                        sessions.execute(session, sessionRequest.apply(body), formatter, threads(context)));
     }
 
     /** Handles a request whose body has arrived. */

@@ -225,8 +225,12 @@ public final class LdlmRestSessionRegistry {
 
     /** Returns the response to a request. If its outcome is unknown, the session ends. */
     <T> CompletableFuture<ApiResponse> toResponse(
-            LdlmRestSession session, SubmittedRequest<T> submitted, Function<T, ApiResponse> formatter, Executor threads) {
-        return submitted.response()
+            LdlmRestSession session,
+            SubmittedRequest<T> submitted,
+            Function<T, ApiResponse> formatter,
+            Executor threads) {
+        return submitted
+                .response()
                 .handleAsync(
                         (result, failure) -> {
                             if (session.isEnded()) {

@@ -28,7 +28,10 @@ final class WaitingRestLockRequest {
     /** Whether a check has read a part of the next request, which the client must then send on a new connection. */
     private boolean hasReadAhead;
 
-    private WaitingRestLockRequest(Request request, LdlmRestSession session, LdlmRestSessionRegistry.SubmittedRequest<LockResponse> submitted) {
+    private WaitingRestLockRequest(
+            Request request,
+            LdlmRestSession session,
+            LdlmRestSessionRegistry.SubmittedRequest<LockResponse> submitted) {
         this.request = request;
         this.session = session;
         this.submitted = submitted;

@@ -1,7 +1,7 @@
 package io.claviger.server.http.locks;
 
-import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.http.route.HttpCallContext;
+import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.limits.ClientNetworkKey;
 import io.claviger.server.requests.ApiCallOutcome;
 import io.claviger.server.requests.Requester;

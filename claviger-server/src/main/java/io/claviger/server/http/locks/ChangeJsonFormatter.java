@@ -1,8 +1,8 @@
 package io.claviger.server.http.locks;
 
 import com.google.gson.JsonObject;
-import io.claviger.engine.WatchedChange;
 import io.claviger.engine.RecordView;
+import io.claviger.engine.WatchedChange;
 import io.claviger.server.http.route.StrictJsonSyntax;
 import java.util.Base64;
 import java.util.Locale;

@@ -30,15 +30,17 @@ record ConditionalWrite(
 
     private CompletableFuture<ApiCallOutcome> attempt(int number, long version) {
         if (number > MAX_ATTEMPTS) {
-            throw ApiErrorCode.OVERLOADED.exception("other writes keep changing the record. " + ProtocolTexts.NOTHING_CHANGED
-                    + ". Repeat the call," + " with a new Idempotency-Key if it has one");
+            throw ApiErrorCode.OVERLOADED.exception(
+                    "other writes keep changing the record. " + ProtocolTexts.NOTHING_CHANGED + ". Repeat the call,"
+                            + " with a new Idempotency-Key if it has one");
         }
         RecordWrite exact = new RecordWrite(write.key(), write.value(), write.ttlNanos(), version, write.guard());
         // No key of a client has a line end.
         return key.map(given -> records.writeOnce(from, exact, number == 1 ? given : given + "\n" + number))
                 .orElseGet(() -> records.write(from, exact))
-                .thenCompose(outcome -> outcome instanceof ApiCallOutcome.VersionMismatch found && tags.matches(found.version())
-                        ? attempt(number + 1, found.version())
-                        : CompletableFuture.completedFuture(outcome));
+                .thenCompose(outcome ->
+                        outcome instanceof ApiCallOutcome.VersionMismatch found && tags.matches(found.version())
+                                ? attempt(number + 1, found.version())
+                                : CompletableFuture.completedFuture(outcome));
     }
 }

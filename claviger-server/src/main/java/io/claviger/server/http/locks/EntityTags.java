@@ -27,7 +27,8 @@ record EntityTags(boolean any, List<Long> versions) {
 
     /** Reads a header; empty if it is absent or malformed. */
     static Optional<EntityTags> in(Context context, String header) {
-        String given = String.join(",", HttpCallContext.jetty(context).getHeaders().getValuesList(header));
+        String given =
+                String.join(",", HttpCallContext.jetty(context).getHeaders().getValuesList(header));
         if (given.equals("*")) {
             return Optional.of(new EntityTags(true, List.of()));
         }

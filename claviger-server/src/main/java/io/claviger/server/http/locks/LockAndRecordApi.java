@@ -1,15 +1,15 @@
 package io.claviger.server.http.locks;
 
-import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpApi;
-import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.http.route.HttpRefusalReason;
+import io.claviger.server.http.route.RequestBodyReader;
 import io.claviger.server.http.route.Route;
+import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.UnreadResponseTracker;
 import io.claviger.server.limits.RefusedConnectionLimiter;
-import io.claviger.server.requests.LongPollService;
 import io.claviger.server.requests.LockRequestService;
+import io.claviger.server.requests.LongPollService;
 import io.claviger.server.requests.RecordRequestService;
 import io.javalin.http.Context;
 import java.util.List;
@@ -25,7 +25,11 @@ public final class LockAndRecordApi implements HttpApi {
 
     /** Creates the API. */
     public LockAndRecordApi(
-            LockRequestService locks, RecordRequestService records, LongPollService changes, UnreadResponseTracker unread, RequestBodyReader bodies) {
+            LockRequestService locks,
+            RecordRequestService records,
+            LongPollService changes,
+            UnreadResponseTracker unread,
+            RequestBodyReader bodies) {
         ApiHandlerFactory handlers = new ApiHandlerFactory(bodies);
         this.locks = new LockApi(locks, handlers);
         this.records = new RecordApi(records, handlers);
@@ -65,7 +69,8 @@ public final class LockAndRecordApi implements HttpApi {
                         + " and use the host name localhost or set a password."
                         + " A proxy needs no password if it is a --trusted-proxy and sends X-Forwarded-For");
             case UNAUTHORIZED -> ApiErrorCode.UNAUTHORIZED.response("the password is missing or wrong");
-            case TOO_MANY_ATTEMPTS -> ApiErrorCode.TOO_MANY_ATTEMPTS.response("too many wrong passwords. Try again later");
+            case TOO_MANY_ATTEMPTS ->
+                ApiErrorCode.TOO_MANY_ATTEMPTS.response("too many wrong passwords. Try again later");
             case UNKNOWN_PATH -> ApiErrorCode.UNKNOWN_PATH.response("unknown path. See /openapi.json");
             case CLOSING -> ApiErrorCode.UNAVAILABLE.response("Service Unavailable");
             case INTERNAL -> ApiErrorCode.INTERNAL.response("internal error");

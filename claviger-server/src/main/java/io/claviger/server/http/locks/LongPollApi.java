@@ -2,15 +2,15 @@ package io.claviger.server.http.locks;
 
 import io.claviger.engine.EngineLimits;
 import io.claviger.engine.WatchSelection;
-import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.ApiResponse;
-import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.ClientDisconnectMonitor;
+import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.Route;
+import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.http.route.UnreadResponseTracker;
-import io.claviger.server.requests.LongPollService;
 import io.claviger.server.requests.ApiCallOutcome;
 import io.claviger.server.requests.CallWaitPolicy;
+import io.claviger.server.requests.LongPollService;
 import io.claviger.wire.Request.Watch;
 import io.claviger.wire.Response;
 import io.javalin.http.Context;
@@ -59,10 +59,12 @@ final class LongPollApi {
         Request call = HttpCallContext.jetty(context);
         EndPoint client = call.getConnectionMetaData().getConnection().getEndPoint();
         context.future(() -> {
-            LongPollService.LongPoll poll = changes.poll(HttpCallContext.of(context).caller(), request, wait, client::close);
+            LongPollService.LongPoll poll =
+                    changes.poll(HttpCallContext.of(context).caller(), request, wait, client::close);
             Request.addCompletionListener(call, failure -> poll.close());
-            Optional<ClientDisconnectMonitor> disconnectMonitor =
-                    wait.nanos() == 0 ? Optional.empty() : Optional.of(ClientDisconnectMonitor.observe(call, poll::abandon));
+            Optional<ClientDisconnectMonitor> disconnectMonitor = wait.nanos() == 0
+                    ? Optional.empty()
+                    : Optional.of(ClientDisconnectMonitor.observe(call, poll::abandon));
             return poll.result()
                     .thenAcceptAsync(
                             outcome -> {
@@ -75,8 +77,8 @@ final class LongPollApi {
 
     private static WatchSelection selection(RequestFields query) {
         boolean ofLocks = query.choice("of", "records", "locks")
-                .orElseThrow(
-                        () -> ApiErrorCode.MISSING_FIELD.fieldException("of", "the parameter of is missing. Add of=records or of=locks"))
+                .orElseThrow(() -> ApiErrorCode.MISSING_FIELD.fieldException(
+                        "of", "the parameter of is missing. Add of=records or of=locks"))
                 .equals("locks");
         if (query.has("name") == query.has("prefix")) {
             ApiErrorCode error = query.has("name") ? ApiErrorCode.INVALID_VALUE : ApiErrorCode.MISSING_FIELD;

@@ -1,7 +1,7 @@
 package io.claviger.server.http.locks;
 
-import io.claviger.engine.WatchedChange;
 import io.claviger.engine.ChangeBatch;
+import io.claviger.engine.WatchedChange;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
@@ -49,8 +49,10 @@ final class LongPollResponseWriter {
      * @param withText whether a value is also written as text
      */
     void write(Response.Changes found, boolean withText, Context context) {
-        EndPoint client =
-                HttpCallContext.jetty(context).getConnectionMetaData().getConnection().getEndPoint();
+        EndPoint client = HttpCallContext.jetty(context)
+                .getConnectionMetaData()
+                .getConnection()
+                .getEndPoint();
         SharedBody body = join(found.batch(), client);
         try {
             body.usage.set(body.bytes > HttpLimits.SHORT_RESPONSE_BYTES ? body.bytes : 0);
@@ -130,17 +132,15 @@ final class LongPollResponseWriter {
 
         synchronized byte[] page(int number, boolean withText) {
             PageKey key = new PageKey(number, withText);
-            return Optional.ofNullable(written.get(key))
-                    .map(WeakReference::get)
-                    .orElseGet(() -> {
-                        byte[] json = pages.get(number).stream()
-                                .map(change -> ChangeJsonFormatter.of(change, !batch.isSnapshot(), withText)
-                                        .toString())
-                                .collect(Collectors.joining(",", number == 0 ? "" : ",", ""))
-                                .getBytes(StandardCharsets.UTF_8);
-                        written.put(key, new WeakReference<>(json));
-                        return json;
-                    });
+            return Optional.ofNullable(written.get(key)).map(WeakReference::get).orElseGet(() -> {
+                byte[] json = pages.get(number).stream()
+                        .map(change -> ChangeJsonFormatter.of(change, !batch.isSnapshot(), withText)
+                                .toString())
+                        .collect(Collectors.joining(",", number == 0 ? "" : ",", ""))
+                        .getBytes(StandardCharsets.UTF_8);
+                written.put(key, new WeakReference<>(json));
+                return json;
+            });
         }
     }
 

@@ -131,20 +131,24 @@ final class OutcomeResponseWriter {
 
     private static ApiResponse failure(ApiCallOutcome.Status outcome) {
         return switch (outcome) {
-            case LOST -> ApiErrorCode.LOST.response("the request has expired, or never existed. Stop the work under its lock");
+            case LOST ->
+                ApiErrorCode.LOST.response("the request has expired, or never existed. Stop the work under its lock");
             case REVOKED ->
-                ApiErrorCode.REVOKED.response("an administrator has revoked the lock. Stop the work, then DELETE the request");
+                ApiErrorCode.REVOKED.response(
+                        "an administrator has revoked the lock. Stop the work, then DELETE the request");
             case RELEASED -> ApiErrorCode.RELEASED.response("the request was deleted. Use a new id for each request");
             case NOT_HELD -> ApiErrorCode.NOT_HELD.response("the request does not hold its lock yet. Repeat its PUT");
             case OTHER_PARAMETERS ->
-                ApiErrorCode.OTHER_FIELDS.response("this id belongs to a request with other fields. Only wait_seconds may"
-                        + " change. Use a new id for each request");
+                ApiErrorCode.OTHER_FIELDS.response(
+                        "this id belongs to a request with other fields. Only wait_seconds may"
+                                + " change. Use a new id for each request");
             case NO_RECORD -> ApiErrorCode.NO_RECORD.response("the record does not exist");
             case OTHER_WRITE ->
                 ApiErrorCode.KEY_REUSED.response(
                         "this Idempotency-Key belongs to another write. Use a new key for each write");
             case TOO_MANY_WAITING ->
-                ApiErrorCode.OVERLOADED.response("too many calls are waiting. The request stays as it is. Repeat the call");
+                ApiErrorCode.OVERLOADED.response(
+                        "too many calls are waiting. The request stays as it is. Repeat the call");
             case THROTTLED ->
                 ApiErrorCode.OVERLOADED.response(
                         "many watches are getting long answers, and must take turns. Repeat the call");
@@ -175,10 +179,14 @@ final class OutcomeResponseWriter {
                 ApiErrorCode.NOT_HOLDING.response(
                         "the lock in Claviger-Fence is not held with this token. " + ProtocolTexts.NOTHING_CHANGED);
             case NO_STORAGE -> ApiErrorCode.DISK_FULL.response(EngineErrorTranslator.describe(reason));
-            case NO_MEMORY, TOO_MANY_RECORDS -> ApiErrorCode.MEMORY_FULL.response(EngineErrorTranslator.describe(reason));
-            case TOO_MANY_SESSIONS, TOO_MANY_CLAIMS -> ApiErrorCode.OVERLOADED.response(EngineErrorTranslator.describe(reason));
+            case NO_MEMORY, TOO_MANY_RECORDS ->
+                ApiErrorCode.MEMORY_FULL.response(EngineErrorTranslator.describe(reason));
+            case TOO_MANY_SESSIONS, TOO_MANY_CLAIMS ->
+                ApiErrorCode.OVERLOADED.response(EngineErrorTranslator.describe(reason));
             case TOO_MANY_WAITERS -> ApiErrorCode.OVERLOADED.response("the queue of the lock is full. Try again later");
-            default -> ApiErrorCode.INVALID_VALUE.response("the request was refused: " + EngineErrorTranslator.describe(reason));
+            default ->
+                ApiErrorCode.INVALID_VALUE.response(
+                        "the request was refused: " + EngineErrorTranslator.describe(reason));
         };
     }
 

@@ -7,11 +7,11 @@ import static io.javalin.http.HandlerType.PUT;
 
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
-import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.EngineLimits;
-import io.claviger.server.http.route.RouteAccessLevel;
+import io.claviger.engine.RecordWriteGuard;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.Route;
+import io.claviger.server.http.route.RouteAccessLevel;
 import io.claviger.server.requests.ApiCallOutcome;
 import io.claviger.server.requests.RecordRequestService;
 import io.claviger.server.requests.RecordWrite;
@@ -63,7 +63,11 @@ final class RecordApi {
     }
 
     private Route route(HandlerType method, ApiHandlerFactory.Endpoint endpoint) {
-        return new Route(method, PATH, RouteAccessLevel.PRIVATE, handlers.handler("value", EngineLimits.MAX_VALUE_BYTES, endpoint));
+        return new Route(
+                method,
+                PATH,
+                RouteAccessLevel.PRIVATE,
+                handlers.handler("value", EngineLimits.MAX_VALUE_BYTES, endpoint));
     }
 
     private CompletableFuture<ApiCallOutcome> get(Context context, Requester from, byte[] body) {
@@ -74,12 +78,14 @@ final class RecordApi {
         RequestFields query = RequestFields.ofQuery(context.queryString(), List.of("key", "ttl"));
         long ttlNanos = query.nanos("ttl", 0, MAX_TTL_SECONDS, 0);
         if (ttlNanos == 0 && query.has("ttl")) {
-            throw ApiErrorCode.INVALID_VALUE.fieldException("ttl", "ttl must be above 0. Omit it for a record that never expires");
+            throw ApiErrorCode.INVALID_VALUE.fieldException(
+                    "ttl", "ttl must be above 0. Omit it for a record that never expires");
         }
         long expected = Command.ANY_VERSION;
         if (header(context, IF_NONE_MATCH).isPresent()) {
             if (!header(context, IF_NONE_MATCH).equals(Optional.of("*")) || context.header(IF_MATCH) != null) {
-                throw ApiErrorCode.INVALID_VALUE.fieldException(IF_NONE_MATCH, "If-None-Match must be *, and excludes If-Match");
+                throw ApiErrorCode.INVALID_VALUE.fieldException(
+                        IF_NONE_MATCH, "If-None-Match must be *, and excludes If-Match");
             }
             expected = Command.ABSENT;
         }
@@ -91,7 +97,8 @@ final class RecordApi {
         String key = key(RequestFields.ofQuery(context.queryString(), List.of("key")));
         RequestFields.ofJson(body, List.of());
         if (header(context, IF_NONE_MATCH).isPresent()) {
-            throw ApiErrorCode.INVALID_VALUE.fieldException(IF_NONE_MATCH, "a deletion takes no If-None-Match. Use If-Match");
+            throw ApiErrorCode.INVALID_VALUE.fieldException(
+                    IF_NONE_MATCH, "a deletion takes no If-None-Match. Use If-Match");
         }
         return write(context, from, new RecordWrite(key, Optional.empty(), 0, Command.ANY_VERSION, guard(context)));
     }
@@ -138,7 +145,8 @@ final class RecordApi {
             if (parts.size() != 2
                     || parts.get(0).isEmpty()
                     || !TOKEN.matcher(parts.get(1)).matches()) {
-                throw ApiErrorCode.INVALID_VALUE.fieldException(FENCE, "Claviger-Fence must be one name=token, such as orders%2F7=42");
+                throw ApiErrorCode.INVALID_VALUE.fieldException(
+                        FENCE, "Claviger-Fence must be one name=token, such as orders%2F7=42");
             }
             return new RecordWriteGuard(parts.get(0), Long.parseLong(parts.get(1)));
         });

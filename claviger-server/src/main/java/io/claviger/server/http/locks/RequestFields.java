@@ -44,9 +44,11 @@ final class RequestFields {
     /** Reads a JSON object. An empty body has no fields, and null means absent. */
     static RequestFields ofJson(byte[] utf8, List<String> known) {
         RequestFields fields = new RequestFields(known, "field");
-        String text = StrictJsonSyntax.decode(utf8).orElseThrow(() -> ApiErrorCode.INVALID_JSON.exception("the body is not UTF-8"));
+        String text = StrictJsonSyntax.decode(utf8)
+                .orElseThrow(() -> ApiErrorCode.INVALID_JSON.exception("the body is not UTF-8"));
         if (text.startsWith("\uFEFF")) {
-            throw ApiErrorCode.INVALID_JSON.exception("the body starts with a byte order mark. Save it as UTF-8 without one");
+            throw ApiErrorCode.INVALID_JSON.exception(
+                    "the body starts with a byte order mark. Save it as UTF-8 without one");
         }
         if (!text.isBlank()) {
             JsonReader reader = new JsonReader(new StringReader(text));
@@ -138,10 +140,12 @@ final class RequestFields {
     String text(String field, int maxLength) {
         String text = find(field, JsonToken.STRING, "a string").orElse("");
         if (text.length() > maxLength) {
-            throw ApiErrorCode.INVALID_VALUE.fieldException(field, field + " is longer than " + maxLength + " characters");
+            throw ApiErrorCode.INVALID_VALUE.fieldException(
+                    field, field + " is longer than " + maxLength + " characters");
         }
         if (!EngineLimits.isWellFormed(text, maxLength)) {
-            throw ApiErrorCode.INVALID_VALUE.fieldException(field, field + " has an unpaired surrogate. Send well-formed Unicode");
+            throw ApiErrorCode.INVALID_VALUE.fieldException(
+                    field, field + " has an unpaired surrogate. Send well-formed Unicode");
         }
         return text;
     }
@@ -183,7 +187,8 @@ final class RequestFields {
                 .map(text -> StrictJsonSyntax.number(text)
                         .filter(number -> number.compareTo(BigDecimal.valueOf(min)) >= 0
                                 && number.compareTo(BigDecimal.valueOf(max)) <= 0)
-                        .orElseThrow(() -> ApiErrorCode.INVALID_VALUE.fieldException(field, field + " must be " + range)));
+                        .orElseThrow(
+                                () -> ApiErrorCode.INVALID_VALUE.fieldException(field, field + " must be " + range)));
     }
 
     private Optional<String> find(String field, JsonToken type, String expected) {

@@ -96,7 +96,8 @@ final class ForwardedCall {
         }
         leader.flush();
         if (ClientDisconnectMonitor.LONG_POLL.equals(request.getHttpURI().getPath())) {
-            disconnectMonitor = ClientDisconnectMonitor.observe(request, () -> leader.eventLoop().execute(this::propagateDisconnect));
+            disconnectMonitor = ClientDisconnectMonitor.observe(
+                    request, () -> leader.eventLoop().execute(this::propagateDisconnect));
         }
     }
 

@@ -50,7 +50,8 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
     private @Nullable ForwardedCall call;
 
     /** @param slot null if the client is over the limit of connections */
-    LeaderConnection(LeaderRoute.LeaderChannel leader, ConnectionMetaData client, @Nullable Slot slot, NodeSecurityGuard guard) {
+    LeaderConnection(
+            LeaderRoute.LeaderChannel leader, ConnectionMetaData client, @Nullable Slot slot, NodeSecurityGuard guard) {
         this.leader = leader;
         this.channel = leader.channel();
         this.client = client;

@@ -28,7 +28,8 @@ public record ApiResponse(int status, String contentType, String body) {
     }
 
     public static ApiResponse denied(RequestDeniedException denied) {
-        return error(denied.rejection().isAtLimit() ? 429 : 403, denied.rejection().denial());
+        return error(
+                denied.rejection().isAtLimit() ? 429 : 403, denied.rejection().denial());
     }
 
     /** Sends this response. */

@@ -17,7 +17,8 @@ public final class WaitingCallAdmission {
     /** Returns the check that a call must pass before it waits. Any thread may make it. */
     public static BooleanSupplier admission(Context context) {
         Request request = HttpCallContext.jetty(context);
-        WaitingCallAdmission call = new WaitingCallAdmission(HttpCallContext.of(context).slot());
+        WaitingCallAdmission call =
+                new WaitingCallAdmission(HttpCallContext.of(context).slot());
         Request.addCompletionListener(request, failure -> call.complete());
         // In a burst, the call waits for the engine first. Meanwhile it must not keep other connections of its address
         // out.

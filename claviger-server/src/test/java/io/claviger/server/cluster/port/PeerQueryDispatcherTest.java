@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 class PeerQueryDispatcherTest {
     private static final ServerAddress NODE = new ServerAddress("b", 1);
-    private static final PeerQuery.TextCodec<Integer> NUMBER = new PeerQuery.TextCodec<>(Object::toString, Integer::valueOf);
+    private static final PeerQuery.TextCodec<Integer> NUMBER =
+            new PeerQuery.TextCodec<>(Object::toString, Integer::valueOf);
     private final List<String> sent = new ArrayList<>();
     private final PeerQueryDispatcher queries = new PeerQueryDispatcher(this::send, Duration.ofSeconds(4));
 

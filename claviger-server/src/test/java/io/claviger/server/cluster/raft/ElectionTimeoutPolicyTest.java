@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 
 class ElectionTimeoutPolicyTest {
     private long nowNanos = -7;
-    private final ElectionTimeoutPolicy timeout = new ElectionTimeoutPolicy(ClusterConfig.DEFAULT_ELECTION_TIMEOUT, () -> nowNanos);
+    private final ElectionTimeoutPolicy timeout =
+            new ElectionTimeoutPolicy(ClusterConfig.DEFAULT_ELECTION_TIMEOUT, () -> nowNanos);
 
     @Test
     void aLeaderThatPausesForASecondKeepsItsTime() {

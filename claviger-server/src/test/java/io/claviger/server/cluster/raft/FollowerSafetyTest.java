@@ -15,8 +15,8 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.TestWait;
 import io.claviger.server.durable.ReplayedState;
-import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.RealSyncs;
+import io.claviger.server.log.SynchronousWal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -76,7 +76,9 @@ class FollowerSafetyTest {
         } finally {
             founder.end();
         }
-        Path files = founder.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("journal");
+        Path files = founder.directory
+                .resolve(LegacyJournalConverter.JRAFT_DIRECTORY)
+                .resolve("journal");
         try (SynchronousWal journal = founder.disk.open(files)) {
             JournalLogStorage stored = new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents());
             LOG.clear();
@@ -220,7 +222,9 @@ class FollowerSafetyTest {
         ScriptedPeer leader = peer("x");
         try (SnapshotReader snapshot = snapshotOf(leader, LOG)) {
             RealSyncs.during(
-                            node.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("snapshot"),
+                            node.directory
+                                    .resolve(LegacyJournalConverter.JRAFT_DIRECTORY)
+                                    .resolve("snapshot"),
                             () -> leader.install(2, snapshot).join())
                     .assertDurable();
         }

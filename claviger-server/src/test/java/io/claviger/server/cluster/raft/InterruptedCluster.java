@@ -181,8 +181,10 @@ final class InterruptedCluster implements AutoCloseable {
             writeUntil(
                     "a long snapshot",
                     () -> snapshots(a).stream()
-                            .anyMatch(each ->
-                                    each.resolve(RaftStateMachine.STATE_FILE).toFile().length() > PinnedSnapshotReader.CHUNK_BYTES));
+                            .anyMatch(each -> each.resolve(RaftStateMachine.STATE_FILE)
+                                            .toFile()
+                                            .length()
+                                    > PinnedSnapshotReader.CHUNK_BYTES));
         }
         writeUntil(
                 "the first snapshots",

@@ -10,8 +10,8 @@ import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.LogStorageOptions;
-import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.SimulatedJournal;
+import io.claviger.server.log.SynchronousWal;
 import io.claviger.testkit.Effort;
 import io.claviger.testkit.Gen;
 import io.claviger.testkit.Property;
@@ -128,7 +128,9 @@ class JournalLogStorageTest {
     private static String describe(LogEntry entry) {
         boolean hasData = entry.getType() == EntryType.ENTRY_TYPE_DATA;
         return entry.getId()
-                + (hasData ? new String(JournalLogStorage.bytes(entry.getData()), UTF_8) : "members" + entry.getPeers());
+                + (hasData
+                        ? new String(JournalLogStorage.bytes(entry.getData()), UTF_8)
+                        : "members" + entry.getPeers());
     }
 
     /** A machine with a node, which is restarted whenever it ends. */

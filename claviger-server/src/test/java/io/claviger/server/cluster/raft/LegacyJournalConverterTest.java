@@ -13,8 +13,8 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.ReplayedState;
-import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.DataDirectoryUpgrade;
+import io.claviger.server.log.SynchronousWal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -170,7 +170,8 @@ class LegacyJournalConverterTest {
                     assertThat(directory.resolve("claviger.properties"))
                             .content()
                             .contains("format=2");
-                    assertThat(directory.resolve("cluster").toFile().list()).containsExactly(LegacyJournalConverter.JRAFT_DIRECTORY);
+                    assertThat(directory.resolve("cluster").toFile().list())
+                            .containsExactly(LegacyJournalConverter.JRAFT_DIRECTORY);
                     nodes.add(read(files));
                 }
             }
@@ -196,11 +197,12 @@ class LegacyJournalConverterTest {
             if (reader != null) {
                 assertThat(reader.listFiles()).containsExactly(RaftStateMachine.STATE_FILE);
                 snapshot = reader.load();
-                engine.restore(0, ByteBuffer.wrap(Files.readAllBytes(Path.of(reader.getPath(), RaftStateMachine.STATE_FILE))));
+                engine.restore(
+                        0, ByteBuffer.wrap(Files.readAllBytes(Path.of(reader.getPath(), RaftStateMachine.STATE_FILE))));
             }
         }
-        JournalLogStorage journal =
-                new JournalLogStorage(SynchronousWal.open(files.resolve("journal")), new RaftJournalIndex(), new DiskEvents());
+        JournalLogStorage journal = new JournalLogStorage(
+                SynchronousWal.open(files.resolve("journal")), new RaftJournalIndex(), new DiskEvents());
         try {
             assertThat(journal.content().isEmpty()).isFalse();
             assertThat(journal.getFirstLogIndex()).isEqualTo(snapshot.getLastIncludedIndex() + 1);

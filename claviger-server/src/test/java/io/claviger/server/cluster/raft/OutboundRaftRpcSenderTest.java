@@ -17,7 +17,8 @@ class OutboundRaftRpcSenderTest {
     void aReadIsNotPassedOnToAnotherLeader() {
         Member self = new Member("a-1", new ServerAddress("127.0.0.1", FreePorts.next()));
         PeerTransport port = new PeerTransport(self, null, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
-        OutboundRaftRpcSender calls = new OutboundRaftRpcSender(port, new PeerContactTracker(() -> 0), () -> DiskState.READY, (to, call) -> true);
+        OutboundRaftRpcSender calls = new OutboundRaftRpcSender(
+                port, new PeerContactTracker(() -> 0), () -> DiskState.READY, (to, call) -> true);
         JRaftGlobalSettings.prepare();
         // Loading the journal silences the warnings of protobuf.
         var unused = new RaftJournalIndex();

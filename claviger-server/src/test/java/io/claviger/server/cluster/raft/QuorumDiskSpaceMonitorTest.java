@@ -16,7 +16,8 @@ class QuorumDiskSpaceMonitorTest {
     private long stored = 100;
     private boolean refuses;
     private final PeerContactTracker contacts = new PeerContactTracker(() -> nowNanos);
-    private final QuorumDiskSpaceMonitor space = new QuorumDiskSpaceMonitor("a-1", () -> nowNanos, contacts, full -> refuses = full);
+    private final QuorumDiskSpaceMonitor space =
+            new QuorumDiskSpaceMonitor("a-1", () -> nowNanos, contacts, full -> refuses = full);
 
     private static List<Member> members(int count) {
         return IntStream.range(0, count)

@@ -255,7 +255,11 @@ class RaftLogE2eTest {
         awaitEqualLogs(a);
         a.stop();
         FileUtils.copyDirectory(
-                a.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("snapshot").toFile(), copy.toFile());
+                a.directory
+                        .resolve(LegacyJournalConverter.JRAFT_DIRECTORY)
+                        .resolve("snapshot")
+                        .toFile(),
+                copy.toFile());
         a.resume();
         await(() -> a.serves() || b.serves());
         await(() -> {
@@ -267,7 +271,8 @@ class RaftLogE2eTest {
         RaftSnapshotStorage former = RaftSnapshotStorage.open(copy, 1, Runnable::run, SnapshotStep.Listener.NONE);
         former.setServerAddr(PeerRpcFactory.peer(a.member).getEndpoint());
         try (PinnedSnapshotReader old = Objects.requireNonNull(former.open())) {
-            assertThat(b.log().digests().snapshotIndex()).isLessThan(old.snapshot().index());
+            assertThat(b.log().digests().snapshotIndex())
+                    .isLessThan(old.snapshot().index());
             await(() -> offer(old) instanceof InstallSnapshotResponse response && response.getSuccess());
         }
         await(() -> keepsUp(b));
@@ -296,11 +301,12 @@ class RaftLogE2eTest {
     void aMajorityElectsALeaderAfterANodeHasStoredItsOwnRemovalAlone() throws Exception {
         PeerId d = PeerRpcFactory.peer(new Member("d-1", new ServerAddress("127.0.0.1", FreePorts.next())));
         List<PeerId> after = List.of(PeerRpcFactory.peer(b.member), PeerRpcFactory.peer(c.member), d);
-        List<PeerId> before =
-                Stream.concat(Stream.of(PeerRpcFactory.peer(a.member)), after.stream()).toList();
+        List<PeerId> before = Stream.concat(Stream.of(PeerRpcFactory.peer(a.member)), after.stream())
+                .toList();
         for (TestNode node : all) {
-            try (SynchronousWal journal =
-                    node.disk.open(node.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY).resolve("journal"))) {
+            try (SynchronousWal journal = node.disk.open(node.directory
+                    .resolve(LegacyJournalConverter.JRAFT_DIRECTORY)
+                    .resolve("journal"))) {
                 JournalLogStorage storage = new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents());
                 storage.vote(2, PeerRpcFactory.peer(a.member));
                 storage.appendEntries(List.of(members(1, before, null), members(2, after, before)));
@@ -364,11 +370,13 @@ class RaftLogE2eTest {
         long before = gauges.replicationStatus("c-1").matchIndex();
         c.stop();
         await(a::serves);
-        await(() ->
-                gauges.replicationStatus("c-1").silentMillis() > 500 && gauges.replicationStatus("b-1").silentMillis() < 500);
+        await(() -> gauges.replicationStatus("c-1").silentMillis() > 500
+                && gauges.replicationStatus("b-1").silentMillis() < 500);
         assertThat(a.log().leader()).isEqualTo("a-1");
         assertThat(gauges.replicationStatus("b-1").matchIndex()).isGreaterThan(before);
-        assertThat(gauges.replicationStatus("c-1").matchIndex()).isEqualTo(before).isPositive();
+        assertThat(gauges.replicationStatus("c-1").matchIndex())
+                .isEqualTo(before)
+                .isPositive();
     }
 
     @Test
@@ -385,8 +393,8 @@ class RaftLogE2eTest {
         a.stop();
         Path state;
         try (Stream<Path> found = Files.walk(files)) {
-            state = found.filter(file ->
-                            file.endsWith(RaftStateMachine.STATE_FILE) && file.toString().contains("snapshot_"))
+            state = found.filter(file -> file.endsWith(RaftStateMachine.STATE_FILE)
+                            && file.toString().contains("snapshot_"))
                     .max(Comparator.comparing(file -> file.toFile().lastModified()))
                     .orElseThrow();
         }

@@ -116,7 +116,8 @@ class RaftSnapshotStorageTest {
 
     @Test
     void theSpaceOfAFormerSnapshotIsFreeBeforeTheNextOneBegins() throws Exception {
-        RaftSnapshotStorage files = RaftSnapshotStorage.open(folder.resolve("node"), 1, never -> {}, SnapshotStep.Listener.NONE);
+        RaftSnapshotStorage files =
+                RaftSnapshotStorage.open(folder.resolve("node"), 1, never -> {}, SnapshotStep.Listener.NONE);
         store(files, 3, "former");
         store(files, 9, "newest");
         files.deleteFormer();
@@ -232,7 +233,8 @@ class RaftSnapshotStorageTest {
         SnapshotDraft writer = withSnapshot("node", 3).create();
         assertThat(writer.prepare()).isTrue();
         // This device can be read and written, but has no fsync.
-        Path link = Files.createSymbolicLink(Path.of(writer.getPath(), RaftStateMachine.STATE_FILE), Path.of("/dev/null"));
+        Path link =
+                Files.createSymbolicLink(Path.of(writer.getPath(), RaftStateMachine.STATE_FILE), Path.of("/dev/null"));
         assertThat(writer.addFile(RaftStateMachine.STATE_FILE)).isFalse();
         Files.delete(link);
     }

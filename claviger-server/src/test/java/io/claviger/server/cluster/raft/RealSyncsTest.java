@@ -6,12 +6,12 @@ import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import io.claviger.engine.Command;
 import io.claviger.engine.EngineObserver;
 import io.claviger.server.durable.Backup;
-import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.durable.LogRecovery;
-import io.claviger.server.log.SynchronousWal;
+import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.log.NodeDataDirectory;
-import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.log.RealSyncs;
+import io.claviger.server.log.SynchronousWal;
+import io.claviger.server.log.WriteAheadLog;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.io.IOException;
@@ -62,8 +62,10 @@ class RealSyncsTest {
         RealSyncs voting = RealSyncs.during(folder, () -> {
             try (NodeDataDirectory directory = NodeDataDirectory.open(data, "a")) {
                 directory.assignToGroup(TestNode.GROUP);
-                try (SynchronousWal journal = SynchronousWal.open(directory.log().resolve("journal"))) {
-                    JournalLogStorage storage = new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents());
+                try (SynchronousWal journal =
+                        SynchronousWal.open(directory.log().resolve("journal"))) {
+                    JournalLogStorage storage =
+                            new JournalLogStorage(journal, new RaftJournalIndex(), new DiskEvents());
                     RaftVoteStorage votes = new RaftVoteStorage(storage, nanos -> {});
                     for (int term = 1; term <= COMMANDS; term++) {
                         assertThat(votes.setTerm(term)).isTrue();
@@ -84,7 +86,8 @@ class RealSyncsTest {
                 .build();
         Path directory = folder.resolve("snapshot");
         RealSyncs.during(folder, () -> {
-                    RaftSnapshotStorage files = RaftSnapshotStorage.open(directory, 1, Runnable::run, SnapshotStep.Listener.NONE);
+                    RaftSnapshotStorage files =
+                            RaftSnapshotStorage.open(directory, 1, Runnable::run, SnapshotStep.Listener.NONE);
                     SnapshotDraft draft = files.create();
                     draft.write(meta, out -> out.write(1));
                     files.store(draft);

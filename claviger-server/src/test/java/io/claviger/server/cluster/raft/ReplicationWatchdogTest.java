@@ -29,8 +29,8 @@ class ReplicationWatchdogTest {
                 .setCommittedIndex(committed)
                 .buildPartial();
         List<String> heard = new ArrayList<>();
-        InvokeCallback raft =
-                (response, failure) -> heard.add(failure != null ? "lost" : ACCEPTED.equals(response) ? "ok" : "refused");
+        InvokeCallback raft = (response, failure) ->
+                heard.add(failure != null ? "lost" : ACCEPTED.equals(response) ? "ok" : "refused");
         for (int i = 0; i < 5; i++) {
             nanos += ReplicationWatchdog.STALL_NANOS / 2;
             watch.sent(heartbeat, raft).complete(ACCEPTED, null);

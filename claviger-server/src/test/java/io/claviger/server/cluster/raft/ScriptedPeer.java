@@ -107,7 +107,8 @@ final class ScriptedPeer implements PeerTransport.RpcReceiver, AutoCloseable {
     @Override
     public void receive(String peer, byte[] form, Consumer<byte[]> response) {
         if (RaftMessageCodec.decode(form) instanceof GetFileRequest part) {
-            response.accept(RaftMessageCodec.encode(FileService.getInstance().handleGetFile(part, null), DiskState.READY));
+            response.accept(
+                    RaftMessageCodec.encode(FileService.getInstance().handleGetFile(part, null), DiskState.READY));
         }
     }
 

@@ -36,8 +36,10 @@ class StaleMembershipVoteRulesTest {
     @Test
     void onlyTheNameOfAnUnknownCandidateChanges() {
         List<PeerId> known = Stream.of("a:1", "b:1").map(PeerId::parsePeer).toList();
-        assertThat(StaleMembershipVoteRules.received(request("d:1", true), known)).isEqualTo(request("a:1", true));
-        assertThat(StaleMembershipVoteRules.received(request("b:1", true), known)).isEqualTo(request("b:1", true));
+        assertThat(StaleMembershipVoteRules.received(request("d:1", true), known))
+                .isEqualTo(request("a:1", true));
+        assertThat(StaleMembershipVoteRules.received(request("b:1", true), known))
+                .isEqualTo(request("b:1", true));
     }
 
     @Test
@@ -97,6 +99,7 @@ class StaleMembershipVoteRulesTest {
         journal.apply(1, RaftJournalIndex.encode(entry));
         journal.apply(2, new RaftJournalIndex.Vote(term, peer.apply(votedFor)).encode());
 
-        assertThat(StaleMembershipVoteRules.ownRemoval(VOTER, journal).isPresent()).isEqualTo(isDeleted);
+        assertThat(StaleMembershipVoteRules.ownRemoval(VOTER, journal).isPresent())
+                .isEqualTo(isDeleted);
     }
 }

@@ -76,7 +76,8 @@ class ClientTunnelsTest {
         EventLoopGroup clientLoop = NettyTransport.newLoops(1, "clients");
         NodeTls tls = tls(folder);
         ServerAddress leader = freeAddress();
-        PeerTransport ofLeader = new PeerTransport(new Member("a-1", leader), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+        PeerTransport ofLeader =
+                new PeerTransport(new Member("a-1", leader), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
         ofLeader.listen(question -> "", new NoCalls());
         PeerTransport ofFollower =
                 new PeerTransport(new Member("b-1", freeAddress()), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
@@ -89,7 +90,8 @@ class ClientTunnelsTest {
                 new LeaderRoute(clientLoop, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT));
         relay.start(client -> client.unsafe().closeForcibly());
         try (ServerSocket front = new ServerSocket(0, 1, LOOPBACK)) {
-            var unused = new ClientTunnels(ofLeader, name -> Optional.of((InetSocketAddress) front.getLocalSocketAddress()));
+            var unused =
+                    new ClientTunnels(ofLeader, name -> Optional.of((InetSocketAddress) front.getLocalSocketAddress()));
             ClientTunnels tunnels = new ClientTunnels(ofFollower, name -> Optional.empty());
             relay.route()
                     .switchTo(new ClientPortRole.Following(new LeaderEndpoint(

@@ -6,8 +6,8 @@ import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.NodeAddress;
 import io.claviger.server.limits.RelayedClientRegistry;
-import io.claviger.server.net.VirtualServerChannel;
 import io.claviger.server.net.NettyTransport;
+import io.claviger.server.net.VirtualServerChannel;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.testkit.internal.FreePorts;
 import io.netty.buffer.Unpooled;
@@ -41,7 +41,11 @@ class RoutingClientPortTest {
     private final ServerSocket leader = new ServerSocket(0, 1, LOOPBACK);
     private final LeaderRoute route = new LeaderRoute(loops, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
     private final RoutingClientPort port = new RoutingClientPort(
-            "text", ConnectionSecurityGuard.none().connections(), NettyTransport.bootstrap(loops), new InetSocketAddress(LOOPBACK, 0), route);
+            "text",
+            ConnectionSecurityGuard.none().connections(),
+            NettyTransport.bootstrap(loops),
+            new InetSocketAddress(LOOPBACK, 0),
+            route);
 
     RoutingClientPortTest() throws IOException {
         port.start(front("s"));
@@ -167,8 +171,8 @@ class RoutingClientPortTest {
     @Tag("full")
     void anUnreachableLeaderIsNoticedWithoutClients_andSoIsItsReturn() throws Exception {
         int closed = FreePorts.next();
-        route.switchTo(
-                new ClientPortRole.Following(new LeaderEndpoint(new InetSocketAddress(LOOPBACK, closed), KEY, false, Optional.empty())));
+        route.switchTo(new ClientPortRole.Following(
+                new LeaderEndpoint(new InetSocketAddress(LOOPBACK, closed), KEY, false, Optional.empty())));
         await(route::isBroken);
         assertThat(route.hasLeader()).isFalse();
         try (ServerSocket back = new ServerSocket(closed, 1, LOOPBACK)) {
@@ -183,7 +187,8 @@ class RoutingClientPortTest {
         }
     }
 
-    private static AdvertisedClientPorts list(boolean isOneMachine, boolean isTranslated, AdvertisedClientPorts.HttpTlsMode calls) {
+    private static AdvertisedClientPorts list(
+            boolean isOneMachine, boolean isTranslated, AdvertisedClientPorts.HttpTlsMode calls) {
         return new AdvertisedClientPorts(
                 new NodeAddress(new ServerAddress("lock1", 1), new InetSocketAddress(1), isOneMachine, isTranslated),
                 KEY,

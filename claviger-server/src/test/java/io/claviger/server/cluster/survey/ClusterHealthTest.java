@@ -34,7 +34,8 @@ class ClusterHealthTest {
         return seen(name, ObservedNode.StatusResponse.none(name + ":1 does not answer", false));
     }
 
-    private static ObservedNode node(String name, String group, String leader, boolean diskFull, NodeReport.StatusDetails details) {
+    private static ObservedNode node(
+            String name, String group, String leader, boolean diskFull, NodeReport.StatusDetails details) {
         NodeHello card = new NodeHello(name, name + "-1", "a,b,c", group, false, "");
         NodeReport report =
                 new NodeReport(card, leader, new NodeVitals(1, 2, diskFull, "0.2.0", "abc"), Optional.of(details));
@@ -104,7 +105,11 @@ class ClusterHealthTest {
         // A node of 0.2.0 reports only that its disk hangs.
         ObservedNode old = member("b", "a-1", waiting);
         ObservedNode linked = new ObservedNode(
-                "b", old.address(), old.peer(), old.response(), Optional.of(new RaftLogGauges.ReplicationStatus(1, 100, true, true)));
+                "b",
+                old.address(),
+                old.peer(),
+                old.response(),
+                Optional.of(new RaftLogGauges.ReplicationStatus(1, 100, true, true)));
         ClusterHealth census = of(member("a", "a-1"), linked, linked(silent("c"), 9_000, 100, false));
         assertThat(census.rows().get(1).state()).isEqualTo("follows, disk full");
         assertThat(census.unready().orElseThrow()).contains("disk full");
@@ -133,7 +138,8 @@ class ClusterHealthTest {
     void duringAChangeNoNodeMayStopThatTheFormerMembersNeed() {
         ObservedNode a = member("a", "a-1");
         ObservedNode b = member("b", "a-1");
-        assertThat(new ClusterHealth(a, List.of(a, b, member("c", "a-1")), List.of(a, b, silent("d")), STANDARD, Set.of())
+        assertThat(new ClusterHealth(
+                                a, List.of(a, b, member("c", "a-1")), List.of(a, b, silent("d")), STANDARD, Set.of())
                         .spare())
                 .isZero();
     }

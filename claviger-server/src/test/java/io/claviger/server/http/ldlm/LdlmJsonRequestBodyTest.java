@@ -41,7 +41,8 @@ class LdlmJsonRequestBodyTest {
     @ParameterizedTest
     @ValueSource(strings = {"lock_timeout_seconds", "lockTimeoutSeconds", "lock\\u005ftimeout_seconds"})
     void fieldsHaveTwoNames(String name) throws InvalidRequestException {
-        assertThat(read("{\"" + name + "\":7}").number(LdlmJsonField.LOCK_TIMEOUT)).isEqualTo(7);
+        assertThat(read("{\"" + name + "\":7}").number(LdlmJsonField.LOCK_TIMEOUT))
+                .isEqualTo(7);
     }
 
     @ParameterizedTest
@@ -146,19 +147,21 @@ class LdlmJsonRequestBodyTest {
 
     @Test
     void theDepthIsBounded() {
-        assertThatThrownBy(() -> read("{\"x\":" + "[".repeat(100_000) + "}")).isInstanceOf(InvalidRequestException.class);
+        assertThatThrownBy(() -> read("{\"x\":" + "[".repeat(100_000) + "}"))
+                .isInstanceOf(InvalidRequestException.class);
     }
 
     @Test
     void onlyUtf8IsRead() {
-        assertThatThrownBy(() -> LdlmJsonRequestBody.read(new byte[] {'{', (byte) 0xff, '}'}, LdlmJsonField.LOCK_FIELDS))
+        assertThatThrownBy(
+                        () -> LdlmJsonRequestBody.read(new byte[] {'{', (byte) 0xff, '}'}, LdlmJsonField.LOCK_FIELDS))
                 .hasMessageContaining("the body is not UTF-8");
     }
 
     @Test
     void aFieldOfAnotherMessageIsNoField() throws InvalidRequestException {
-        LdlmJsonRequestBody body =
-                LdlmJsonRequestBody.read("{\"size\":\"x\",\"name\":\"a\"}".getBytes(StandardCharsets.UTF_8), LdlmJsonField.UNLOCK_FIELDS);
+        LdlmJsonRequestBody body = LdlmJsonRequestBody.read(
+                "{\"size\":\"x\",\"name\":\"a\"}".getBytes(StandardCharsets.UTF_8), LdlmJsonField.UNLOCK_FIELDS);
         assertThat(body.text(LdlmJsonField.NAME)).isEqualTo("a");
     }
 
@@ -169,8 +172,9 @@ class LdlmJsonRequestBodyTest {
             all.append(c);
         }
         String name = all + "\u2028\ud83d\udd12";
-        String body =
-                LdlmJsonFormatter.of(LockResponse.newBuilder().setName(name).build()).body();
+        String body = LdlmJsonFormatter.of(
+                        LockResponse.newBuilder().setName(name).build())
+                .body();
         assertThat(JsonParser.parseString(body).getAsJsonObject().get("name").getAsString())
                 .isEqualTo(name);
         assertThat(body.chars()).noneMatch(c -> c < ' ');

@@ -7,18 +7,18 @@ import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.server.AccessServer;
 import io.claviger.server.LdlmConfig;
-import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.access.Caller;
+import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
-import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
 import io.claviger.server.sequencer.CommandSequencer;
-import io.claviger.server.sequencer.SessionIdGenerator;
 import io.claviger.server.sequencer.InMemorySequencer;
+import io.claviger.server.sequencer.SessionIdGenerator;
+import io.claviger.server.sequencer.StateMachineLoop;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -42,7 +42,11 @@ class LdlmRestSessionTest {
 
     /** The engine learns of a session with its first request. These tests send none. */
     private final LdlmSessionRegistry ldlm = new LdlmSessionRegistry(
-            new AuthorizationGate(unused(), new LockEventHistory()), loop, () -> 1, () -> new OwnerKey(1, 1), LdlmConfig.DEFAULT);
+            new AuthorizationGate(unused(), new LockEventHistory()),
+            loop,
+            () -> 1,
+            () -> new OwnerKey(1, 1),
+            LdlmConfig.DEFAULT);
 
     private final LdlmRestSession session = new LdlmRestSession(
             "id", Caller.UNRESTRICTED, ldlm.newSession(Caller.UNRESTRICTED, "test", "", () -> {}), IDLE, 0);
@@ -54,7 +58,9 @@ class LdlmRestSessionTest {
 
     private static CommandSequencer unused() {
         return (CommandSequencer) Proxy.newProxyInstance(
-                CommandSequencer.class.getClassLoader(), new Class<?>[] {CommandSequencer.class}, (proxy, method, arguments) -> {
+                CommandSequencer.class.getClassLoader(),
+                new Class<?>[] {CommandSequencer.class},
+                (proxy, method, arguments) -> {
                     throw new AssertionError("not to be asked: " + method);
                 });
     }

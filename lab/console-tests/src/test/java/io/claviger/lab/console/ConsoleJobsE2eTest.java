@@ -107,7 +107,8 @@ class ConsoleJobsE2eTest extends BrowserTest {
                 + "&scheduled_ms=" + day.start().toEpochMilli() + "&next_ms="
                 + day.next().toEpochMilli()
                 + "&due_ms=" + day.due().toEpochMilli();
-        client.keyValues().put(JobAndPoolNames.onceStart(name), Value.text(start), PutOptions.timeToLive(day.retention()));
+        client.keyValues()
+                .put(JobAndPoolNames.onceStart(name), Value.text(start), PutOptions.timeToLive(day.retention()));
 
         visit("jobs");
         assertShows(page.locator("tbody tr"), "failed to start");

@@ -1,10 +1,10 @@
 package io.claviger.lab.bench.client;
 
-import io.claviger.lab.NameValueArguments;
-import io.claviger.lab.CpuUsage;
-import io.claviger.lab.MeasurementWindow;
-import io.claviger.lab.Load;
 import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.CpuUsage;
+import io.claviger.lab.Load;
+import io.claviger.lab.MeasurementWindow;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.bench.client.CycleSettings.LockNameMode;
 import io.claviger.lab.bench.client.LockServiceAdapter.ThreadLock;
 import java.io.BufferedReader;
@@ -91,7 +91,8 @@ public final class CycleLoad {
         }
     }
 
-    private BenchmarkResult measure(List<ThreadLock> locks, @Nullable HandOffTracker handOffTracker, CycleSettings settings)
+    private BenchmarkResult measure(
+            List<ThreadLock> locks, @Nullable HandOffTracker handOffTracker, CycleSettings settings)
             throws IOException, InterruptedException {
         List<LockCycleThread> threads = new ArrayList<>();
         for (ThreadLock lock : locks) {
@@ -114,7 +115,8 @@ public final class CycleLoad {
             throw new IllegalStateException("a thread failed", first);
         }
         if (handOffTracker != null && handOffTracker.violations() > 0) {
-            throw new IllegalStateException("two threads held the lock at once, " + handOffTracker.violations() + " times");
+            throw new IllegalStateException(
+                    "two threads held the lock at once, " + handOffTracker.violations() + " times");
         }
         return describe(threads, window, handOffTracker, used);
     }
@@ -137,7 +139,11 @@ public final class CycleLoad {
         runner.start();
     }
 
-    private BenchmarkResult describe(List<LockCycleThread> threads, MeasurementWindow window, @Nullable HandOffTracker handOffTracker, CpuUsage used) {
+    private BenchmarkResult describe(
+            List<LockCycleThread> threads,
+            MeasurementWindow window,
+            @Nullable HandOffTracker handOffTracker,
+            CpuUsage used) {
         CycleStatistics statistics = CycleStatistics.of(threads);
         BenchmarkResult line = new BenchmarkResult()
                 .put("service", serviceName)

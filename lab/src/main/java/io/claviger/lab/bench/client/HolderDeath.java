@@ -2,11 +2,11 @@ package io.claviger.lab.bench.client;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.lab.NameValueArguments;
+import io.claviger.lab.BenchmarkResult;
 import io.claviger.lab.HolderOptions;
 import io.claviger.lab.Load;
 import io.claviger.lab.MortalHolder;
-import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.SignalSender;
 import java.io.BufferedReader;
 import java.io.IOException;

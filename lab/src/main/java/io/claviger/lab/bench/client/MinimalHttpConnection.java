@@ -25,7 +25,8 @@ final class MinimalHttpConnection implements AutoCloseable {
         /** Returns the body, or fails if the status is another. */
         String expect(int expectedStatus) {
             if (status != expectedStatus) {
-                throw new IllegalStateException("expected status " + expectedStatus + ", but got " + status + ": " + body);
+                throw new IllegalStateException(
+                        "expected status " + expectedStatus + ", but got " + status + ": " + body);
             }
             return body;
         }

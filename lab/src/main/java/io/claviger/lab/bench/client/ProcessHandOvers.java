@@ -1,9 +1,9 @@
 package io.claviger.lab.bench.client;
 
-import io.claviger.lab.NameValueArguments;
-import io.claviger.lab.MeasurementWindow;
-import io.claviger.lab.Load;
 import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.Load;
+import io.claviger.lab.MeasurementWindow;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.bench.client.LockServiceAdapter.ThreadLock;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -40,7 +40,8 @@ public final class ProcessHandOvers {
         });
     }
 
-    private static boolean runMeasurements(String name, String address, String file) throws IOException, InterruptedException {
+    private static boolean runMeasurements(String name, String address, String file)
+            throws IOException, InterruptedException {
         try (LockServiceAdapter service = LockServiceAdapter.open(name, address);
                 ThreadLock lock = service.open("one");
                 RandomAccessFile shared = new RandomAccessFile(file, "rw")) {
@@ -55,7 +56,8 @@ public final class ProcessHandOvers {
     }
 
     /** The file has the id of the process that holds the lock, or the negated id of the last holder. */
-    private static BenchmarkResult measure(ThreadLock lock, ByteBuffer holder, MeasurementWindow window) throws InterruptedException {
+    private static BenchmarkResult measure(ThreadLock lock, ByteBuffer holder, MeasurementWindow window)
+            throws InterruptedException {
         long me = ProcessHandle.current().pid();
         long cycles = 0;
         long handOvers = 0;

@@ -2,10 +2,10 @@ package io.claviger.lab.bench.client;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.lab.NameValueArguments;
+import io.claviger.lab.BenchmarkResult;
 import io.claviger.lab.LiveHeapMeter;
 import io.claviger.lab.Load;
-import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.NameValueArguments;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;

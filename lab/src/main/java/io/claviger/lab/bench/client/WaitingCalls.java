@@ -1,10 +1,10 @@
 package io.claviger.lab.bench.client;
 
 import com.google.gson.JsonParser;
-import io.claviger.lab.NameValueArguments;
+import io.claviger.lab.BenchmarkResult;
 import io.claviger.lab.LiveHeapMeter;
 import io.claviger.lab.Load;
-import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.NameValueArguments;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,14 +94,16 @@ public final class WaitingCalls {
             if (connections.get(i).hasResponse()) {
                 try (MinimalHttpConnection done = connections.remove(i)) {
                     MinimalHttpConnection.Response response = done.receive();
-                    responseCounts.merge(response.status() + " " + response.body().strip(), 1, Integer::sum);
+                    responseCounts.merge(
+                            response.status() + " " + response.body().strip(), 1, Integer::sum);
                 }
             }
         }
     }
 
     private static int queued(MinimalHttpConnection holder) {
-        MinimalHttpConnection.Response busy = holder.call("PUT", HttpLockAdapter.newRequest(), "{\"name\":\"" + NAME + "\"}");
+        MinimalHttpConnection.Response busy =
+                holder.call("PUT", HttpLockAdapter.newRequest(), "{\"name\":\"" + NAME + "\"}");
         return JsonParser.parseString(busy.expect(423))
                 .getAsJsonObject()
                 .get("waiting")

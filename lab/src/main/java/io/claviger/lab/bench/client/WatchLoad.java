@@ -1,9 +1,9 @@
 package io.claviger.lab.bench.client;
 
 import io.claviger.LockClient;
-import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.LiveHeapMeter;
 import io.claviger.lab.Load;
+import io.claviger.lab.NameValueArguments;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

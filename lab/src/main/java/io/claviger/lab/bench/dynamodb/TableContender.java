@@ -1,7 +1,7 @@
 package io.claviger.lab.bench.dynamodb;
 
-import io.claviger.lab.NameValueArguments;
 import io.claviger.lab.Load;
+import io.claviger.lab.NameValueArguments;
 import java.io.IOException;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;

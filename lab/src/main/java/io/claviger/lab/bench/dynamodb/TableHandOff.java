@@ -1,8 +1,8 @@
 package io.claviger.lab.bench.dynamodb;
 
-import io.claviger.lab.NameValueArguments;
-import io.claviger.lab.Load;
 import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.Load;
+import io.claviger.lab.NameValueArguments;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -82,8 +82,9 @@ public final class TableHandOff {
      * process got the lock before the other started to release it.
      */
     static long pair(List<HoldPeriod> all, Histogram latencies) {
-        List<HoldPeriod> inOrder =
-                all.stream().sorted(Comparator.comparingLong(HoldPeriod::granted)).toList();
+        List<HoldPeriod> inOrder = all.stream()
+                .sorted(Comparator.comparingLong(HoldPeriod::granted))
+                .toList();
         long violations = 0;
         for (int i = 1; i < inOrder.size(); i++) {
             HoldPeriod before = inOrder.get(i - 1);

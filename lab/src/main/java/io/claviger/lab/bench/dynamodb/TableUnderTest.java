@@ -22,7 +22,9 @@ record TableUnderTest(URI endpoint, String table, DynamoLockAdapter.LockClientKi
     /** Reads {@code at=URI}, {@code table=NAME} and {@code as=KIND}. */
     static TableUnderTest read(NameValueArguments given) {
         return new TableUnderTest(
-                URI.create(given.text("at")), given.text("table"), DynamoLockAdapter.LockClientKind.of(given.text("as")));
+                URI.create(given.text("at")),
+                given.text("table"),
+                DynamoLockAdapter.LockClientKind.of(given.text("as")));
     }
 
     /** Returns the arguments that {@link #read} reads. */
@@ -46,13 +48,16 @@ record TableUnderTest(URI endpoint, String table, DynamoLockAdapter.LockClientKi
 
     /** Opens a new lock client, as a separate process would. */
     DynamoLockAdapter open() {
-        return kind == DynamoLockAdapter.LockClientKind.AWSLABS ? new AwslabsLockAdapter(this) : new ClavigerDynamoLockAdapter(this);
+        return kind == DynamoLockAdapter.LockClientKind.AWSLABS
+                ? new AwslabsLockAdapter(this)
+                : new ClavigerDynamoLockAdapter(this);
     }
 
     DynamoConfig config(DynamoCapacityMeter meter) {
         DynamoConfig.Builder config =
                 DynamoConfig.builder(table).layout(layout()).client(client(meter));
-        boolean tokenless = kind == DynamoLockAdapter.LockClientKind.LYNK_TOKEN_OFF || kind == DynamoLockAdapter.LockClientKind.DYNALOCK_TOKEN_OFF;
+        boolean tokenless = kind == DynamoLockAdapter.LockClientKind.LYNK_TOKEN_OFF
+                || kind == DynamoLockAdapter.LockClientKind.DYNALOCK_TOKEN_OFF;
         return (tokenless ? config.withoutTokens() : config).build();
     }
 

@@ -1,8 +1,8 @@
 package io.claviger.lab.bench.dynamodb;
 
-import io.claviger.lab.NameValueArguments;
-import io.claviger.lab.Load;
 import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.Load;
+import io.claviger.lab.NameValueArguments;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -136,8 +136,8 @@ public final class TableWaiters {
 
     /** Returns the median time of a plain write without a lock. */
     private double plainWriteNanos() {
-        boolean sortKey =
-                target.kind() == DynamoLockAdapter.LockClientKind.DYNALOCK || target.kind() == DynamoLockAdapter.LockClientKind.DYNALOCK_TOKEN_OFF;
+        boolean sortKey = target.kind() == DynamoLockAdapter.LockClientKind.DYNALOCK
+                || target.kind() == DynamoLockAdapter.LockClientKind.DYNALOCK_TOKEN_OFF;
         String key = target.kind() == DynamoLockAdapter.LockClientKind.AWSLABS ? "key" : "lockKey";
         AttributeValue plain = AttributeValue.fromS("plain-write");
         Map<String, AttributeValue> item = sortKey ? Map.of("id", plain, "name", plain) : Map.of(key, plain);

@@ -7,9 +7,9 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.lab.NameValueArguments;
-import io.claviger.lab.Load;
 import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.Load;
+import io.claviger.lab.NameValueArguments;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
@@ -45,7 +45,8 @@ public final class DigestRun {
                 AtomicReference<Verdict> verdict = new AtomicReference<>();
                 LatencyProbeClient.WorkTimings check =
                         other.during(() -> verdict.set(admin.compareStates().verdict()));
-                LatencyProbeClient.WorkTimings idle = other.during(() -> Thread.sleep((long) (check.seconds() * 1_000)));
+                LatencyProbeClient.WorkTimings idle =
+                        other.during(() -> Thread.sleep((long) (check.seconds() * 1_000)));
                 boolean isEqual = verdict.get() == Verdict.EQUAL;
                 new BenchmarkResult()
                         .put("size", size)

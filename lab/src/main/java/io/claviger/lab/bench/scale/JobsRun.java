@@ -6,9 +6,9 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.lab.NameValueArguments;
-import io.claviger.lab.Load;
 import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.Load;
+import io.claviger.lab.NameValueArguments;
 import io.claviger.once.Occurrence;
 import java.io.IOException;
 import java.io.InputStream;
@@ -103,7 +103,8 @@ public final class JobsRun {
                 Optional.empty());
     }
 
-    private void report(String what, LatencyProbeClient other, LatencyProbeClient.MeasuredWork work) throws IOException, InterruptedException {
+    private void report(String what, LatencyProbeClient other, LatencyProbeClient.MeasuredWork work)
+            throws IOException, InterruptedException {
         double[] cpu = new double[rounds];
         double[] elapsed = new double[rounds];
         double wait = 0;

@@ -101,7 +101,8 @@ final class ListingsBenchmark {
                 Optional.empty());
     }
 
-    private double time(String name, BenchServerProcess server, LatencyProbeClient.MeasuredWork work) throws IOException, InterruptedException {
+    private double time(String name, BenchServerProcess server, LatencyProbeClient.MeasuredWork work)
+            throws IOException, InterruptedException {
         double cpuBefore = server.cpuSeconds();
         long begin = System.nanoTime();
         work.run();

@@ -2,14 +2,14 @@ package io.claviger.lab.bench.scale;
 
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.lab.NameValueArguments;
+import io.claviger.lab.BenchmarkResult;
 import io.claviger.lab.LiveHeapMeter;
 import io.claviger.lab.Load;
-import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.NameValueArguments;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -124,9 +124,10 @@ public final class ScaleRun {
     }
 
     /** Makes the log longer, but not the state. */
-    private void writeUntilSnapshot(BenchServerProcess server, BulkCommandSession bulk) throws IOException, InterruptedException {
-        Command nothing =
-                new Command.DeleteRecord(Origin.NONE, "x".repeat(EngineLimits.MAX_RECORD_KEY_LENGTH), -1, Optional.empty());
+    private void writeUntilSnapshot(BenchServerProcess server, BulkCommandSession bulk)
+            throws IOException, InterruptedException {
+        Command nothing = new Command.DeleteRecord(
+                Origin.NONE, "x".repeat(EngineLimits.MAX_RECORD_KEY_LENGTH), -1, Optional.empty());
         while (!server.hasSnapshot()) {
             bulk.apply(COMMANDS_PER_WRITE, i -> nothing, Event.Reply.class);
             pause(PAUSE_MILLIS);

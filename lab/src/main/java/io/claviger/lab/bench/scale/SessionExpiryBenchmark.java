@@ -3,8 +3,8 @@ package io.claviger.lab.bench.scale;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.engine.Command;
-import io.claviger.engine.Event;
 import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import java.io.IOException;
@@ -45,7 +45,8 @@ final class SessionExpiryBenchmark {
     }
 
     /** Opens sessions that have a lock each and the same deadline, and measures the other client while they expire. */
-    LatencyProbeClient.WorkTimings expire(int count, LatencyProbeClient other) throws IOException, InterruptedException {
+    LatencyProbeClient.WorkTimings expire(int count, LatencyProbeClient other)
+            throws IOException, InterruptedException {
         try (RemoteAdmin admin = RemoteConfig.parse(url).connectAdmin()) {
             int before = admin.status().sessions();
             while (true) {
@@ -68,8 +69,8 @@ final class SessionExpiryBenchmark {
     }
 
     private BulkCommandSession openWithLock(int number, long deadline) throws IOException {
-        BulkCommandSession session =
-                new BulkCommandSession(port, "", () -> Math.max(EngineLimits.MIN_SESSION_TTL_NANOS, deadline - System.nanoTime()));
+        BulkCommandSession session = new BulkCommandSession(
+                port, "", () -> Math.max(EngineLimits.MIN_SESSION_TTL_NANOS, deadline - System.nanoTime()));
         Command acquire = new Command.Acquire(
                 Origin.NONE, "expiring-" + number, new OwnerKey(1, number), 1, 1, 0, Command.Waiting.NEVER);
         session.apply(1, only -> acquire, Event.Granted.class);

@@ -2,8 +2,8 @@ package io.claviger.lab.bench.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.lab.MeasurementWindow;
 import io.claviger.lab.BenchmarkResult;
+import io.claviger.lab.MeasurementWindow;
 import io.claviger.lab.bench.client.LockServiceAdapter.ThreadLock;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;

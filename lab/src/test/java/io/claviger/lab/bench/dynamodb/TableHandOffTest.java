@@ -20,7 +20,8 @@ class TableHandOffTest {
 
     @Test
     void whoDidNotWaitOrFollowsItselfDoesNotCount() {
-        List<HoldPeriod> all = List.of(new HoldPeriod(0, 0, 1, 10), new HoldPeriod(0, 11, 12, 20), new HoldPeriod(1, 25, 26, 30));
+        List<HoldPeriod> all =
+                List.of(new HoldPeriod(0, 0, 1, 10), new HoldPeriod(0, 11, 12, 20), new HoldPeriod(1, 25, 26, 30));
         assertThat(TableHandOff.pair(all, latencies)).isZero();
         assertThat(latencies.getTotalCount()).isZero();
     }
