@@ -55,9 +55,13 @@
     <errorprone.options.of.tests>-Xlint:all,-processing,-serial</errorprone.options.of.tests>
     <!-- The format is checked for the files that differ from this commit. NONE means all files. -->
     <format.since>NONE</format.since>
+    <!-- The shared fixtures that a module's tests do not compile. io/claviger/fixtures/*/* leaves those that need no server,
+         io/claviger/fixtures/pki/* leaves those that need no certificates, and "none" leaves all. -->
+    <fixtures.excluded>io/claviger/fixtures/**</fixtures.excluded>
 
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
+    <awaitility.version>4.3.0</awaitility.version>
     <aws-lambda.version>1.3.0</aws-lambda.version>
     <aws-sdk.version>2.56.0</aws-sdk.version>
     <dynamodb-lock-client.version>1.4.0</dynamodb-lock-client.version>
@@ -323,6 +327,15 @@
     </dependencies>
   </dependencyManagement>
 
+  <dependencies>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <version>${awaitility.version}</version>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
   <build>
     <pluginManagement>
       <plugins>
@@ -410,6 +423,14 @@
           <execution>
             <id>default-testCompile</id>
             <configuration>
+              <!-- Shared as sources: the server's own tests need them, and a test jar would be missing with -Dmaven.test.skip. -->
+              <compileSourceRoots>
+                <root>${project.basedir}/src/test/java</root>
+                <root>${rootFolder}/claviger-server/src/test/fixtures</root>
+              </compileSourceRoots>
+              <testExcludes>
+                <exclude>${fixtures.excluded}</exclude>
+              </testExcludes>
               <compilerArgs combine.self="override">
                 <arg>-Xlint:all,-processing,-serial</arg>
                 <arg>-Werror</arg>
@@ -538,6 +559,10 @@
             <artifactId>spotless-maven-plugin</artifactId>
             <configuration>
               <java>
+                <includes>
+                  <include>src/*/java/**/*.java</include>
+                  <include>src/test/fixtures/**/*.java</include>
+                </includes>
                 <palantirJavaFormat>
                   <version>${palantir.version}</version>
                 </palantirJavaFormat>

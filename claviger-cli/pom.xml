@@ -147,6 +147,7 @@
   </dependencies>
 
   <properties>
+    <fixtures.excluded>none</fixtures.excluded>
     <module.name>io.claviger.cli</module.name>
     <distribution>${project.basedir}/target/claviger-dist</distribution>
     <buildStarted>${maven.build.timestamp}</buildStarted>

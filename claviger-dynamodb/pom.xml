@@ -15,6 +15,7 @@
   <description>Locks on a DynamoDB table, without a server.</description>
 
   <properties>
+    <fixtures.excluded>io/claviger/fixtures/*/*</fixtures.excluded>
     <module.name>io.claviger.dynamodb</module.name>
   </properties>
 

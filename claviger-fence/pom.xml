@@ -15,6 +15,7 @@
   <description>Guards that refuse writes of earlier lock holders: for SQL databases, HTTP services and DynamoDB.</description>
 
   <properties>
+    <fixtures.excluded>io/claviger/fixtures/*/*</fixtures.excluded>
     <module.name>io.claviger.fence</module.name>
     <mysql.version>26.10.0</mysql.version>
   </properties>

@@ -15,6 +15,7 @@
   <description>Metrics and traces of the locks of a client, with Micrometer.</description>
 
   <properties>
+    <fixtures.excluded>io/claviger/fixtures/*/*</fixtures.excluded>
     <module.name>io.claviger.micrometer</module.name>
   </properties>
 

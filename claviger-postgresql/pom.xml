@@ -15,6 +15,7 @@
   <description>Locks and records in a PostgreSQL database.</description>
 
   <properties>
+    <fixtures.excluded>io/claviger/fixtures/*/*</fixtures.excluded>
     <module.name>io.claviger.postgresql</module.name>
   </properties>
 

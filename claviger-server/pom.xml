@@ -15,6 +15,7 @@
   <description>Sequencers and the fronts that translate each wire into commands of the machine.</description>
 
   <properties>
+    <fixtures.excluded>none</fixtures.excluded>
     <module.name>io.claviger.server</module.name>
     <test.jvms>2</test.jvms>
   </properties>

@@ -15,6 +15,7 @@
   <description>A lock provider for ShedLock.</description>
 
   <properties>
+    <fixtures.excluded>io/claviger/fixtures/pki/*</fixtures.excluded>
     <module.name>io.claviger.shedlock</module.name>
   </properties>
 

@@ -15,6 +15,7 @@
   <description>Locks in Spring Boot applications: a client, @Locked, health and an actuator endpoint.</description>
 
   <properties>
+    <fixtures.excluded>io/claviger/fixtures/pki/*</fixtures.excluded>
     <module.name>io.claviger.spring</module.name>
     <resilience4j.version>2.4.0</resilience4j.version>
     <spring-retry.version>2.0.12</spring-retry.version>

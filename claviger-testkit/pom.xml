@@ -15,6 +15,7 @@
   <description>The contract suite that every backend passes, generators, the history checker and the fault proxy.</description>
 
   <properties>
+    <fixtures.excluded>io/claviger/fixtures/*/*</fixtures.excluded>
     <module.name>io.claviger.testkit</module.name>
     <test.jvms>2</test.jvms>
   </properties>

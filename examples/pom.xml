@@ -15,6 +15,7 @@
   <description>Unpublished: the Java examples of the documents, compiled and run.</description>
 
   <properties>
+    <fixtures.excluded>io/claviger/fixtures/pki/*</fixtures.excluded>
     <module.name>io.claviger.examples</module.name>
   </properties>
 

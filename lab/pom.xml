@@ -15,6 +15,7 @@
   <description>Unpublished: benchmarks against peers and interoperability with the original clients.</description>
 
   <properties>
+    <fixtures.excluded>io/claviger/fixtures/pki/*</fixtures.excluded>
     <module.name>io.claviger.lab</module.name>
   </properties>
 

@@ -16,6 +16,7 @@
   <description>Unpublished: tests of the console with the Chromium of this machine. Screenshots are in target/screenshots.</description>
 
   <properties>
+    <fixtures.excluded>io/claviger/fixtures/pki/*</fixtures.excluded>
     <module.name>io.claviger.lab.console</module.name>
   </properties>
 
