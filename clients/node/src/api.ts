@@ -11,9 +11,9 @@ export interface ConnectOptions {
   tlsKey?: string;
   /** How others see this client. The default names the user, the host, the process and the program. */
   label?: string;
-  /** How long calls are repeated until a server has answered for the first time. Default: 5 s. */
+  /** How long calls are retried until a server has responded for the first time. Default: 5 s. */
   connectTimeoutMs?: number;
-  /** How long they are repeated after that, for example during a restart. Default: 45 s. */
+  /** How long they are retried after that, for example during a restart. Default: 45 s. */
   reconnectTimeoutMs?: number;
 }
 
@@ -243,7 +243,7 @@ export interface Client extends AsyncDisposable {
   onceAt(name: string, scheduled: Date, next: Date, options?: ScheduleOptions): Job;
   /**
    * Ends watches and the stand-bys of jobs, and waits for running work, which can still take locks. Then it withdraws all
-   * waiters. After `timeoutMs`, it tells holders to stop, unless a job runs, and warns of unfinished work. The default is 5 s,
+   * waiters. After `timeoutMs`, it signals holders to stop, unless a job runs, and warns of unfinished work. The default is 5 s,
    * or 3 s if only leases from `acquire` are held. Such a lease is then no longer renewed.
    */
   close(options?: { timeoutMs?: number }): Promise<void>;

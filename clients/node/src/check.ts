@@ -25,27 +25,27 @@ export function options(given: unknown, known: readonly string[]): void {
   if (signal !== undefined && typeof signal?.aborted !== 'boolean') throw wrongType('signal', 'an AbortSignal', signal);
 }
 
-export function text(what: string, value: unknown, longest: number, mayBeEmpty = false): string {
+export function text(what: string, value: unknown, maxLength: number, mayBeEmpty = false): string {
   if (typeof value !== 'string') throw wrongType(what, 'a string', value);
   if (!value && !mayBeEmpty) throw new RangeError(`${what} must not be empty`);
-  if (value.length > longest)
-    throw new RangeError(`${what} must have at most ${longest} characters, but it has ${value.length}`);
+  if (value.length > maxLength)
+    throw new RangeError(`${what} must have at most ${maxLength} characters, but it has ${value.length}`);
   if (!value.isWellFormed())
     throw new RangeError(`${what} must be well-formed Unicode, but it has half of a surrogate pair`);
   return value;
 }
 
-export function millis(what: string, value: unknown, least = 0, most = Infinity): number {
+export function millis(what: string, value: unknown, min = 0, max = Infinity): number {
   if (typeof value !== 'number') throw wrongType(what, 'a number of milliseconds', value);
-  if (value >= least && value <= most) return Math.ceil(value);
-  const limits = most === Infinity ? `at least ${least}` : `from ${least} to ${most}`;
+  if (value >= min && value <= max) return Math.ceil(value);
+  const limits = max === Infinity ? `at least ${min}` : `from ${min} to ${max}`;
   throw new RangeError(`${what} must be ${limits} milliseconds, but it is ${value}`);
 }
 
-export function count(what: string, value: unknown, most = MAX_COUNT): number {
+export function count(what: string, value: unknown, max = MAX_COUNT): number {
   if (typeof value !== 'number') throw wrongType(what, 'a number', value);
-  if (Number.isInteger(value) && value >= 1 && value <= most) return value;
-  throw new RangeError(`${what} must be an integer from 1 to ${most}, but it is ${value}`);
+  if (Number.isInteger(value) && value >= 1 && value <= max) return value;
+  throw new RangeError(`${what} must be an integer from 1 to ${max}, but it is ${value}`);
 }
 
 /** Returns a token or a version. A number may have been rounded, so it is refused. */
@@ -60,12 +60,12 @@ export function flag(what: string, value: unknown): boolean {
   return value;
 }
 
-/** Returns a copy, so that each repetition of a call sends the same bytes. */
-export function data(what: string, value: unknown, longest: number): Buffer {
+/** Returns a copy, so that each retry of a call sends the same bytes. */
+export function data(what: string, value: unknown, maxLength: number): Buffer {
   if (typeof value !== 'string' && !types.isUint8Array(value)) throw wrongType(what, 'a string or a Uint8Array', value);
   const length = Buffer.byteLength(value);
-  if (length > longest) throw new RangeError(`${what} must have at most ${longest} bytes, but it has ${length}`);
-  return typeof value === 'string' ? Buffer.from(text(what, value, longest, true)) : Buffer.from(value);
+  if (length > maxLength) throw new RangeError(`${what} must have at most ${maxLength} bytes, but it has ${length}`);
+  return typeof value === 'string' ? Buffer.from(text(what, value, maxLength, true)) : Buffer.from(value);
 }
 
 export function work(value: unknown): void {

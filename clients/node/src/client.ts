@@ -1,19 +1,19 @@
 import type { Client, Lease, LockOptions } from './api';
 import * as check from './check';
-import type { Context } from './context';
+import type { ClientContext } from './context';
 import { createJobs } from './jobs';
-import { Handle, handOut, hold, take, unlessBusy } from './lease';
+import { LeaseHandle, hold, take, trackLease, unlessBusy } from './lease';
+import { LOCK_OPTIONS, specOf } from './lock-spec';
 import { createPool } from './pool';
 import { createRecords } from './records';
-import { LOCK_OPTIONS, termsOf } from './terms';
 import { watch } from './watch';
-import { WatchedLocks } from './watched';
+import { WatchedLocks } from './watch-targets';
 
 /** The state stays in this closure, so a logged client shows no password and no id of a request. */
-export function createClient(context: Context): Client {
+export function createClient(context: ClientContext): Client {
   async function acquire(name: string, options: LockOptions = {}, timeoutMs?: number): Promise<Lease> {
-    const grant = await take(context, termsOf(name, options, LOCK_OPTIONS, timeoutMs));
-    return handOut(context, grant, new Handle(grant));
+    const grant = await take(context, specOf(name, options, LOCK_OPTIONS, timeoutMs));
+    return trackLease(context, grant, new LeaseHandle(grant));
   }
 
   return {
@@ -21,8 +21,8 @@ export function createClient(context: Context): Client {
     records: createRecords(context),
     async withLock(name, work, options = {}) {
       check.work(work);
-      const grant = await take(context, termsOf(name, options, LOCK_OPTIONS));
-      return hold(context, grant, new Handle(grant), work);
+      const grant = await take(context, specOf(name, options, LOCK_OPTIONS));
+      return hold(context, grant, new LeaseHandle(grant), work);
     },
     acquire: (name, options) => acquire(name, options),
     tryAcquire: (name, options) => acquire(name, options, 0).catch(unlessBusy),

@@ -2,19 +2,19 @@ import http from 'node:http';
 import https from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
-import { Answer } from './answer';
+import { type Cancellation, until } from './cancellation';
 import { type Instant, now } from './clock';
-import { Hosts } from './hosts';
+import { HostResolver } from './resolver';
+import { Response } from './response';
 import type { Credentials } from './settings';
-import { TURNS_TO_CONNECT, TURNS_TO_READ, Timeout } from './timers';
+import { ITERATIONS_TO_CONNECT, ITERATIONS_TO_READ, Timeout } from './timers';
 import { IDLE_MS } from './times';
 import type { Server } from './url';
-import { type Cancellation, until } from './waiting';
 
 const MAX_IDLE = 32;
 const MAX_BODY_BYTES = 64 << 20;
 
-export interface Message {
+export interface HttpCall {
   readonly method: string;
   readonly path: string;
   readonly body?: string | Buffer;
@@ -25,25 +25,25 @@ export interface Message {
   readonly secret?: string;
   /** Whether the process may exit during the call. */
   readonly background?: boolean;
-  /** The time after which no copy may leave the process any more. */
+  /** The time after which the call may no longer be sent. */
   readonly notAfter?: number;
 }
 
-export interface NoAnswer {
+export interface CallFailure {
   readonly reason: string;
   /** Whether the server may have received the call. */
   readonly sent: boolean;
   readonly timedOut?: boolean;
-  /** Whether a repetition would fail in the same way. */
-  readonly lasting?: boolean;
-  /** Whether the server is there, but had no room for this call or its answer. */
+  /** Whether a retry would fail in the same way. */
+  readonly permanent?: boolean;
+  /** Whether the server is up, but was too busy for this call or its response. */
   readonly busy?: boolean;
 }
 
 /** Sends single calls. Its own agents use no proxy and follow no redirect, so no secret can reach another host. */
-export class Connections {
+export class ConnectionPool {
   readonly #module: typeof http | typeof https;
-  readonly #hosts = new Hosts();
+  readonly #resolver = new HostResolver();
   readonly #agent: http.Agent;
   /** Waiting calls leave the other connections to renewals, for which a new one may be too slow or impossible. */
   readonly #waitingAgent: http.Agent;
@@ -53,7 +53,7 @@ export class Connections {
     const options = {
       keepAlive: true,
       maxFreeSockets: MAX_IDLE,
-      lookup: this.#hosts.lookup,
+      lookup: this.#resolver.lookup,
       ...(usesTls && { rejectUnauthorized: true }),
     };
     this.#module = usesTls ? https : http;
@@ -61,14 +61,14 @@ export class Connections {
     this.#waitingAgent = new this.#module.Agent(options);
   }
 
-  /** @param timeoutMs the longest silence, beyond the message's own wait. */
+  /** @param timeoutMs the read timeout, on top of the message's own wait. */
   exchange(
     server: Server,
     { basic, tls }: Credentials,
-    message: Message,
+    message: HttpCall,
     timeoutMs: number,
     cancel?: Cancellation,
-  ): Promise<Answer | NoAnswer> {
+  ): Promise<Response | CallFailure> {
     return until(cancel, done => {
       const { method, headers, waitMs, secret } = message;
       const agent = waitMs === undefined ? this.#agent : this.#waitingAgent;
@@ -89,7 +89,7 @@ export class Connections {
         timeout.clear();
         request.destroy();
       };
-      const fail = (failure: NoAnswer): void => {
+      const fail = (failure: CallFailure): void => {
         if (hasEnded) return;
         abandon();
         // The other connections of that time are probably broken too.
@@ -98,8 +98,8 @@ export class Connections {
       };
       const timeout = new Timeout(
         timeoutMs + (waitMs ?? 0),
-        request.reusedSocket ? TURNS_TO_READ : TURNS_TO_CONNECT,
-        () => fail(this.#hosts.isUnresolved(server.host) ? UNRESOLVED : SILENT),
+        request.reusedSocket ? ITERATIONS_TO_READ : ITERATIONS_TO_CONNECT,
+        () => fail(this.#resolver.isUnresolved(server.host) ? UNRESOLVED : TIMED_OUT),
         message.notAfter,
       ).unref();
       let broken = (error: Error): void => fail(describe(error, request));
@@ -109,7 +109,7 @@ export class Connections {
         const { statusCode = 0, socket } = response;
         const chunks: Buffer[] = [];
         let length = 0;
-        if (statusCode === 200) broken = () => fail(BROKEN_OFF);
+        if (statusCode === 200) broken = () => fail(TRUNCATED);
         response.on('error', broken).on('data', (chunk: Buffer) => {
           chunks.push(chunk);
           if ((length += chunk.length) > MAX_BODY_BYTES) fail(TOO_LARGE);
@@ -120,7 +120,7 @@ export class Connections {
           timeout.clear();
           this.#idleSince.set(socket, waitMs ? now() : sent);
           done(
-            new Answer(server, statusCode, Buffer.concat(chunks), response.headers.etag ?? '', sent, {
+            new Response(server, statusCode, Buffer.concat(chunks), response.headers.etag ?? '', sent, {
               id: secret,
               basic,
             }),
@@ -149,10 +149,10 @@ export class Connections {
   }
 }
 
-const SILENT: NoAnswer = { reason: 'no answer in time', sent: true, timedOut: true };
-const BROKEN_OFF: NoAnswer = { reason: 'its answer broke off', sent: true, busy: true };
-const TOO_LARGE: NoAnswer = { reason: 'its answer is too large', sent: true, lasting: true };
-const UNRESOLVED: NoAnswer = {
+const TIMED_OUT: CallFailure = { reason: 'no answer in time', sent: true, timedOut: true };
+const TRUNCATED: CallFailure = { reason: 'its answer broke off', sent: true, busy: true };
+const TOO_LARGE: CallFailure = { reason: 'its answer is too large', sent: true, permanent: true };
+const UNRESOLVED: CallFailure = {
   reason:
     "the host name was not resolved in time. If Node's thread pool is busy, raise UV_THREADPOOL_SIZE or name an IP address",
   sent: false,
@@ -160,21 +160,21 @@ const UNRESOLVED: NoAnswer = {
 };
 
 /** Describes a failure by its code alone. The error itself can refer to the call. */
-function describe(error: NodeJS.ErrnoException, request: http.ClientRequest): NoAnswer {
+function describe(error: NodeJS.ErrnoException, request: http.ClientRequest): CallFailure {
   const { code = '', syscall } = (error as { errors?: NodeJS.ErrnoException[] }).errors?.at(-1) ?? error;
   if ((request.socket as TLSSocket | null)?.authorizationError) {
     const advice = /ISSUER|LEAF/.test(code) ? '. Before Node 20.18 and 22.9, tlsCa must have the root CA' : '';
     return {
       reason: `its certificate is not trusted (${code}). Check the host name and tlsCa${advice}`,
       sent: false,
-      lasting: true,
+      permanent: true,
     };
   }
   if (/^ERR_SSL_.*ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(code))
     return {
       reason: `it refuses the client certificate (${code}). Check tlsCert and tlsKey`,
       sent: false,
-      lasting: true,
+      permanent: true,
     };
   if (code === 'EMFILE' || code === 'ENFILE') {
     return {

@@ -1,12 +1,12 @@
+import { Cancellation } from './cancellation';
 import { RejectedError } from './errors';
-import type { Line } from './line';
+import { type HeldLock, HeldLockRegistry } from './held-locks';
 import { quote, warn } from './messages';
-import { type Holding, Running } from './running';
 import type { Settings } from './settings';
 import { within } from './timers';
 import { CLOSE_LEASES_MS, RELEASE_MS, STEP_MS } from './times';
 import { Transport } from './transport';
-import { Cancellation } from './waiting';
+import type { WaitQueue } from './wait-queue';
 
 const MAX_NAMED = 5;
 
@@ -15,11 +15,11 @@ const MAX_NAMED = 5;
  *
  * 1. `closing` ends watches and the stand-bys of jobs. Running work goes on, and can take locks.
  * 2. `closed` ends all other requests. It follows when no work runs, or when the time is up and no job runs.
- * 3. In the latter case, holders are told to stop. A job never is, because that would use up an attempt.
+ * 3. In the latter case, holders are signalled to stop. A job never is, because that would use up an attempt.
  */
-export class Context {
-  readonly lines = new Map<string, Line>();
-  readonly running = new Running(() => this.#advance());
+export class ClientContext {
+  readonly waitQueues = new Map<string, WaitQueue>();
+  readonly running = new HeldLockRegistry(() => this.#advance());
   readonly closing = new Cancellation();
   readonly closed = new Cancellation();
   #transport?: Transport;
@@ -75,7 +75,7 @@ export class Context {
     if (!this.closed.isCancelled && (this.running.isEmpty || (waitedMs !== undefined && !this.running.hasJob))) {
       this.closed.cancel(reason);
       for (const { grant, kind } of this.running.all()) {
-        // Nothing says when the application releases a lease, if ever.
+        // The application may release a lease at any time, or never.
         if (kind === 'lease') grant.abandon('the client was closed');
         grant.interrupt(`the client was closed, and has waited for ${waitedMs} ms`);
       }
@@ -86,13 +86,13 @@ export class Context {
   }
 }
 
-function describe(holdings: Holding[]): string {
+function describe(heldLocks: HeldLock[]): string {
   const texts = {
     job: (name: string) => `the job ${name} still runs`,
     work: (name: string) => `the work under the lock ${name} still runs`,
     lease: (name: string) => `the lease of ${name} is not released`,
   };
-  const named = holdings.slice(0, MAX_NAMED).map(({ grant, kind }) => texts[kind](quote(grant.name)));
-  if (holdings.length > MAX_NAMED) named.push(`${holdings.length - MAX_NAMED} more locks are held`);
+  const named = heldLocks.slice(0, MAX_NAMED).map(({ grant, kind }) => texts[kind](quote(grant.name)));
+  if (heldLocks.length > MAX_NAMED) named.push(`${heldLocks.length - MAX_NAMED} more locks are held`);
   return `${named.join(', and ')}. If the process exits now, each lock stays taken for its ttl. Release it first, or raise timeoutMs`;
 }

@@ -19,7 +19,7 @@ export class LockBusyError extends ClavigerError {}
 /** The lock is no longer held, so another client may have it. A write that it guarded did not happen. */
 export class LockLostError extends ClavigerError {}
 
-/** No server has answered in time. */
+/** No server has responded in time. */
 export class UnavailableError extends ClavigerError {}
 
 /** A record did not meet the condition of a write. */
@@ -28,7 +28,7 @@ export class ConflictError extends ClavigerError {}
 /** A job has used all its attempts without a success. The task did not run. */
 export class AttemptsExhaustedError extends ClavigerError {}
 
-/** The call was refused, and repeating it does not help. */
+/** The call was refused, and retrying it does not help. */
 export class RejectedError extends ClavigerError {}
 
 /** The password is missing or wrong, or the client has no permission for the name. */

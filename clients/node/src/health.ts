@@ -1,15 +1,15 @@
 import { steady } from './clock';
-import type { NoAnswer } from './connections';
+import type { CallFailure } from './connections';
 import type { Server } from './url';
 
 /**
- * What a client knows of its servers. One failure proves nothing, since its connection may have died in silence. A server
+ * Tracks which servers are down. One failure proves nothing, since its connection may have died in silence. A server
  * is down when a call that began after that failure has failed too.
  */
-export class Health {
-  /** The latest failure of each server since the last answer. */
-  readonly failures = new Map<Server, NoAnswer>();
-  hasAnswered = false;
+export class ServerHealth {
+  /** The latest failure of each server since the last response. */
+  readonly failures = new Map<Server, CallFailure>();
+  hasResponded = false;
   readonly #suspectedAt = new Map<Server, number>();
   readonly #down = new Set<Server>();
   #outage?: { began: number; latest: number };
@@ -23,7 +23,7 @@ export class Health {
   }
 
   /** Why the latest calls have failed, or an empty text. */
-  get trouble(): string {
+  get failureReason(): string {
     return describe(this.failures);
   }
 
@@ -32,8 +32,8 @@ export class Health {
   }
 
   /** Whether waiting cannot help, as with a wrong certificate. */
-  get isLasting(): boolean {
-    return this.servers.every(server => this.failures.get(server)?.lasting);
+  get isPermanent(): boolean {
+    return this.servers.every(server => this.failures.get(server)?.permanent);
   }
 
   /** Returns whether every server is down, and one has failed after a time. */
@@ -41,14 +41,14 @@ export class Health {
     return this.#outage !== undefined && this.#outage.latest >= since;
   }
 
-  answered(): void {
-    this.hasAnswered = true;
+  responded(): void {
+    this.hasResponded = true;
     if (this.failures.size === 0) return;
     this.#outage = undefined;
     for (const each of [this.failures, this.#suspectedAt, this.#down]) each.clear();
   }
 
-  failed(server: Server, failure: NoAnswer, began: number): void {
+  failed(server: Server, failure: CallFailure, began: number): void {
     if (this.current === server) this.#index = (this.#index + 1) % this.servers.length;
     if (failure.busy) return;
     this.failures.set(server, failure);
@@ -60,7 +60,7 @@ export class Health {
   }
 }
 
-export function describe(failures: Map<Server, NoAnswer>): string {
+export function describe(failures: Map<Server, CallFailure>): string {
   const reasons = [...failures].map(([server, { reason }]) => `${server.name}: ${reason}`).join('; ');
   return reasons && `no server is available (${reasons})`;
 }

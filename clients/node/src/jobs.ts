@@ -1,16 +1,16 @@
 // Describes jobs that succeed once, however many hosts start them.
 import type { Client, Job, ScheduleOptions } from './api';
+import type { JobPlan } from './attempt-runner';
 import * as check from './check';
 import { DAY_MS } from './clock';
-import type { Context } from './context';
+import type { ClientContext } from './context';
 import { ConflictError, RejectedError } from './errors';
+import { JobInvocation } from './invocation';
+import { LEASE_OPTIONS, specOf } from './lock-spec';
 import { quote, warnOnce } from './messages';
 import { type Occurrence, PERIODS, at, ofHour, ofPeriod, withTolerance } from './occurrences';
 import { decode, recordKey } from './runs';
-import { Start } from './start';
-import { Store } from './store';
-import { LEASE_OPTIONS, termsOf } from './terms';
-import type { Plan } from './turn';
+import { RecordStore } from './store';
 import { Zone } from './zones';
 
 const DEFAULT_ATTEMPTS = 3;
@@ -33,7 +33,7 @@ const MISTAKES: [RegExp, string][] = [
   [/^(["']).*\1$/, 'has quotation marks, so the job also runs for the key without them'],
 ];
 
-export function createJobs(context: Context): Pick<Client, 'once' | 'oncePer' | 'onceAt'> {
+export function createJobs(context: ClientContext): Pick<Client, 'once' | 'oncePer' | 'onceAt'> {
   return {
     once(name, key, options = {}) {
       check.text('key', key, check.MAX_KEY_LENGTH);
@@ -69,20 +69,20 @@ export function createJobs(context: Context): Pick<Client, 'once' | 'oncePer' | 
 }
 
 function createJob(
-  context: Context,
+  context: ClientContext,
   name: string,
   options: ScheduleOptions,
   known: string[],
   current: () => string | Occurrence,
 ): Job {
-  const terms = termsOf(name, options, [...LEASE_OPTIONS, 'attempts', ...known]);
+  const spec = specOf(name, options, [...LEASE_OPTIONS, 'attempts', ...known]);
   const maxAttempts = check.count('attempts', options.attempts ?? DEFAULT_ATTEMPTS);
   const watched = check.flag('watched', options.watched ?? true);
   const toleranceMs =
     options.toleranceMs === undefined
       ? undefined
       : check.millis('toleranceMs', options.toleranceMs, 1, MAX_TOLERANCE_DAYS * DAY_MS);
-  function plan(): Plan {
+  function plan(): JobPlan {
     const own = current();
     return {
       maxAttempts,
@@ -100,17 +100,17 @@ function createJob(
     async run(task, ...more: unknown[]) {
       check.work(task);
       if (more.length > 0) throw new TypeError('run takes only the task. Pass options to once, oncePer or onceAt');
-      return new Start(context, terms, plan()).run(task);
+      return new JobInvocation(context, spec, plan()).run(task);
     },
     async forget() {
       context.checkUsable();
-      return forget(new Store(context.transport, 'requests', terms.cancel), name, plan().key);
+      return forget(new RecordStore(context.transport, 'requests', spec.cancel), name, plan().key);
     },
   };
 }
 
-async function forget(store: Store, name: string, key: string): Promise<boolean> {
-  const refusal = (state: string): Error =>
+async function forget(store: RecordStore, name: string, key: string): Promise<boolean> {
+  const rejection = (state: string): Error =>
     new RejectedError(
       `${quote(name)} with the key ${quote(key)} ${state}, so it was not forgotten. Try again when the attempt has ended`,
     );
@@ -118,8 +118,8 @@ async function forget(store: Store, name: string, key: string): Promise<boolean>
   if (!record) return false;
   const run = decode(record);
   if (run?.state === 'running' && (await store.tokens(name)).some(token => !run.token || token === run.token))
-    throw refusal('is running');
+    throw rejection('is running');
   return store.delete(record.key, { version: record.version }).catch((failure: unknown) => {
-    throw failure instanceof ConflictError ? refusal('has just changed') : failure;
+    throw failure instanceof ConflictError ? rejection('has just changed') : failure;
   });
 }

@@ -1,25 +1,25 @@
 // The two ways in which an application holds a grant: for the time of a function, or until it releases a handle.
 import type { Lease, Work } from './api';
 import * as check from './check';
-import type { Context } from './context';
+import type { ClientContext } from './context';
 import { LockBusyError, LockLostError } from './errors';
 import { Grant } from './grant';
+import { type HeldLock, isAwaitedBy } from './held-locks';
+import type { LockSpec } from './lock-spec';
 import { quote, warn, warnOnce } from './messages';
-import { type Holding, isAwaitedBy } from './running';
-import type { Terms } from './terms';
 import { within } from './timers';
 import { TICK_MS } from './times';
 
 const ADVICE = "Use withLock or 'await using'";
 
 /** The grants that the application must release, each with a function that forgets it. */
-const handedOut = new Map<Grant, () => void>();
+const tracked = new Map<Grant, () => void>();
 /** Work may go on without its lease, so a dropped one is only reported. */
 const dropped = new FinalizationRegistry<Grant>(grant => {
   if (grant.heldMs() > 0) warn(`the lock ${quote(grant.name)} stays taken, but nothing refers to its lease. ${ADVICE}`);
 });
 
-export class Handle implements Lease {
+export class LeaseHandle implements Lease {
   readonly name: string;
   readonly token: bigint;
   readonly #grant: Grant;
@@ -41,22 +41,22 @@ export class Handle implements Lease {
   }
 
   get remainingMs(): number {
-    this.#grant.look();
+    this.#grant.markObserved();
     return this.#grant.remainingMs();
   }
 
   check(): void {
-    this.#grant.look();
+    this.#grant.markObserved();
     this.#grant.check();
   }
 
-  /** Unlike `check`, this lets work that was not told to stop finish during a shutdown. */
+  /** Unlike `check`, this lets work that was not signalled to stop finish during a shutdown. */
   static checkGuard(guard: object): void {
     if (#grant in guard) guard.#grant.check();
   }
 
   async release(): Promise<void> {
-    handedOut.get(this.#grant)?.();
+    tracked.get(this.#grant)?.();
     await this.#grant.release();
     const loss = this.#hasReported ? undefined : this.#grant.loss;
     this.#hasReported = true;
@@ -73,10 +73,10 @@ export class Handle implements Lease {
   }
 }
 
-/** No timer runs while the event loop is blocked, so this signal reads the clock whenever it is asked. */
+/** No timer runs while the event loop is blocked, so this signal reads the clock on every access. */
 function signalOf(grant: Grant): AbortSignal {
   const controller = new AbortController();
-  grant.look(true);
+  grant.markObserved(true);
   grant.stopped.listen(reason => controller.abort(reason));
   for (const name of ['aborted', 'reason', 'throwIfAborted']) {
     Object.defineProperty(controller.signal, name, {
@@ -95,15 +95,15 @@ export function failureOf({ loss }: Grant, failure: unknown): unknown {
 }
 
 /** Waits for a grant, and warns if the request is nested in work that excludes it. */
-export function take(context: Context, terms: Terms): Promise<Grant> {
-  const taking = Grant.acquire(context, terms);
-  const holdings = terms.timeoutMs > 0 && context.running.excluding(terms);
-  return holdings ? warnIfNested(terms.name, holdings, taking) : taking;
+export function take(context: ClientContext, spec: LockSpec): Promise<Grant> {
+  const taking = Grant.acquire(context, spec);
+  const heldLocks = spec.timeoutMs > 0 && context.running.excluding(spec);
+  return heldLocks ? warnIfNested(spec.name, heldLocks, taking) : taking;
 }
 
-async function warnIfNested(name: string, holdings: Holding[], taking: Promise<Grant>): Promise<Grant> {
+async function warnIfNested(name: string, heldLocks: HeldLock[], taking: Promise<Grant>): Promise<Grant> {
   const grant = await within(TICK_MS, taking).catch(() => undefined);
-  if (!grant && isAwaitedBy(holdings)) {
+  if (!grant && isAwaitedBy(heldLocks)) {
     warnOnce(
       `the work under the lock ${quote(name)} waits for the same lock, so it waits for itself.` +
         ' Locks are not reentrant. Pass the lease to the inner function instead',
@@ -113,7 +113,7 @@ async function warnIfNested(name: string, holdings: Holding[], taking: Promise<G
 }
 
 /** Holds a grant until the work has settled. */
-export async function hold<L, T>(context: Context, grant: Grant, lease: L, work: Work<L, T>): Promise<T> {
+export async function hold<L, T>(context: ClientContext, grant: Grant, lease: L, work: Work<L, T>): Promise<T> {
   let result: T;
   try {
     context.closed.check();
@@ -134,30 +134,30 @@ export async function hold<L, T>(context: Context, grant: Grant, lease: L, work:
 }
 
 /** Leaves the release to the application. A program that forgets it must not hang with its lock. */
-export function handOut<L extends Lease>(context: Context, grant: Grant, lease: L): L {
+export function trackLease<L extends Lease>(context: ClientContext, grant: Grant, lease: L): L {
   if (context.closed.isCancelled) void grant.release(true);
   context.closed.check();
-  const holding = { grant, kind: 'lease' } as const;
-  context.running.add(holding);
-  if (handedOut.size === 0) process.on('beforeExit', releaseForgotten);
-  handedOut.set(grant, forgetter(context, holding));
+  const heldLock = { grant, kind: 'lease' } as const;
+  context.running.add(heldLock);
+  if (tracked.size === 0) process.on('beforeExit', releaseForgotten);
+  tracked.set(grant, untracker(context, heldLock));
   dropped.register(lease, grant, grant);
   grant.unref();
   return lease;
 }
 
 /** A closure of `handOut` would keep the lease from being collected. */
-function forgetter({ running }: Context, holding: Holding): () => void {
+function untracker({ running }: ClientContext, heldLock: HeldLock): () => void {
   return () => {
-    running.remove(holding);
-    dropped.unregister(holding.grant);
-    handedOut.delete(holding.grant);
-    if (handedOut.size === 0) process.off('beforeExit', releaseForgotten);
+    running.remove(heldLock);
+    dropped.unregister(heldLock.grant);
+    tracked.delete(heldLock.grant);
+    if (tracked.size === 0) process.off('beforeExit', releaseForgotten);
   };
 }
 
 function releaseForgotten(): void {
-  for (const [grant, forget] of [...handedOut]) {
+  for (const [grant, forget] of [...tracked]) {
     if (!grant.loss)
       warn(`the lock ${quote(grant.name)} is released, because the process has nothing left to do. ${ADVICE}`);
     forget();

@@ -23,7 +23,7 @@ export function at(scheduled: Date, following: Date): Occurrence {
   const gap = next - start;
   if (gap <= 0)
     throw new RangeError(`next must be at least a second after ${iso(start, 19)}Z, but it is ${iso(next, 19)}Z`);
-  // One gap says little about nights and weekends, so far more than 30 gaps are kept.
+  // One gap shows little about nights and weekends, so far more than 30 gaps are kept.
   const retentionMs = Math.min(MAX_DURATION_MS, Math.max(DAY_MS, 45 * gap, Math.min(1440 * gap, RUN_RETENTION_MS)));
   const key = `${iso(start, start % 60_000 ? 19 : 16)}Z`;
   return { key, schedule: '', zone: '', start, next, due: next + Math.min(MAX_DELAY_MS, gap / 2), retentionMs };

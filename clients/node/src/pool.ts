@@ -1,19 +1,19 @@
 // A pool of named items (I1 to I4), with the locks and the record of the other clients. Its name is a semaphore with a
 // permit for each item, which keeps the callers in order. Each item is a lock, and that alone keeps two holders apart.
-import { serialOf } from './answer';
 import type { Pool, PoolLease, PoolOptions } from './api';
+import { Cancellation, sleep } from './cancellation';
 import * as check from './check';
 import { steady } from './clock';
-import type { Context } from './context';
+import type { ClientContext } from './context';
 import { ConflictError, LockBusyError, RejectedError } from './errors';
 import { Grant } from './grant';
-import { Handle, handOut, hold, unlessBusy } from './lease';
+import { LeaseHandle, hold, trackLease, unlessBusy } from './lease';
+import { type LockSpec, POOL_OPTIONS, specOf } from './lock-spec';
 import { quote } from './messages';
-import { patienceOf } from './request';
-import { Store, segment } from './store';
-import { POOL_OPTIONS, type Terms, termsOf } from './terms';
-import { PAUSE_MS } from './times';
-import { Cancellation, sleep } from './waiting';
+import { retryTimeoutOf } from './request';
+import { serialOf } from './response';
+import { RecordStore, segment } from './store';
+import { MAX_BACKOFF_MS } from './times';
 
 const MAX_ITEMS = 256;
 const MAX_ITEM_LENGTH = 128;
@@ -21,18 +21,18 @@ const PREFIX = '.claviger/pool/';
 const FORMAT = '1';
 const OTHER_ITEMS = 'other_items';
 
-export function createPool(context: Context, name: string, given: readonly string[]): Pool {
+export function createPool(context: ClientContext, name: string, given: readonly string[]): Pool {
   check.text('name', name, check.MAX_KEY_LENGTH - PREFIX.length);
   const items = checkedItems(given);
   const take = (options: PoolOptions = {}, timeoutMs?: number): Promise<[Grant, PoolLease]> =>
-    new PoolRequest(context, termsOf(name, options, POOL_OPTIONS, timeoutMs), items).acquire();
+    new PoolRequest(context, specOf(name, options, POOL_OPTIONS, timeoutMs), items).acquire();
   return {
     async withItem(work, options) {
       check.work(work);
       return hold(context, ...(await take(options)), work);
     },
-    acquire: async options => handOut(context, ...(await take(options))),
-    tryAcquire: async options => take(options, 0).then(taken => handOut(context, ...taken), unlessBusy),
+    acquire: async options => trackLease(context, ...(await take(options))),
+    tryAcquire: async options => take(options, 0).then(taken => trackLease(context, ...taken), unlessBusy),
   };
 }
 
@@ -53,18 +53,18 @@ function checkedItems(items: unknown): string[] {
 class PoolRequest {
   readonly #cancel = new Cancellation();
   readonly #began = steady();
-  readonly #store: Store;
+  readonly #store: RecordStore;
 
   constructor(
-    private readonly context: Context,
-    private readonly terms: Terms,
+    private readonly context: ClientContext,
+    private readonly spec: LockSpec,
     private readonly items: readonly string[],
   ) {
-    this.#store = new Store(context.transport, 'requests', this.#cancel, patienceOf(terms));
+    this.#store = new RecordStore(context.transport, 'requests', this.#cancel, retryTimeoutOf(spec));
   }
 
   async acquire(): Promise<[Grant, PoolLease]> {
-    const unfollow = this.#cancel.follow(this.terms.cancel, this.context.closed);
+    const unfollow = this.#cancel.follow(this.spec.cancel, this.context.closed);
     let permit;
     try {
       permit = await this.#permit();
@@ -80,9 +80,9 @@ class PoolRequest {
   }
 
   async #permit(): Promise<Grant> {
-    const { name, ttlMs, timeoutMs, actor } = this.terms;
+    const { name, ttlMs, timeoutMs, actor } = this.spec;
     const capacity = this.items.length;
-    // A caller with other items should not wait for its turn to learn that. Other failures show in the later calls.
+    // A caller with other items should not wait for a permit to learn that. Other failures show in the later calls.
     const early = this.#read().catch((failure: unknown) => {
       if (failure instanceof RejectedError && failure.code === OTHER_ITEMS) this.#cancel.cancel(failure);
     });
@@ -114,16 +114,16 @@ class PoolRequest {
       // Other callers can move from item to item behind a search, so it goes round twice.
       for (const item of [...this.items, ...this.items]) {
         permit.check();
-        const name = `${this.terms.name}/.item/${segment(item)}`;
-        const patienceMs = this.#began + patienceOf(this.terms) - steady();
-        const terms = { ...this.terms, name, actor: undefined, timeoutMs: 0, patienceMs };
-        const grant = await Grant.acquire(this.context, terms).catch(unlessBusy);
+        const name = `${this.spec.name}/.item/${segment(item)}`;
+        const retryTimeoutMs = this.#began + retryTimeoutOf(this.spec) - steady();
+        const spec = { ...this.spec, name, actor: undefined, timeoutMs: 0, retryTimeoutMs };
+        const grant = await Grant.acquire(this.context, spec).catch(unlessBusy);
         grant?.own(permit);
-        if (grant) return [grant, Object.assign(new Handle(grant), { item })];
+        if (grant) return [grant, Object.assign(new LeaseHandle(grant), { item })];
       }
-      const leftMs = this.#began + this.terms.timeoutMs - steady();
+      const leftMs = this.#began + this.spec.timeoutMs - steady();
       if (leftMs <= 0) throw this.#busy();
-      await sleep(Math.min(leftMs, PAUSE_MS), this.#cancel);
+      await sleep(Math.min(leftMs, MAX_BACKOFF_MS), this.#cancel);
     }
   }
 
@@ -132,7 +132,7 @@ class PoolRequest {
    * in use with these items while a permit up to that token is held (I4).
    */
   async #read(): Promise<{ version: bigint; confirmed: bigint }> {
-    const { name } = this.terms;
+    const { name } = this.spec;
     const record = await this.#store.get(PREFIX + name);
     if (!record) return { version: 0n, confirmed: 0n };
     const fields = new URLSearchParams(record.text);
@@ -170,6 +170,6 @@ class PoolRequest {
   }
 
   #busy(): LockBusyError {
-    return new LockBusyError(`all items of the pool ${quote(this.terms.name)} are taken`);
+    return new LockBusyError(`all items of the pool ${quote(this.spec.name)} are taken`);
   }
 }

@@ -1,20 +1,20 @@
 import type { Abortable, PutOptions, Records, StoredRecord } from './api';
+import { Cancellation } from './cancellation';
 import * as check from './check';
 import { MAX_DURATION_MS } from './clock';
-import type { Context } from './context';
-import { Handle } from './lease';
-import { type Conditions, Store } from './store';
-import { Cancellation } from './waiting';
+import type { ClientContext } from './context';
+import { LeaseHandle } from './lease';
+import { type Conditions, RecordStore } from './store';
 import { watch } from './watch';
-import { WatchedRecords } from './watched';
+import { WatchedRecords } from './watch-targets';
 
 const MAX_VALUE_BYTES = 384 * 1024;
 
-export function createRecords(context: Context): Records {
-  function storeFor(options: Abortable, ...known: string[]): Store {
+export function createRecords(context: ClientContext): Records {
+  function storeFor(options: Abortable, ...known: string[]): RecordStore {
     check.options(options, [...known, 'signal']);
     context.checkUsable();
-    return new Store(context.transport, 'requests', Cancellation.of(options.signal));
+    return new RecordStore(context.transport, 'requests', Cancellation.of(options.signal));
   }
 
   return {
@@ -59,7 +59,7 @@ function conditionsOf(options: PutOptions): Conditions {
   const version = ifAbsent ? 0n : 'ifVersion' in options ? check.serial('ifVersion', ifVersion) : undefined;
   if (!('guard' in options)) return { version };
   if (!guard || typeof guard !== 'object') throw check.wrongType('guard', 'a lease or { name, token }', guard);
-  Handle.checkGuard(guard);
+  LeaseHandle.checkGuard(guard);
   const name = check.text('guard.name', guard.name, check.MAX_NAME_LENGTH);
   return { version, guard: { name, token: check.serial('guard.token', guard.token) } };
 }

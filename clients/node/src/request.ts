@@ -1,61 +1,69 @@
 import { randomUUID } from 'node:crypto';
-import { Answer, fieldsOf, textOf } from './answer';
+import { Cancellation, ignore } from './cancellation';
 import { MAX_TIMER_MS, clearTimeout, setTimeout, steady } from './clock';
-import type { NoAnswer } from './connections';
-import type { Context } from './context';
+import type { CallFailure } from './connections';
+import type { ClientContext } from './context';
 import { LockBusyError } from './errors';
-import { Line } from './line';
+import type { LockSpec } from './lock-spec';
 import { quote } from './messages';
-import type { Terms } from './terms';
-import { TURNS_TO_CONNECT, within } from './timers';
-import { ANSWER_MS, BACKGROUND_RELEASE_MS, PAUSE_MS, RELEASE_MS, REST_MS, STEP_MS, WAITER_POLL_MS } from './times';
-import type { Copy, Transport } from './transport';
-import { Cancellation, ignore } from './waiting';
+import { Response, fieldsOf, textOf } from './response';
+import { ITERATIONS_TO_CONNECT, within } from './timers';
+import {
+  BACKGROUND_RELEASE_MS,
+  MAX_BACKOFF_MS,
+  RELEASE_MS,
+  RESPONSE_MS,
+  SHORT_POLL_MS,
+  STEP_MS,
+  WAITER_POLL_MS,
+} from './times';
+import type { SingleCall, Transport } from './transport';
+import { WaitQueue } from './wait-queue';
 
-/** The waiters without a waiting call ask about this often in a second, however many names they wait for. */
-const ASKS_PER_SECOND = 200;
+/** The waiters without a waiting call poll about this often in a second, however many names they wait for. */
+const POLLS_PER_SECOND = 200;
 const JSON_BODY = { 'content-type': 'application/json' };
-const PERHAPS = 'The lock was perhaps granted. If so, it is given back or ends with its ttl';
+const MAYBE_GRANTED = 'The lock was perhaps granted. If so, it is given back or ends with its ttl';
 
 /** Returns how long a request waits for a server. */
-export function patienceOf({ timeoutMs, patienceMs }: Terms): number {
-  return Math.max(STEP_MS, patienceMs ?? (timeoutMs || ANSWER_MS));
+export function retryTimeoutOf({ timeoutMs, retryTimeoutMs }: LockSpec): number {
+  return Math.max(STEP_MS, retryTimeoutMs ?? (timeoutMs || RESPONSE_MS));
 }
 
 /** A request under /api/v1/requests, with a secret id of its own: its wait and its end. */
-export class Request {
+export class LockRequest {
   readonly id = randomUUID();
   readonly path = `requests/${this.id}`;
   readonly failed: string;
   readonly transport: Transport;
   readonly #cancel = new Cancellation();
   readonly #began = steady();
-  #heardAt = this.#began;
+  #respondedAt = this.#began;
   /** Whether a server may know the request. */
   #isKnown = false;
-  #underWay?: Promise<void>;
+  #inFlight?: Promise<void>;
   #timer?: NodeJS.Timeout;
 
   constructor(
-    private readonly context: Context,
-    readonly terms: Terms,
+    private readonly context: ClientContext,
+    readonly spec: LockSpec,
   ) {
     this.transport = context.transport;
-    this.failed = `cannot acquire the lock ${quote(terms.name)}`;
+    this.failed = `cannot acquire the lock ${quote(spec.name)}`;
   }
 
   /** Waits for the grant, and passes it to `accept`. After any failure, the request is withdrawn. */
-  async acquire<T>(accept: (answer: Answer) => T | Promise<T>): Promise<T> {
-    const unfollow = this.#cancel.follow(this.terms.cancel, this.context.closed);
+  async acquire<T>(accept: (response: Response) => T | Promise<T>): Promise<T> {
+    const unfollow = this.#cancel.follow(this.spec.cancel, this.context.closed);
     this.context.requestBegan();
     try {
-      const answer = await new Promise<Answer>((resolve, reject) => {
+      const response = await new Promise<Response>((resolve, reject) => {
         this.#cancel.listen(reject);
-        (this.terms.timeoutMs ? this.#waitInLine() : this.#put()).then(resolve, reject);
+        (this.spec.timeoutMs ? this.#waitInQueue() : this.#put()).then(resolve, reject);
       });
       this.#cancel.check();
-      if (answer.status === 423 || isWaiting(answer)) throw this.#busy(answer.fields.holders);
-      return accept(answer);
+      if (response.status === 423 || isWaiting(response)) throw this.#busy(response.fields.holders);
+      return accept(response);
     } catch (failure) {
       await within(STEP_MS, this.#end(this.#withdraw()));
       throw failure;
@@ -64,95 +72,95 @@ export class Request {
     }
   }
 
-  /** Returns the server's answer, if it comes soon. An unused grant has no minimum hold time (S15). */
-  release(unused: boolean): Promise<Answer | undefined> {
+  /** Returns the server's response, if it comes soon. An unused grant has no minimum hold time (S15). */
+  release(unused: boolean): Promise<Response | undefined> {
     return this.#end(this.#delete(unused));
   }
 
   get #leftMs(): number {
-    return this.#began + this.terms.timeoutMs - steady();
+    return this.#began + this.spec.timeoutMs - steady();
   }
 
-  async #waitInLine(): Promise<Answer> {
-    const { lines } = this.context;
-    const line = lines.get(this.terms.name) ?? new Line();
-    if (line.members++ === 0) lines.set(this.terms.name, line);
-    else if (this.#leftMs < MAX_TIMER_MS) this.#expireOutside(line, this.#leftMs);
+  async #waitInQueue(): Promise<Response> {
+    const { waitQueues } = this.context;
+    const queue = waitQueues.get(this.spec.name) ?? new WaitQueue();
+    if (queue.size++ === 0) waitQueues.set(this.spec.name, queue);
+    else if (this.#leftMs < MAX_TIMER_MS) this.#expireLocally(queue, this.#leftMs);
     try {
       // The server finds a deadlock only among the requests that it knows.
-      return await (this.terms.actor ? this.#wait(line) : line.places.run(this.#cancel, () => this.#wait(line)));
+      return await (this.spec.actor ? this.#wait(queue) : queue.slots.run(this.#cancel, () => this.#wait(queue)));
     } finally {
       clearTimeout(this.#timer);
-      line.leave(this);
-      if (--line.members === 0) lines.delete(this.terms.name);
+      queue.leave(this);
+      if (--queue.size === 0) waitQueues.delete(this.spec.name);
     }
   }
 
   /** Ends a request that has not reached the server in its time, once those before it show why. */
-  #expireOutside(line: Line, delayMs: number): void {
+  #expireLocally(queue: WaitQueue, delayMs: number): void {
     const { transport } = this;
     this.#timer = setTimeout(
       () => {
         if (transport.health.isDown(this.#began)) this.#cancel.cancel(transport.unavailable(this.failed));
-        else if (line.isBlocked) this.#cancel.cancel(this.#busy());
-        else this.#expireOutside(line, REST_MS);
+        else if (queue.isBlocked) this.#cancel.cancel(this.#busy());
+        else this.#expireLocally(queue, SHORT_POLL_MS);
       },
       Math.max(1, delayMs),
     );
   }
 
-  async #wait(line: Line): Promise<Answer> {
-    let answer = await line.entry.run(this.#cancel, () => {
+  async #wait(queue: WaitQueue): Promise<Response> {
+    let response = await queue.admission.run(this.#cancel, () => {
       clearTimeout(this.#timer);
       return this.#put();
     });
-    while (isWaiting(answer)) {
-      const isQueued = answer.fields.state === 'queued';
-      const longestMs = Math.ceil(Math.min(this.#leftMs, WAITER_POLL_MS));
-      if (isQueued && longestMs <= 0) break;
-      answer = (isQueued && (await this.#pause(line, longestMs))) || (await this.#put());
+    while (isWaiting(response)) {
+      const isQueued = response.fields.state === 'queued';
+      const maxMs = Math.ceil(Math.min(this.#leftMs, WAITER_POLL_MS));
+      if (isQueued && maxMs <= 0) break;
+      response = (isQueued && (await this.#pause(queue, maxMs))) || (await this.#put());
     }
-    return answer;
+    return response;
   }
 
   /** Waits in a call if the request can be next and there is room, or else in the process. */
-  async #pause(line: Line, longestMs: number): Promise<Answer | undefined> {
+  async #pause(queue: WaitQueue, maxMs: number): Promise<Response | undefined> {
     const { transport } = this;
-    let restMs = longestMs;
-    const canBeNext = line.queue(this);
+    let sleepMs = maxMs;
+    const canBeNext = queue.enqueue(this);
     if (canBeNext && transport.waits.free === 0) {
-      restMs = Math.max(REST_MS, (1000 * this.context.lines.size) / ASKS_PER_SECOND);
+      sleepMs = Math.max(SHORT_POLL_MS, (1000 * this.context.waitQueues.size) / POLLS_PER_SECOND);
     } else if (canBeNext) {
       this.#cancel.check();
-      const call = { ...this.#copy(longestMs), waitMs: longestMs };
-      const answer = await transport.waits.run(undefined, () => transport.attempt(call));
-      if (answer instanceof Answer) {
-        this.#heardAt = steady();
-        return answer;
+      const call = { ...this.#call(maxMs), waitMs: maxMs };
+      const response = await transport.waits.run(undefined, () => transport.attempt(call));
+      if (response instanceof Response) {
+        this.#respondedAt = steady();
+        return response;
       }
-      restMs = PAUSE_MS;
+      sleepMs = MAX_BACKOFF_MS;
     }
-    await line.rest(this, Math.min(longestMs, restMs), this.#cancel);
+    await queue.sleep(this, Math.min(maxMs, sleepMs), this.#cancel);
     return undefined;
   }
 
-  /** Asks for the lock. Unless the request is a single try, the shortest wait takes or keeps a place in the queue. */
-  async #put(): Promise<Answer> {
-    const answer = await this.transport.send(
-      Object.assign(this.#copy(Math.min(this.terms.timeoutMs, 1)), {
+  /** Requests the lock. Unless the request is a single try, the shortest wait takes or keeps a position in the queue. */
+  async #put(): Promise<Response> {
+    const response = await this.transport.send(
+      Object.assign(this.#call(Math.min(this.spec.timeoutMs, 1)), {
         lane: 'requests',
         failed: this.failed,
-        perhaps: PERHAPS,
-        since: this.#heardAt,
-        deadline: this.#began + patienceOf(this.terms),
+        maybeAppliedText: MAYBE_GRANTED,
+        since: this.#respondedAt,
+        deadline: this.#began + retryTimeoutOf(this.spec),
       } as const),
     );
-    this.#heardAt = steady();
-    return answer;
+    this.#respondedAt = steady();
+    return response;
   }
 
-  #copy(waitMs: number): Copy {
-    const { name, ttlMs, atLeastMs, capacity, permits, mode, actor } = this.terms;
+  #call(waitMs: number): SingleCall {
+    const { name, ttlMs, atLeastMs, capacity, permits, mode, actor } = this.spec;
     return {
       method: 'PUT',
       path: this.path,
@@ -170,35 +178,35 @@ export class Request {
         actor,
       }),
       cancel: this.#cancel,
-      observe: exchange => void (this.#underWay = exchange.then(result => this.#note(result), ignore)),
+      observe: exchange => void (this.#inFlight = exchange.then(result => this.#recordResult(result), ignore)),
     };
   }
 
-  #note(result: Answer | NoAnswer): void {
-    this.#underWay = undefined;
+  #recordResult(result: Response | CallFailure): void {
+    this.#inFlight = undefined;
     this.#isKnown ||=
-      result instanceof Answer
+      result instanceof Response
         ? [200, 408].includes(result.status) || result.status >= 500 || isWaiting(result)
         : result.sent;
   }
 
   async #withdraw(): Promise<void> {
-    if (this.#underWay) {
+    if (this.#inFlight) {
       // This ends a call that waits. It can also overtake that call, and must then follow it again (S9).
       this.#isKnown = false;
-      await Promise.all([this.#underWay, this.#delete(true)]);
+      await Promise.all([this.#inFlight, this.#delete(true)]);
     }
     if (this.#isKnown) await this.#delete(true);
   }
 
   async #end<T>(ending: Promise<T>): Promise<T | undefined> {
-    const result = await within(RELEASE_MS, ending, TURNS_TO_CONNECT);
-    this.context.lines.get(this.terms.name)?.wakeFront();
+    const result = await within(RELEASE_MS, ending, ITERATIONS_TO_CONNECT);
+    this.context.waitQueues.get(this.spec.name)?.wakeHead();
     this.context.requestEnded();
     return result;
   }
 
-  #delete(unused: boolean): Promise<Answer | undefined> {
+  #delete(unused: boolean): Promise<Response | undefined> {
     const path = unused ? `${this.path}?unused=true` : this.path;
     const deadline = steady() + BACKGROUND_RELEASE_MS;
     return this.transport
@@ -215,7 +223,7 @@ export class Request {
   }
 
   #busy(holders?: unknown): LockBusyError {
-    const { name, timeoutMs } = this.terms;
+    const { name, timeoutMs } = this.spec;
     const labels = Array.isArray(holders)
       ? holders
           .slice(0, 3)
@@ -228,6 +236,6 @@ export class Request {
   }
 }
 
-function isWaiting({ status, fields }: Answer): boolean {
+function isWaiting({ status, fields }: Response): boolean {
   return status === 429 && (fields.state === 'queued' || fields.state === 'ready');
 }

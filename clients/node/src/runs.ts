@@ -1,9 +1,9 @@
 // The record of a job's run. Java, Python and `claviger run --once` read and write the same keys and fields.
-import { serialOf } from './answer';
 import type { StoredRecord } from './api';
 import * as check from './check';
 import { quote } from './messages';
 import type { Occurrence } from './occurrences';
+import { serialOf } from './response';
 import { segment } from './store';
 
 const PREFIX = '.claviger/once/';
@@ -16,7 +16,7 @@ const MAX_FIELDS = 32;
 const MAX_TIME = 2 ** 48;
 
 /** The last attempt under a key. */
-export interface Run {
+export interface RunRecord {
   readonly state: string;
   readonly attempts: number;
   readonly host: string;
@@ -70,7 +70,7 @@ export function timeOf(text = ''): number {
 }
 
 /** Returns undefined if the record is damaged or comes from a newer version. */
-export function decode(record: StoredRecord): Run | undefined {
+export function decode(record: StoredRecord): RunRecord | undefined {
   const fields = new URLSearchParams(record.text);
   const [state = '', host, result] = [fields.get('state')?.toLowerCase(), fields.get('host'), fields.get('result')];
   const [attempts, token, started, duration] = ['attempts', 'token', 'started_ms', 'duration_ms'].map(name =>
@@ -90,7 +90,7 @@ export function decode(record: StoredRecord): Run | undefined {
   };
 }
 
-export function encode({ occurrence, ...run }: Run): string {
+export function encode({ occurrence, ...run }: RunRecord): string {
   return form({
     format: FORMAT,
     state: run.state,

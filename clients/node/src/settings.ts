@@ -37,7 +37,7 @@ export interface Credentials {
 }
 
 /** The value of a setting, and the name under which the user gave it. Only URLs and variables give a `text`. */
-type Given = { name: string; value: unknown; text?: string } | undefined;
+type SettingValue = { name: string; value: unknown; text?: string } | undefined;
 
 export function readSettings(given: unknown, options: ConnectOptions): Settings {
   check.options(options, [...Object.keys(SOURCES), 'reconnectTimeoutMs']);
@@ -72,7 +72,9 @@ function variable(name: string): string | undefined {
 function urlText(url: unknown = variable('CLAVIGER_URL')): string {
   // There is no default: client.yaml may send the command line to another server, with other locks.
   if (url === undefined || url === '')
-    throw new values.Absent('no server is named. Pass a URL such as http://HOST:3145, or set CLAVIGER_URL');
+    throw new values.MissingSettingError(
+      'no server is named. Pass a URL such as http://HOST:3145, or set CLAVIGER_URL',
+    );
   return [url]
     .flat()
     .map(each => check.text('url', each instanceof URL ? each.href : each, Infinity))
@@ -80,9 +82,9 @@ function urlText(url: unknown = variable('CLAVIGER_URL')): string {
 }
 
 /** Returns settings that belong together, all from the first source that has one of them. */
-function firstSource(options: ConnectOptions, url: Url, ...keys: (keyof typeof SOURCES)[]): Given[] {
-  const ofText = (name: string, text?: string): Given => (text ? { name, value: text, text } : undefined);
-  const sources: Given[][] = [
+function firstSource(options: ConnectOptions, url: Url, ...keys: (keyof typeof SOURCES)[]): SettingValue[] {
+  const ofText = (name: string, text?: string): SettingValue => (text ? { name, value: text, text } : undefined);
+  const sources: SettingValue[][] = [
     keys.map(name => (options[name] === undefined ? undefined : { name, value: options[name] })),
     keys.map(key => ofText(`the URL's option ${SOURCES[key][0]}`, url.options.get(SOURCES[key][0]))),
     keys.map(key => ofText(SOURCES[key][1], variable(SOURCES[key][1]))),
@@ -90,21 +92,21 @@ function firstSource(options: ConnectOptions, url: Url, ...keys: (keyof typeof S
   return sources.find(source => source.some(Boolean)) ?? [];
 }
 
-function passwordOf([password, file]: Given[]): string | undefined {
+function passwordOf([password, file]: SettingValue[]): string | undefined {
   if (password && file) throw new RangeError(`${file.name} cannot be combined with ${password.name}`);
   return file
     ? values.passwordOfFile(file.name, file.value)
     : password && values.password(password.name, password.value);
 }
 
-function tlsOf(scheme: string, given: Given[]): [SecureContext, pem: string] | undefined {
+function tlsOf(scheme: string, given: SettingValue[]): [SecureContext, pem: string] | undefined {
   const [tls, ...files] = given;
   const names = given.flatMap(each => each?.name ?? []).join(' and ');
   const isImplied = scheme === 'https' || files.some(Boolean);
-  const isWanted = tls?.text ? values.boolean(tls.name, tls.text) : check.flag('tls', tls?.value ?? isImplied);
-  if (!isWanted && isImplied)
+  const isEnabled = tls?.text ? values.boolean(tls.name, tls.text) : check.flag('tls', tls?.value ?? isImplied);
+  if (!isEnabled && isImplied)
     throw new RangeError(`TLS is turned off, but https:// or a file asks for it. Check ${names}`);
-  if (!isWanted) return undefined;
+  if (!isEnabled) return undefined;
   if (scheme === 'http')
     throw new RangeError(`the URL begins with http://, but TLS is set by ${names}. Write https://, or pass tls: false`);
   const [ca, cert, key] = files.map(each => {

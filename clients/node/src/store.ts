@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto';
-import { type Answer, type Fields, PERHAPS, fieldsOf, serialOf, textOf } from './answer';
 import type { StoredRecord } from './api';
+import type { Cancellation } from './cancellation';
 import { steady } from './clock';
 import { ConflictError, LockLostError } from './errors';
 import { withJson } from './json';
 import { quote } from './messages';
+import { type Fields, MAYBE_APPLIED, type Response, fieldsOf, serialOf, textOf } from './response';
 import { GRACE_MS, RECONNECT_MS } from './times';
 import type { Call, Lane, Transport } from './transport';
-import type { Cancellation } from './waiting';
 
 const OWN_PREFIX = '.claviger/';
 
@@ -26,13 +26,13 @@ export function segment(text: string): string {
   return text.replaceAll('%', '%25').replaceAll('/', '%2F');
 }
 
-/** The records of jobs and pools appear only if the prefix asks for them. */
+/** The records of jobs and pools appear only if the prefix selects them. */
 export function isListed(key: string, prefix: string): boolean {
   return prefix.startsWith(OWN_PREFIX) || !key.startsWith(OWN_PREFIX);
 }
 
-/** The calls for records (K1 to K7), with checked arguments. Each is repeated for `limitMs` at most. */
-export class Store {
+/** The calls for records (K1 to K7), with checked arguments. Each is retried for `limitMs` at most. */
+export class RecordStore {
   constructor(
     private readonly transport: Transport,
     private readonly lane: Lane,
@@ -42,8 +42,8 @@ export class Store {
 
   async get(key: string): Promise<StoredRecord | undefined> {
     const failed = `cannot read the record ${quote(key)}`;
-    const answer = await this.read(pathOf(key), failed);
-    return isAbsent(answer) ? undefined : recordOf(key, answer.body, versionOf(answer, failed, false));
+    const response = await this.read(pathOf(key), failed);
+    return isAbsent(response) ? undefined : recordOf(key, response.body, versionOf(response, failed, false));
   }
 
   async put(key: string, body: string | Buffer, conditions: Conditions, ttlMs?: number): Promise<bigint> {
@@ -54,33 +54,33 @@ export class Store {
 
   async delete(key: string, conditions: Conditions): Promise<boolean> {
     const failed = `cannot delete the record ${quote(key)}`;
-    const answer = await this.#write({ method: 'DELETE', path: pathOf(key), failed }, conditions);
-    if (answer.status !== 204 && !isAbsent(answer)) throw answer.refusal(failed, true);
-    return answer.status === 204;
+    const response = await this.#write({ method: 'DELETE', path: pathOf(key), failed }, conditions);
+    if (response.status !== 204 && !isAbsent(response)) throw response.rejection(failed, true);
+    return response.status === 204;
   }
 
   async *versions(prefix: string, after = ''): AsyncGenerator<[key: string, version: bigint | undefined]> {
     const failed = `cannot list the records that begin with ${quote(prefix)}`;
     for (;;) {
-      const answer = await this.read(
+      const response = await this.read(
         `records?q=${encodeURIComponent(prefix)}&after=${encodeURIComponent(after)}`,
         failed,
       );
-      const page = answer.objects(answer.fields.records, failed);
+      const page = response.objects(response.fields.records, failed);
       for (const { key, version } of page) {
         after = textOf(key);
         if (isListed(after, prefix)) yield [after, serialOf(version)];
       }
-      if (page.length === 0 || !answer.fields.more) return;
+      if (page.length === 0 || !response.fields.more) return;
     }
   }
 
   /** Returns up to 100 holders of a lock. */
   async holders(name: string): Promise<Fields[]> {
     const failed = `cannot read the holders of the lock ${quote(name)}`;
-    const answer = await this.read(`lock?name=${encodeURIComponent(name)}`, failed);
-    return answer.objects(
-      answer.fields.name && !answer.fields.lock ? [] : fieldsOf(answer.fields.lock).holders,
+    const response = await this.read(`lock?name=${encodeURIComponent(name)}`, failed);
+    return response.objects(
+      response.fields.name && !response.fields.lock ? [] : fieldsOf(response.fields.lock).holders,
       failed,
     );
   }
@@ -89,7 +89,7 @@ export class Store {
     return (await this.holders(name)).map(holder => serialOf(holder.token) ?? 0n);
   }
 
-  read(path: string, failed: string): Promise<Answer> {
+  read(path: string, failed: string): Promise<Response> {
     return this.transport.send({
       method: 'GET',
       path,
@@ -100,25 +100,25 @@ export class Store {
     });
   }
 
-  async #write(call: Omit<Call, 'lane'>, { version, guard }: Conditions): Promise<Answer> {
+  async #write(call: Omit<Call, 'lane'>, { version, guard }: Conditions): Promise<Response> {
     const headers: Record<string, string> = { 'idempotency-key': randomUUID() };
     if (call.body !== undefined) headers['content-type'] = 'application/octet-stream';
     if (version === 0n) headers['if-none-match'] = '*';
     if (version) headers['if-match'] = `"${version}"`;
     if (guard) headers['claviger-fence'] = `${encodeURIComponent(guard.name)}=${guard.token}`;
-    const answer = await this.transport.send({
+    const response = await this.transport.send({
       ...call,
       headers,
       deadline: steady() + Math.min(this.limitMs, RECONNECT_MS),
-      // A later copy could write again (H6).
+      // A later retry could write again (H6).
       notAfter: steady() + RECONNECT_MS + GRACE_MS,
-      perhaps: PERHAPS,
+      maybeAppliedText: MAYBE_APPLIED,
       lane: this.lane,
       cancel: this.cancel,
     });
-    if (answer.status !== 412 || !answer.code) return answer;
-    const kind = answer.code === 'not_holding' ? LockLostError : ConflictError;
-    throw new kind(answer.refusal(call.failed).message, { code: answer.code });
+    if (response.status !== 412 || !response.code) return response;
+    const kind = response.code === 'not_holding' ? LockLostError : ConflictError;
+    throw new kind(response.rejection(call.failed).message, { code: response.code });
   }
 }
 
@@ -126,14 +126,14 @@ function pathOf(key: string): string {
   return `record?key=${encodeURIComponent(key)}`;
 }
 
-/** A 404 of a proxy or of an older server says nothing about the record. */
-function isAbsent(answer: Answer): boolean {
-  return answer.status === 404 && answer.code === 'no_record';
+/** A 404 of a proxy or of an older server proves nothing about the record. */
+function isAbsent(response: Response): boolean {
+  return response.status === 404 && response.code === 'no_record';
 }
 
-function versionOf(answer: Answer, failed: string, changes: boolean): bigint {
-  // A proxy that compresses an answer makes its tag weak, or appends the encoding.
-  const version = serialOf(/^(?:W\/)?"(\d+)(?:-+\w+)?"$/.exec(answer.etag)?.[1]);
-  if (version === undefined || answer.status >= 300) throw answer.refusal(failed, changes);
+function versionOf(response: Response, failed: string, changes: boolean): bigint {
+  // A proxy that compresses a response makes its tag weak, or appends the encoding.
+  const version = serialOf(/^(?:W\/)?"(\d+)(?:-+\w+)?"$/.exec(response.etag)?.[1]);
+  if (version === undefined || response.status >= 300) throw response.rejection(failed, changes);
   return version;
 }

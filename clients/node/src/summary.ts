@@ -4,42 +4,42 @@ import type { Grant } from './grant';
 import { quote, warn } from './messages';
 import { type Occurrence, contradict, describe } from './occurrences';
 import { checkRetentionMs, isFarAhead } from './retention';
-import { FORMAT, type Run, cut, encode, form, readFields, startKey, summaryKey, timeOf } from './runs';
-import { Store } from './store';
+import { FORMAT, type RunRecord, cut, encode, form, readFields, startKey, summaryKey, timeOf } from './runs';
+import { RecordStore } from './store';
 import { SUMMARY_MS } from './times';
 import type { Transport } from './transport';
 
 /** A run in a summary. */
-interface Copy extends Occurrence {
+interface SummaryEntry extends Occurrence {
   readonly text: string;
   readonly host: string;
   readonly hasSucceeded: boolean;
-  readonly place: number;
+  readonly sortTime: number;
 }
 
 /** Keeps the summary up to date during one call, under the job's lock. Only a lost lock stops the job (O12). */
-export class Summary {
-  readonly #store: Store;
+export class JobSummary {
+  readonly #store: RecordStore;
   readonly #key: string;
-  #before?: Copy[];
+  #before?: SummaryEntry[];
 
   constructor(
     transport: Transport,
     private readonly guard: Grant,
     private readonly own: Occurrence,
   ) {
-    this.#store = new Store(transport, 'endings', undefined, SUMMARY_MS);
+    this.#store = new RecordStore(transport, 'endings', undefined, SUMMARY_MS);
     this.#key = summaryKey(guard.name);
   }
 
   /** Warns if the last run had another schedule (O9), and adds the run. */
-  async begin(run: Run): Promise<void> {
+  async begin(run: RunRecord): Promise<void> {
     const { guard, own } = this;
     try {
       const record = await this.#store.get(this.#key);
       const fields = new URLSearchParams(record?.text);
       const names = fields.get('format') === FORMAT ? ['run', 'success'] : [];
-      const before = names.flatMap(name => copyOf(fields.get(`${name}_key`), fields.get(name) ?? ''));
+      const before = names.flatMap(name => entryOf(fields.get(`${name}_key`), fields.get(name) ?? ''));
       const last = newest(before);
       if (last && contradict(own, last)) {
         warn(
@@ -55,11 +55,11 @@ export class Summary {
     }
   }
 
-  /** Adds a state of the run. Without one, it takes back an attempt that has not started. */
-  async update(run?: Run): Promise<void> {
+  /** Adds a state of the run. Without one, it rolls back an attempt that has not started. */
+  async update(run?: RunRecord): Promise<void> {
     if (!this.#before) return;
     const { guard, own } = this;
-    const added = run ? copyOf(own.key, encode({ ...run, result: undefined })) : [];
+    const added = run ? entryOf(own.key, encode({ ...run, result: undefined })) : [];
     const last = newest([...added, ...this.#before.filter(each => !run || each.key !== own.key)]);
     const success = newest([...added, ...this.#before].filter(each => each.hasSucceeded));
     try {
@@ -75,7 +75,7 @@ export class Summary {
     }
   }
 
-  #failed(failure: unknown, run: Run | undefined): void {
+  #failed(failure: unknown, run: RunRecord | undefined): void {
     // The server knows of a loss before the grant does. The task must not start then.
     if (failure instanceof LockLostError && run?.state === 'running') throw failure;
     const job = quote(this.guard.name);
@@ -86,13 +86,13 @@ export class Summary {
 }
 
 /** Returns nothing for a damaged text. */
-function copyOf(key: string | null, text: string): Copy[] {
+function entryOf(key: string | null, text: string): SummaryEntry[] {
   const fields = readFields(text);
   const { schedule = '', zone = '', host = '' } = fields;
   const [start, next, due] = [timeOf(fields.scheduled_ms), timeOf(fields.next_ms), timeOf(fields.due_ms)];
-  // A late repetition does not become the newest run.
-  const place = Math.min(Math.max(timeOf(fields.started_ms), start), next - 1);
-  if (key === null || !Number.isFinite(place + due)) return [];
+  // A late rerun does not become the newest run.
+  const sortTime = Math.min(Math.max(timeOf(fields.started_ms), start), next - 1);
+  if (key === null || !Number.isFinite(sortTime + due)) return [];
   return [
     {
       key: cut(key),
@@ -103,14 +103,14 @@ function copyOf(key: string | null, text: string): Copy[] {
       start,
       next,
       due,
-      place,
+      sortTime,
       hasSucceeded: fields.state === 'succeeded',
     },
   ];
 }
 
 /** A run from the future would hide all others, so it counts as the oldest. */
-function newest(copies: Copy[]): Copy | undefined {
-  const sorted = copies.toSorted((a, b) => b.place - a.place || Number(b.key > a.key) - Number(b.key < a.key));
-  return sorted.find(each => !isFarAhead(each.place)) ?? sorted[0];
+function newest(entries: SummaryEntry[]): SummaryEntry | undefined {
+  const sorted = entries.toSorted((a, b) => b.sortTime - a.sortTime || Number(b.key > a.key) - Number(b.key < a.key));
+  return sorted.find(each => !isFarAhead(each.sortTime)) ?? sorted[0];
 }

@@ -1,23 +1,23 @@
-// Timers for a process whose event loop can be blocked. A turn of the loop runs timers, then reads sockets, and then runs
-// immediates. So after a block, a plain timer fires although the answer has arrived.
+// Timers for a process whose event loop can be blocked. An iteration of the loop runs timers, reads sockets, and then runs
+// immediates. So after a block, a plain timer fires although the response has arrived.
 import { MAX_TIMER_MS, clearImmediate, clearTimeout, setImmediate, setTimeout, steady } from './clock';
 import { MARGIN_MS, STEP_MS } from './times';
 
-/** The turns after which the loop has read what had arrived. */
-export const TURNS_TO_READ = 2;
-/** Each step of a new connection takes a turn: the lookup, TCP, TLS, the call and its answer. */
-export const TURNS_TO_CONNECT = 8;
+/** The iterations after which the loop has read what had arrived. */
+export const ITERATIONS_TO_READ = 2;
+/** Each step of a new connection takes an iteration: the lookup, TCP, TLS, the call and its response. */
+export const ITERATIONS_TO_CONNECT = 8;
 
-/** Expires when its time has passed, and the loop has then had some turns. After a block, it first adds a second. */
+/** Expires when its time has passed, and the loop has then had some iterations. After a block, it first adds a second. */
 export class Timeout {
   #timer?: NodeJS.Timeout;
-  #turn?: NodeJS.Immediate;
+  #iteration?: NodeJS.Immediate;
   #keepsAlive = true;
 
   /** @param notAfter the time from which it expires without any allowance. */
   constructor(
     private readonly ms: number,
-    private readonly turns: number,
+    private readonly iterations: number,
     private readonly expire: () => void,
     private readonly notAfter = Infinity,
   ) {
@@ -29,15 +29,15 @@ export class Timeout {
     const ms = Math.max(1, Math.min(this.ms, MAX_TIMER_MS));
     const due = steady() + ms;
     this.#after(ms, () => {
-      const isBlocked = this.turns > 0 && steady() - due > MARGIN_MS && steady() + STEP_MS < this.notAfter;
-      if (isBlocked) this.#after(STEP_MS, () => this.#count(this.turns));
-      else this.#count(this.turns);
+      const isBlocked = this.iterations > 0 && steady() - due > MARGIN_MS && steady() + STEP_MS < this.notAfter;
+      if (isBlocked) this.#after(STEP_MS, () => this.#count(this.iterations));
+      else this.#count(this.iterations);
     });
   }
 
   clear(): void {
     clearTimeout(this.#timer);
-    if (this.#turn) clearImmediate(this.#turn);
+    if (this.#iteration) clearImmediate(this.#iteration);
   }
 
   unref(): this {
@@ -51,55 +51,55 @@ export class Timeout {
     if (!this.#keepsAlive) this.#timer.unref();
   }
 
-  #count(turns: number): void {
-    if (turns === 0 || steady() >= this.notAfter) this.expire();
-    else this.#turn = setImmediate(() => this.#count(turns - 1));
+  #count(iterations: number): void {
+    if (iterations === 0 || steady() >= this.notAfter) this.expire();
+    else this.#iteration = setImmediate(() => this.#count(iterations - 1));
   }
 }
 
-/** Rings at its time, or first thing after a block. Between a callback of a socket and an immediate, no timer would run. */
-export class Alarm {
-  static readonly #all = new Set<Alarm>();
-  static #lastTurn?: number;
+/** Fires at its time, or first thing after a block. Between a callback of a socket and an immediate, no timer would run. */
+export class RenewalTimer {
+  static readonly #all = new Set<RenewalTimer>();
+  static #lastIteration?: number;
   #timer?: NodeJS.Timeout;
   #due = Infinity;
   #keepsAlive = true;
 
-  constructor(private readonly ring: () => void) {}
+  constructor(private readonly fire: () => void) {}
 
-  /** Runs in each turn while an alarm is set, before the application's immediates. It never wakes the loop. */
-  static readonly #onTurn = (): void => {
-    const [before = 0, time] = [Alarm.#lastTurn, steady()];
-    Alarm.#lastTurn = undefined;
-    if (Alarm.#all.size === 0) return;
-    Alarm.#watchTurns(time);
-    if (time - before > MARGIN_MS) for (const alarm of [...Alarm.#all]) if (alarm.#due <= time) alarm.ring();
+  /** Runs in each iteration while a timer is set, before the application's immediates. It never wakes the loop. */
+  static readonly #onIteration = (): void => {
+    const [before = 0, time] = [RenewalTimer.#lastIteration, steady()];
+    RenewalTimer.#lastIteration = undefined;
+    if (RenewalTimer.#all.size === 0) return;
+    RenewalTimer.#watchIterations(time);
+    if (time - before > MARGIN_MS) for (const timer of [...RenewalTimer.#all]) if (timer.#due <= time) timer.fire();
   };
 
-  static #watchTurns(time: number): void {
-    if (Alarm.#lastTurn === undefined) setImmediate(Alarm.#onTurn).unref();
-    Alarm.#lastTurn ??= time;
+  static #watchIterations(time: number): void {
+    if (RenewalTimer.#lastIteration === undefined) setImmediate(RenewalTimer.#onIteration).unref();
+    RenewalTimer.#lastIteration ??= time;
   }
 
   get lateMs(): number {
     return Math.max(0, steady() - this.#due);
   }
 
-  /** `ring` must call this method or `clear`. */
+  /** `fire` must call this method or `clear`. */
   set(ms: number): void {
     const time = steady();
     clearTimeout(this.#timer);
     this.#due = time + ms;
-    this.#timer = setTimeout(this.ring, Math.ceil(ms));
+    this.#timer = setTimeout(this.fire, Math.ceil(ms));
     if (!this.#keepsAlive) this.#timer.unref();
-    Alarm.#all.add(this);
-    Alarm.#watchTurns(time);
+    RenewalTimer.#all.add(this);
+    RenewalTimer.#watchIterations(time);
   }
 
   clear(): void {
     clearTimeout(this.#timer);
     this.#due = Infinity;
-    Alarm.#all.delete(this);
+    RenewalTimer.#all.delete(this);
   }
 
   unref(): void {
@@ -108,14 +108,14 @@ export class Alarm {
   }
 }
 
-export async function afterTurns(turns: number): Promise<void> {
-  for (let turn = 0; turn < turns; turn++) await new Promise(resolve => setImmediate(resolve));
+export async function afterIterations(iterations: number): Promise<void> {
+  for (let iteration = 0; iteration < iterations; iteration++) await new Promise(resolve => setImmediate(resolve));
 }
 
 /** Returns the result of a promise, or `undefined` after a `Timeout`. */
-export function within<T>(ms: number, promise: Promise<T>, turns = 0): Promise<T | undefined> {
+export function within<T>(ms: number, promise: Promise<T>, iterations = 0): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
-    const timeout = new Timeout(ms, turns, () => resolve(undefined));
+    const timeout = new Timeout(ms, iterations, () => resolve(undefined));
     void promise.then(resolve, reject).then(() => timeout.clear());
   });
 }

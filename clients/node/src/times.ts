@@ -1,33 +1,33 @@
 // The times of this client, and how they depend on each other. `retention.ts` has those that the stored records of jobs fix.
 //
-// The server answers within 3 s, keeps a ready lock for 10 s (H3), and keeps the result of a write (H6) and an idle
+// The server responds within 3 s, keeps a ready lock for 10 s (H3), and keeps the result of a write (H6) and an idle
 // connection for 60 s. A failover takes up to 4 s (L7). `times.test.mjs` checks the relations below.
 import { HOUR_MS } from './clock';
 
 // One call
 
-/** The wait for an answer: more than the server needs. A single try is repeated for as long, which outlasts a failover. */
-export const ANSWER_MS = 4000;
+/** The response timeout: more than the server needs. A single try is retried for as long, which outlasts a failover. */
+export const RESPONSE_MS = 4000;
 /** The time that the servers share for each round of a call beyond its deadline. It is what one server needs. */
 export const GRACE_MS = 3000;
-/** The default for repeating a call until a server has answered for the first time. It is more than one `ANSWER_MS`. */
+/** The default for retrying a call until a server has responded for the first time. It is more than one `RESPONSE_MS`. */
 export const CONNECT_MS = 5000;
-/** The default after that. No write is repeated for longer, so each copy arrives while the server knows the first. */
+/** The default after that. No write is retried for longer, so each retry arrives while the server knows the first try. */
 export const RECONNECT_MS = 45_000;
-/** The longest pause between two copies of a call, or two searches of a pool. A slower lookup of a host is bypassed. */
-export const PAUSE_MS = 250;
-/** The pause before a failed step is taken anew, and the least time that a step gets: a wait, a withdrawal, a stop. */
+/** The maximum backoff between two tries of a call, or two searches of a pool. A slower lookup of a host is bypassed. */
+export const MAX_BACKOFF_MS = 250;
+/** The backoff before a failed step is retried, and the minimum time that a step gets: a wait, a withdrawal, a stop. */
 export const STEP_MS = 1000;
 /** An older idle connection is not used. It outlasts the pause between two renewals, and ends before the server ends it. */
 export const IDLE_MS = 50_000;
 
 // Waiters and watches
 
-/** A waiter's call. With one `ANSWER_MS`, it is shorter than the time for which a lock stays ready. */
+/** A waiter's call. With one `RESPONSE_MS`, it is shorter than the time for which a lock stays ready. */
 export const WAITER_POLL_MS = 5000;
-/** The shortest rest of a waiter that cannot keep a call open. It grows to `WAITER_POLL_MS` with the number of names. */
-export const REST_MS = 100;
-/** A watch's call. A watch whose loop does not ask for as long is not current. */
+/** The minimum poll interval of a waiter that cannot keep a call open. It grows to `WAITER_POLL_MS` with the number of names. */
+export const SHORT_POLL_MS = 100;
+/** A watch's call. A watch whose loop stalls for as long is not current. */
 export const WATCH_POLL_MS = 10_000;
 
 // Holders
@@ -35,13 +35,13 @@ export const WATCH_POLL_MS = 10_000;
 export const DEFAULT_TTL_MS = 30_000;
 /** The clocks are read this often, since timers stand still on a suspended machine. A shorter lock opens no waiting call. */
 export const TICK_MS = 500;
-/** A timer can be this late, and still tell the holder before the server ends the lease. A later one was blocked. */
+/** A timer can be this late, and still notify the holder before the server ends the lease. A later one was blocked. */
 export const MARGIN_MS = 100;
-/** The wait for a release, and the default of `close`. It leaves time for a second copy after one `ANSWER_MS`. */
+/** The wait for a release, and the default of `close`. It leaves time for a retry after one `RESPONSE_MS`. */
 export const RELEASE_MS = 5000;
 /** The default of `close` if only leases from `acquire` are held. With one `STEP_MS`, it is within Jest's 5 s for a hook. */
 export const CLOSE_LEASES_MS = 3000;
-/** The most for a release in the background, if the client has a longer limit than `RECONNECT_MS`. */
+/** The timeout of a release in the background, if the client has a longer limit than `RECONNECT_MS`. */
 export const BACKGROUND_RELEASE_MS = 120_000;
 
 /** A lease is renewed after a third of its ttl. The rest has room for a block of the event loop of half the ttl. */
@@ -49,9 +49,9 @@ export function renewalIntervalMs(ttlMs: number): number {
   return Math.min(Math.round(ttlMs / 3), 20_000);
 }
 
-/** Two copies of a renewal can fail, the second after twice this time, and a third still begins within the validity. */
-export function renewalAnswerMs(ttlMs: number): number {
-  return Math.min(ANSWER_MS, ttlMs / 6);
+/** Two tries of a renewal can fail, the second after twice this time, and a third still begins within the validity. */
+export function renewalTimeoutMs(ttlMs: number): number {
+  return Math.min(RESPONSE_MS, ttlMs / 6);
 }
 
 // Jobs

@@ -25,15 +25,15 @@ export interface Url {
 
 /** @param httpPort the value of CLAVIGER_HTTP_PORT, for the URLs of the command line. */
 export function parseUrl(text: string, httpPort: string | undefined): Url {
-  const [place = '', query = ''] = clean(text).split(/\?(.*)/s);
-  const other = /^(local|dynamodb|postgres|postgresql|jdbc|claviger\+unix):(?!\d+(,|$))/.exec(place);
+  const [authority = '', query = ''] = clean(text).split(/\?(.*)/s);
+  const other = /^(local|dynamodb|postgres|postgresql|jdbc|claviger\+unix):(?!\d+(,|$))/.exec(authority);
   if (other) throw new RangeError(`a ${other[0]} URL works only in Java and on the command line. ${FORM}`);
-  if (place.includes('@') || /^[^=]*@/.test(query)) {
+  if (authority.includes('@') || /^[^=]*@/.test(query)) {
     throw new RangeError(
       'the URL must not contain a user or a password. Pass the option password, or set CLAVIGER_PASSWORD',
     );
   }
-  const entries = place.split(',').map((entry, index) => {
+  const entries = authority.split(',').map((entry, index) => {
     const [, scheme, host, port, path = ''] = SERVER.exec(clean(entry)) ?? [];
     if (!host) throw new RangeError(`invalid URL: its part ${index + 1} is not a server. ${FORM}`);
     return { scheme: scheme?.toLowerCase(), host, port, path: path.replace(/(\/api\/v1)?\/*$/, '') };

@@ -11,7 +11,7 @@ const QUOTES: Record<string, string> = { '"': '"', "'": "'", '“': '”', '‘'
 const UNITS: Record<string, number> = { ms: 1, s: 1000, min: 60_000, m: 60_000, h: HOUR_MS, d: DAY_MS };
 
 /** A setting that is not there yet, as during a build. */
-export class Absent extends RangeError {}
+export class MissingSettingError extends RangeError {}
 
 function trim(text: string): string {
   return text.replace(/^[\p{Z}\p{Cc}\p{Cf}]+|[\p{Z}\p{Cc}\p{Cf}]+$/gu, '');
@@ -50,7 +50,7 @@ export function file(what: string, name: unknown): Buffer {
     // The name is left out: it may be a password or a key that was passed in place of its file.
     const { code } = failure as NodeJS.ErrnoException;
     // A secret is mounted at an absolute path when the program runs.
-    throw new (code === 'ENOENT' && isAbsolute(path) ? Absent : RangeError)(
+    throw new (code === 'ENOENT' && isAbsolute(path) ? MissingSettingError : RangeError)(
       `${what} names a file that cannot be read (${code}). Relative names start from ${process.cwd()}`,
     );
   }

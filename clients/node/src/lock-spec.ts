@@ -1,9 +1,9 @@
 import type { LockOptions } from './api';
+import { Cancellation } from './cancellation';
 import * as check from './check';
 import { DAY_MS, MAX_DURATION_MS } from './clock';
 import { quote, warnOnce } from './messages';
 import { DEFAULT_TTL_MS } from './times';
-import { Cancellation } from './waiting';
 
 const MAX_TTL_MS = 7 * DAY_MS;
 
@@ -12,21 +12,21 @@ export const POOL_OPTIONS = [...LEASE_OPTIONS, 'atLeastMs', 'actor'];
 export const LOCK_OPTIONS = [...POOL_OPTIONS, 'capacity', 'permits', 'mode'];
 
 /** The checked arguments of a request. They are the same in each of its calls (H2). */
-export interface Terms extends Omit<LockOptions, 'signal'> {
+export interface LockSpec extends Omit<LockOptions, 'signal'> {
   readonly name: string;
   readonly ttlMs: number;
   readonly timeoutMs: number;
   /** How long a single try waits for a server, if it is a part of a longer wait. */
-  readonly patienceMs?: number;
+  readonly retryTimeoutMs?: number;
   readonly cancel: Cancellation | undefined;
 }
 
-export function termsOf(
+export function specOf(
   name: string,
   options: LockOptions,
   known: readonly string[],
   defaultTimeoutMs = Infinity,
-): Terms {
+): LockSpec {
   check.options(options, known);
   const {
     timeoutMs = defaultTimeoutMs,

@@ -2,8 +2,8 @@ import type { Instant } from './clock';
 import { AccessDeniedError, RejectedError } from './errors';
 import type { Server } from './url';
 
-export const NOTHING = 'Nothing was changed';
-export const PERHAPS = 'The change perhaps happened';
+export const NOTHING_CHANGED = 'Nothing was changed';
+export const MAYBE_APPLIED = 'The change perhaps happened';
 
 // JSON.parse would round these numbers. Within a string, the quotation marks are escaped and cannot match.
 const EXACT = /([{,]\s*"(?:token|version)"\s*:\s*)(\d+)/g;
@@ -23,10 +23,10 @@ export function serialOf(value: unknown): bigint | undefined {
   return typeof value === 'string' && /^\d{1,19}$/.test(value) ? BigInt(value) : undefined;
 }
 
-/** The answer of a server, or of a proxy in front of it. */
-export class Answer {
-  /** Whether an earlier copy of the call may have reached a server. */
-  repeated = false;
+/** The response of a server, or of a proxy in front of it. */
+export class Response {
+  /** Whether an earlier try of the call may have reached a server. */
+  retried = false;
   #fields?: Fields;
 
   constructor(
@@ -34,7 +34,7 @@ export class Answer {
     readonly status: number,
     readonly body: Buffer,
     readonly etag: string,
-    /** The time just before this copy of the call was sent. Validity counts from it. */
+    /** The time just before this try of the call was sent. Validity counts from it. */
     readonly sent: Instant,
     /** Texts that no message may show. */
     private readonly secrets: { readonly id?: string; readonly basic?: string },
@@ -68,17 +68,17 @@ export class Answer {
     return this.status === 200 && Array.isArray(list);
   }
 
-  /** Returns a list in the fields of a successful answer. */
+  /** Returns a list in the fields of a successful response. */
   objects(list: unknown, failed: string): Fields[] {
-    if (!this.hasList(list)) throw this.refusal(failed);
+    if (!this.hasList(list)) throw this.rejection(failed);
     return list.map(fieldsOf);
   }
 
-  /** Returns the error for an answer that the caller does not expect. `failed` begins its message. */
-  refusal(failed: string, changes = false): RejectedError {
-    const maybeApplied = changes && (this.repeated || this.status < 300 || this.status === 500);
+  /** Returns the error for a response that the caller does not expect. `failed` begins its message. */
+  rejection(failed: string, changes = false): RejectedError {
+    const maybeApplied = changes && (this.retried || this.status < 300 || this.status === 500);
     const kind = this.status === 401 || this.status === 403 ? AccessDeniedError : RejectedError;
-    return new kind(`${failed}: ${this.#cause()}. ${maybeApplied ? PERHAPS : NOTHING}`, {
+    return new kind(`${failed}: ${this.#cause()}. ${maybeApplied ? MAYBE_APPLIED : NOTHING_CHANGED}`, {
       code: this.code,
       maybeApplied,
     });

@@ -3,15 +3,15 @@ import { clearTimeout, setTimeout } from './clock';
 
 export function ignore(): void {}
 
-/** The end of an operation. Unlike an AbortSignal, it is cheap, and takes any number of listeners without a warning. */
+/** A cancellation token. Unlike an AbortSignal, it is cheap, and takes any number of listeners without a warning. */
 export class Cancellation {
-  static readonly #ofSignals = new WeakMap<AbortSignal, Cancellation>();
+  static readonly #bySignal = new WeakMap<AbortSignal, Cancellation>();
   readonly #listeners = new Set<(reason: Error) => void>();
   #end?: { reason: Error };
 
   static of(signal: AbortSignal | undefined): Cancellation | undefined {
-    if (signal && !this.#ofSignals.has(signal)) this.#ofSignals.set(signal, new SignalCancellation(signal));
-    return signal && this.#ofSignals.get(signal);
+    if (signal && !this.#bySignal.has(signal)) this.#bySignal.set(signal, new SignalCancellation(signal));
+    return signal && this.#bySignal.get(signal);
   }
 
   get isCancelled(): boolean {
@@ -105,7 +105,7 @@ export function sleep(ms: number, cancel?: Cancellation, background = false): Pr
 }
 
 /** A fair semaphore within the process. */
-export class Limit {
+export class Semaphore {
   readonly #waiting = new Set<() => void>();
   #free: number;
 

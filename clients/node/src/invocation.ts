@@ -1,37 +1,37 @@
 import { hostname } from 'node:os';
 import type { Outcome } from './api';
+import { AttemptRunner, type JobPlan, type Task } from './attempt-runner';
+import { Cancellation, sleep } from './cancellation';
 import { steady } from './clock';
-import type { Context } from './context';
+import type { ClientContext } from './context';
 import { LockLostError, UnavailableError } from './errors';
+import { isAwaitedBy } from './held-locks';
+import type { LockSpec } from './lock-spec';
 import { quote, warn } from './messages';
 import { type Occurrence, PERIODS, untilNextMs } from './occurrences';
 import { checkRetentionMs } from './retention';
-import { isAwaitedBy } from './running';
 import { FORMAT, fieldsOfOccurrence, form, startKey, summaryKey } from './runs';
-import { Store } from './store';
-import type { Terms } from './terms';
-import { afterTurns } from './timers';
+import { RecordStore } from './store';
+import { afterIterations } from './timers';
 import { OUTAGE_MS, STEP_MS } from './times';
-import { type Plan, type Task, Turn } from './turn';
-import { Cancellation, sleep } from './waiting';
 
 /** One call of a job until its task begins: it makes the job known, outlasts an outage, and ends with a shutdown. */
-export class Start {
+export class JobInvocation {
   readonly #cancel = new Cancellation();
 
   constructor(
-    private readonly context: Context,
-    private readonly terms: Terms,
-    private readonly plan: Plan,
+    private readonly context: ClientContext,
+    private readonly spec: LockSpec,
+    private readonly plan: JobPlan,
   ) {}
 
   async run(task: Task): Promise<Outcome> {
     const { closing, closed, running } = this.context;
-    // After a turn, the caller awaits this call, if it ever does.
-    if (closing.isCancelled) await afterTurns(1);
-    const removers = [this.#cancel.follow(this.terms.cancel, closed)];
+    // After an iteration of the event loop, the caller awaits this call, if it ever does.
+    if (closing.isCancelled) await afterIterations(1);
+    const removers = [this.#cancel.follow(this.spec.cancel, closed)];
     try {
-      const outcome = this.#persist(task);
+      const outcome = this.#runWithRetries(task);
       await new Promise((resolve, reject) => {
         removers.push(closing.listen(resolve));
         outcome.then(resolve, reject);
@@ -44,27 +44,28 @@ export class Start {
     }
   }
 
-  async #persist(task: Task): Promise<Outcome> {
+  async #runWithRetries(task: Task): Promise<Outcome> {
     const { transport } = this.context;
-    const { name, timeoutMs } = this.terms;
+    const { name, timeoutMs } = this.spec;
     const { key, occurrence, watched } = this.plan;
-    const turn = new Turn(this.context, { ...this.terms, cancel: this.#cancel }, this.plan);
-    if (!occurrence) return turn.run(task, Infinity);
+    const runner = new AttemptRunner(this.context, { ...this.spec, cancel: this.#cancel }, this.plan);
+    if (!occurrence) return runner.run(task, Infinity);
     const startedMs = Date.now();
     const next = steady() + untilNextMs(occurrence, startedMs);
     const waitEnd = PERIODS.includes(occurrence.schedule) ? Infinity : next;
-    let isNoted = !watched;
+    let isRecorded = !watched;
     let firstFailure;
     for (;;) {
-      isNoted ||= await this.#note(occurrence, startedMs);
+      isRecorded ||= await this.#recordStart(occurrence, startedMs);
       try {
-        return await turn.run(task, Math.max(1, Math.ceil(waitEnd - steady())));
+        return await runner.run(task, Math.max(1, Math.ceil(waitEnd - steady())));
       } catch (failure) {
         const { health, ownLimitMs } = transport;
-        const isOutage = failure instanceof LockLostError || (failure instanceof UnavailableError && !health.isLasting);
+        const isOutage =
+          failure instanceof LockLostError || (failure instanceof UnavailableError && !health.isPermanent);
         const isLimited = timeoutMs < Infinity || ownLimitMs !== undefined;
         const leftMs = Math.min(next, (health.downSince ?? firstFailure ?? steady()) + OUTAGE_MS) - steady();
-        if (turn.hasBegun || !isOutage || isLimited || leftMs <= STEP_MS) throw failure;
+        if (runner.hasBegun || !isOutage || isLimited || leftMs <= STEP_MS) throw failure;
         if (firstFailure === undefined) {
           const seconds = Math.round(leftMs / 1000);
           warn(
@@ -78,9 +79,9 @@ export class Start {
   }
 
   /** Makes a job without a summary known to the check, before anything can fail. Returns false if no server was reached. */
-  async #note(own: Occurrence, startedMs: number): Promise<boolean> {
-    const { name } = this.terms;
-    const store = new Store(this.context.transport, 'requests', this.#cancel, STEP_MS);
+  async #recordStart(own: Occurrence, startedMs: number): Promise<boolean> {
+    const { name } = this.spec;
+    const store = new RecordStore(this.context.transport, 'requests', this.#cancel, STEP_MS);
     const start = { format: FORMAT, key: own.key, ...fieldsOfOccurrence(own), host: hostname(), started_ms: startedMs };
     try {
       if (!(await store.get(summaryKey(name))))

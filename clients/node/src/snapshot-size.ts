@@ -1,10 +1,10 @@
 import { quote, warn } from './messages';
-import { MAX_ENTRIES } from './watched';
+import { MAX_ENTRIES } from './watch-targets';
 
 const MAX_SIZE = 4 << 20;
 
 /** Warns once if a watch has shown more than a snapshot may have. It would otherwise fail long after the mistake. */
-export class Growth {
+export class SnapshotSizeTracker {
   #sizes? = new Map<string, number>();
   #sum = 0;
 
@@ -15,8 +15,8 @@ export class Growth {
     this.#sum = 0;
   }
 
-  /** Notes the size of an entry, or its removal. */
-  note(id: string, size?: number): void {
+  /** Records the size of an entry, or its removal. */
+  update(id: string, size?: number): void {
     if (!this.#sizes) return;
     this.#sum += (size ?? 0) - (this.#sizes.get(id) ?? 0);
     if (size === undefined) this.#sizes.delete(id);

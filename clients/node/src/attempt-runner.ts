@@ -1,53 +1,53 @@
 import { hostname } from 'node:os';
 import type { Attempt, Outcome, StoredRecord } from './api';
+import { ignore, sleep } from './cancellation';
 import * as check from './check';
 import { steady } from './clock';
-import type { Context } from './context';
+import type { ClientContext } from './context';
 import { AttemptsExhaustedError, LockBusyError, LockLostError, RejectedError } from './errors';
 import type { Grant } from './grant';
-import { Handle, failureOf, take } from './lease';
+import { LeaseHandle, failureOf, take } from './lease';
+import type { LockSpec } from './lock-spec';
 import { quote, warnOnce } from './messages';
 import type { Occurrence } from './occurrences';
 import { resultOf } from './results';
-import { type Run, decode, encode, recordKey } from './runs';
-import { Store } from './store';
-import { Summary } from './summary';
-import type { Terms } from './terms';
+import { type RunRecord, decode, encode, recordKey } from './runs';
+import { RecordStore } from './store';
+import { JobSummary } from './summary';
 import { RECORDING_MS, STEP_MS } from './times';
-import { ignore, sleep } from './waiting';
 
 export type Task = (attempt: Attempt) => unknown;
 
-export interface Plan {
+export interface JobPlan {
   readonly key: string;
   readonly maxAttempts: number;
   readonly watched: boolean;
   readonly occurrence: Occurrence | undefined;
 }
 
-/** The reads and writes of one caller of a job (O1 to O4). No signal ends a write, so none can hide a success. */
-export class Turn {
-  readonly #store: Store;
+/** Runs and records one caller's attempt of a job (O1 to O4). No signal ends a write, so none can hide a success. */
+export class AttemptRunner {
+  readonly #store: RecordStore;
   readonly #recordKey: string;
-  /** Whether the task was called. Until then, `run` may be repeated. */
+  /** Whether the task was called. Until then, `run` may be retried. */
   hasBegun = false;
-  /** By its token, the record that each unstarted attempt replaces. An outage can keep it from being taken back. */
-  readonly #replaced = new Map<bigint | undefined, [Run?, StoredRecord?]>();
+  /** By its token, the record that each unstarted attempt replaces. An outage can keep it from being rolled back. */
+  readonly #replaced = new Map<bigint | undefined, [RunRecord?, StoredRecord?]>();
 
   constructor(
-    private readonly context: Context,
-    private readonly terms: Terms,
-    private readonly plan: Plan,
+    private readonly context: ClientContext,
+    private readonly spec: LockSpec,
+    private readonly plan: JobPlan,
   ) {
-    this.#store = new Store(context.transport, 'endings');
-    this.#recordKey = recordKey(terms.name, plan.key);
+    this.#store = new RecordStore(context.transport, 'endings');
+    this.#recordKey = recordKey(spec.name, plan.key);
   }
 
   /** @param limitMs the time until the next scheduled run. */
   async run(task: Task, limitMs: number): Promise<Outcome> {
     let grant;
     try {
-      grant = await take(this.context, { ...this.terms, timeoutMs: Math.min(this.terms.timeoutMs, limitMs) });
+      grant = await take(this.context, { ...this.spec, timeoutMs: Math.min(this.spec.timeoutMs, limitMs) });
     } catch (failure) {
       // The holder may be a later run (O8).
       const [last] = failure instanceof LockBusyError && limitMs < Infinity ? await this.#read() : [];
@@ -62,8 +62,8 @@ export class Turn {
   }
 
   async #runLocked(grant: Grant, task: Task): Promise<Outcome> {
-    const { plan, terms } = this;
-    const summary = plan.occurrence && new Summary(this.context.transport, grant, plan.occurrence);
+    const { plan, spec } = this;
+    const summary = plan.occurrence && new JobSummary(this.context.transport, grant, plan.occurrence);
     const found = await this.#read();
     const [last, previous] = this.#replaced.get(found[0]?.token) ?? found;
     if (last?.state === 'succeeded') {
@@ -76,7 +76,7 @@ export class Turn {
       await this.#write(grant, encode(run));
       await summary?.begin(run);
       grant.check();
-      terms.cancel?.check();
+      spec.cancel?.check();
     } catch (failure) {
       // A job that cannot start uses no attempt (O3).
       await this.#write(grant, previous?.text).then(() => summary?.update(), ignore);
@@ -86,9 +86,9 @@ export class Turn {
     return this.context.running.run(grant, 'job', () => this.#attempt(grant, run, summary, task));
   }
 
-  async #attempt(grant: Grant, run: Run, summary: Summary | undefined, task: Task): Promise<Outcome> {
+  async #attempt(grant: Grant, run: RunRecord, summary: JobSummary | undefined, task: Task): Promise<Outcome> {
     const began = steady();
-    const ended = (state: string): Run => ({
+    const ended = (state: string): RunRecord => ({
       ...run,
       state,
       durationMs: Math.floor(steady() - began),
@@ -99,7 +99,7 @@ export class Turn {
       const lease = new JobLease(grant);
       value = check.finished(await task({ number: run.attempts, key: this.plan.key, lease, signal: lease.signal }));
       await grant.catchUp();
-      // A task that was told to stop may have returned early.
+      // A task that was signalled to stop may have returned early.
       grant.check();
     } catch (failure) {
       await grant.catchUp();
@@ -109,12 +109,12 @@ export class Turn {
       throw error;
     }
     const succeeded = { ...ended('succeeded'), result: resultOf(grant.name, value) };
-    await this.#writePersistently(grant, encode(succeeded));
+    await this.#writeWithRetries(grant, encode(succeeded));
     await summary?.update(succeeded);
     return this.#outcome(true, succeeded);
   }
 
-  #attemptAfter(last: Run | undefined, { name, token }: Grant): Run {
+  #attemptAfter(last: RunRecord | undefined, { name, token }: Grant): RunRecord {
     if (last && last.attempts >= this.plan.maxAttempts) {
       throw new AttemptsExhaustedError(
         `${quote(name)} with the key ${quote(this.plan.key)} has no attempt left: attempt ${last.attempts} on ${quote(last.host)}` +
@@ -122,7 +122,7 @@ export class Turn {
       );
     }
     const startedMs = Date.now();
-    const deadlineMs = this.terms.atMostMs && startedMs + this.terms.atMostMs;
+    const deadlineMs = this.spec.atMostMs && startedMs + this.spec.atMostMs;
     return {
       ...this.plan,
       state: 'running',
@@ -134,12 +134,12 @@ export class Turn {
     };
   }
 
-  #outcome(ran: boolean, { result }: Run): Outcome {
+  #outcome(ran: boolean, { result }: RunRecord): Outcome {
     return { ran, key: this.plan.key, result, text: result?.toString() };
   }
 
-  async #read(): Promise<[Run?, StoredRecord?]> {
-    const record = await new Store(this.context.transport, 'endings', this.terms.cancel).get(this.#recordKey);
+  async #read(): Promise<[RunRecord?, StoredRecord?]> {
+    const record = await new RecordStore(this.context.transport, 'endings', this.spec.cancel).get(this.#recordKey);
     const run = record && decode(record);
     if (!record || run) return [run, record];
     throw new RejectedError(
@@ -149,7 +149,7 @@ export class Turn {
   }
 
   /** The server decides whether the lock is still held: a lease outlasts a restart, even if its holder cannot know. */
-  async #writePersistently(guard: Grant, value: string): Promise<void> {
+  async #writeWithRetries(guard: Grant, value: string): Promise<void> {
     for (const deadline = steady() + RECORDING_MS; ; await sleep(STEP_MS)) {
       try {
         await this.#store.put(this.#recordKey, value, { guard }, this.plan.occurrence?.retentionMs);
@@ -168,7 +168,7 @@ export class Turn {
 }
 
 /** A release by the task would keep its success from being recorded. */
-class JobLease extends Handle {
+class JobLease extends LeaseHandle {
   override release(): Promise<void> {
     warnOnce(
       `the job ${quote(this.name)} keeps its lock until its result is recorded. Remove the release from its task`,

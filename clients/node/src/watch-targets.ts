@@ -1,17 +1,17 @@
-// The two subjects of a watch: records and locks.
-import { type Fields, fieldsOf, serialOf, textOf } from './answer';
+// The two targets of a watch: records and locks.
 import type { Holder, LockChange, RecordChange, StoredRecord } from './api';
 import * as check from './check';
 import { RejectedError } from './errors';
 import { withJson } from './json';
 import { quote } from './messages';
-import { type Store, isListed, recordOf } from './store';
+import { type Fields, fieldsOf, serialOf, textOf } from './response';
+import { type RecordStore, isListed, recordOf } from './store';
 
 export const MAX_ENTRIES = 10_000;
 const MAX_LISTED_HOLDERS = 100;
 const LOCKS_PER_PAGE = 50;
 
-export interface Watched<C> {
+export interface WatchTarget<C> {
   readonly of: string;
   readonly name: string;
   readonly isPrefix: boolean;
@@ -21,10 +21,10 @@ export interface Watched<C> {
   /** Returns the entry of a snapshot that an item is or changes, and its size. A removed entry has none. */
   entry(item: Fields): [id: string, size?: number];
   /** Reads the items of a snapshot from a server without watches. */
-  read(store: Store): Promise<Fields[]>;
+  read(store: RecordStore): Promise<Fields[]>;
 }
 
-export class WatchedRecords implements Watched<RecordChange> {
+export class WatchedRecords implements WatchTarget<RecordChange> {
   readonly of = 'records';
   #known = new Map<string, StoredRecord>();
 
@@ -51,7 +51,7 @@ export class WatchedRecords implements Watched<RecordChange> {
     return type === 'removed' ? [id] : [id, id.length + Buffer.byteLength(textOf(value), 'base64')];
   }
 
-  async read(store: Store): Promise<Fields[]> {
+  async read(store: RecordStore): Promise<Fields[]> {
     const found = new Map<string, StoredRecord>();
     for await (const [key, version] of this.isPrefix ? store.versions(this.name) : [[this.name, 0n] as const]) {
       const known = this.#known.get(key);
@@ -67,7 +67,7 @@ export class WatchedRecords implements Watched<RecordChange> {
   }
 }
 
-export class WatchedLocks implements Watched<LockChange> {
+export class WatchedLocks implements WatchTarget<LockChange> {
   readonly of = 'locks';
 
   constructor(
@@ -100,7 +100,7 @@ export class WatchedLocks implements Watched<LockChange> {
     return type === 'ended' ? [id] : [id, [name, label, actor].map(textOf).join('').length];
   }
 
-  async read(store: Store): Promise<Fields[]> {
+  async read(store: RecordStore): Promise<Fields[]> {
     const items = [];
     for (const name of this.isPrefix ? await this.#names(store) : [this.name]) {
       const holders = await store.holders(name);
@@ -110,14 +110,14 @@ export class WatchedLocks implements Watched<LockChange> {
     return items;
   }
 
-  async #names(store: Store): Promise<Set<string>> {
+  async #names(store: RecordStore): Promise<Set<string>> {
     const failed = `cannot list the locks that begin with ${quote(this.name)}`;
     const names = new Set<string>();
     for (let page = 1; names.size <= MAX_ENTRIES; page++) {
-      const answer = await store.read(`locks?sort=name&page=${page}&q=${encodeURIComponent(this.name)}`, failed);
-      for (const { name } of answer.objects(answer.fields.locks, failed))
+      const response = await store.read(`locks?sort=name&page=${page}&q=${encodeURIComponent(this.name)}`, failed);
+      for (const { name } of response.objects(response.fields.locks, failed))
         if (textOf(name).startsWith(this.name)) names.add(textOf(name));
-      if (!(page * LOCKS_PER_PAGE < Number(answer.fields.found))) return names;
+      if (!(page * LOCKS_PER_PAGE < Number(response.fields.found))) return names;
     }
     throw tooLarge(this.name, 'Use a longer prefix');
   }

@@ -1,10 +1,10 @@
 import type { Grant } from './grant';
-import type { Terms } from './terms';
+import type { LockSpec } from './lock-spec';
 
 const MAX_FRAMES = 500;
 
 /** A grant that the application works under. */
-export interface Holding {
+export interface HeldLock {
   readonly grant: Grant;
   /** A `lease` is released by the application. The others end with a function. */
   readonly kind: 'work' | 'job' | 'lease';
@@ -14,9 +14,9 @@ export interface Holding {
 
 let framesNamed = 0;
 
-/** The work that runs under the locks of one client. */
-export class Running {
-  readonly #byName = new Map<string, Set<Holding>>();
+/** Tracks the locks of one client under which work runs. */
+export class HeldLockRegistry {
+  readonly #byName = new Map<string, Set<HeldLock>>();
   #jobs = 0;
 
   constructor(private readonly ended: () => void) {}
@@ -29,58 +29,58 @@ export class Running {
     return this.#jobs > 0;
   }
 
-  all(): Holding[] {
-    return [...this.#byName.values()].flatMap(holdings => [...holdings]);
+  all(): HeldLock[] {
+    return [...this.#byName.values()].flatMap(heldLocks => [...heldLocks]);
   }
 
-  add(holding: Holding): void {
-    const { name } = holding.grant;
-    this.#byName.set(name, (this.#byName.get(name) ?? new Set<Holding>()).add(holding));
-    if (holding.kind === 'job') this.#jobs++;
+  add(heldLock: HeldLock): void {
+    const { name } = heldLock.grant;
+    this.#byName.set(name, (this.#byName.get(name) ?? new Set<HeldLock>()).add(heldLock));
+    if (heldLock.kind === 'job') this.#jobs++;
   }
 
-  remove(holding: Holding): void {
-    const { name } = holding.grant;
-    const holdings = this.#byName.get(name);
-    if (!holdings?.delete(holding)) return;
-    if (holdings.size === 0) this.#byName.delete(name);
-    if (holding.kind === 'job') this.#jobs--;
+  remove(heldLock: HeldLock): void {
+    const { name } = heldLock.grant;
+    const heldLocks = this.#byName.get(name);
+    if (!heldLocks?.delete(heldLock)) return;
+    if (heldLocks.size === 0) this.#byName.delete(name);
+    if (heldLock.kind === 'job') this.#jobs--;
     this.ended();
   }
 
   async run<T>(grant: Grant, kind: 'work' | 'job', work: () => T | PromiseLike<T>): Promise<T> {
     const frame = async (): Promise<T> => await work();
-    const holding = { grant, kind, frame };
-    this.add(holding);
+    const heldLock = { grant, kind, frame };
+    this.add(heldLock);
     try {
       return await frame();
     } finally {
-      this.remove(holding);
+      this.remove(heldLock);
     }
   }
 
   /** Returns the work that a request cannot share its lock with. */
-  excluding(terms: Terms): Holding[] | undefined {
-    const holdings = this.#byName.get(terms.name);
-    if (!holdings) return undefined;
-    const [first] = holdings;
-    return isExclusive(terms) || (first && isExclusive(first.grant.terms)) ? [...holdings] : undefined;
+  excluding(spec: LockSpec): HeldLock[] | undefined {
+    const heldLocks = this.#byName.get(spec.name);
+    if (!heldLocks) return undefined;
+    const [first] = heldLocks;
+    return isExclusive(spec) || (first && isExclusive(first.grant.spec)) ? [...heldLocks] : undefined;
   }
 }
 
-function isExclusive({ mode, capacity, permits }: Terms): boolean {
+function isExclusive({ mode, capacity, permits }: LockSpec): boolean {
   return mode !== 'read' && permits === capacity;
 }
 
 /**
  * Returns whether some of this work awaits the calling async function. The caller must have awaited something before.
  *
- * V8 derives an async stack trace from the chain of promises, at no cost until it is asked. Before Node 24, an
+ * V8 derives an async stack trace from the chain of promises, at no cost until it is read. Before Node 24, an
  * AsyncLocalStorage would slow down every promise of the process, and it would also count calls that the work does not await.
  */
-export function isAwaitedBy(holdings: readonly Holding[]): boolean {
+export function isAwaitedBy(heldLocks: readonly HeldLock[]): boolean {
   const names = new Set<string | null>();
-  for (const { frame } of holdings) {
+  for (const { frame } of heldLocks) {
     if (frame && !frame.name.includes('#')) Object.defineProperty(frame, 'name', { value: `work#${++framesNamed}` });
     if (frame) names.add(frame.name);
   }
