@@ -7,8 +7,8 @@ import time
 
 import claviger
 import pytest
-from claviger import _start
-from claviger._store import Store
+from claviger import _invocation
+from claviger._store import RecordStore
 from servers import LIMIT, Server, command, reserved_port, until
 
 
@@ -107,7 +107,7 @@ def test_O21_a_start_gives_up_at_its_next_time_after_an_hour_or_at_a_limit(away,
     fails(away.once(name, "v1"))
     for limit in {"connect_timeout": 0.05}, {"reconnect_timeout": 45.0}:
         fails(claviger.connect(proxy.url, **limit).once_at(name, *_times(3600)))
-    monkeypatch.setattr(_start, "MAX_OUTAGE", 0.1)
+    monkeypatch.setattr(_invocation, "MAX_OUTAGE", 0.1)
     fails(away.once_at(name, *_times(3600)))
 
 
@@ -119,7 +119,7 @@ def test_a_shutdown_ends_a_start_that_waits_for_a_server(away, name, threads, ca
 
 
 def test_O3_an_outage_before_the_task_uses_no_attempt(client, name, monkeypatch):
-    def unanswered(store, key, value, *more, put=Store.put):
+    def unanswered(store, key, value, *more, put=RecordStore.put):
         version = put(store, key, value, *more)
         if value.startswith(b"format=1&state=running") and not failed:
             failed.append(key)
@@ -130,20 +130,20 @@ def test_O3_an_outage_before_the_task_uses_no_attempt(client, name, monkeypatch)
         raise claviger.UnavailableError("no answer", maybe_applied=True)
 
     failed = []
-    monkeypatch.setattr(Store, "put", unanswered)
-    monkeypatch.setattr(Store, "delete", fail)
+    monkeypatch.setattr(RecordStore, "put", unanswered)
+    monkeypatch.setattr(RecordStore, "delete", fail)
     assert client.once_at(name, *_times(3600), attempts=1).run(lambda attempt: str(attempt.number)).text == "1" and failed
 
 
 def test_O3_a_job_does_not_start_if_its_summary_shows_that_the_lock_is_lost(client, name, monkeypatch):
-    def refusing(store, key, *more, put=Store.put):
+    def refusing(store, key, *more, put=RecordStore.put):
         if key.endswith("/ ") and not events:
             events.append("refused")
             raise claviger.LockLostError("the guard is not held")
         return put(store, key, *more)
 
     events = []
-    monkeypatch.setattr(Store, "put", refusing)
+    monkeypatch.setattr(RecordStore, "put", refusing)
     job = client.once_at(name, *_times(3600), attempts=1, timeout=60)
     with pytest.raises(claviger.LockLostError):
         job.run(lambda attempt: events.append("started"))

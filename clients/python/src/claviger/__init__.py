@@ -24,9 +24,9 @@ from ._lease import Lease
 from ._lock import Lock
 from ._loss import LossEvent
 from ._once import Attempt, Once, Outcome
-from ._planned import planned_times
 from ._pool import Pool, PoolLease
 from ._records import Records
+from ._schedulers import planned_times
 from ._store import Record
 from ._watch import Watch
 

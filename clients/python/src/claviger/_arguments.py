@@ -12,14 +12,14 @@ Duration = Union[float, datetime.timedelta]
 """A number of seconds, or a timedelta."""
 
 
-def seconds(what: str, value: object, least: float = 0, most: float = math.inf) -> float:
+def seconds(what: str, value: object, minimum: float = 0, maximum: float = math.inf) -> float:
     """Returns a duration in seconds."""
     if isinstance(value, datetime.timedelta):
         value = value.total_seconds()
     if isinstance(value, bool) or not isinstance(value, (int, float)):
         raise TypeError(f"{what} must be a number of seconds or a timedelta, not {type(value).__name__}")
-    if not least <= value <= most or value >= 1e18:
-        limits = f"at least {least:g}" if most == math.inf else f"from {least:g} to {most:.0f}"
+    if not minimum <= value <= maximum or value >= 1e18:
+        limits = f"at least {minimum:g}" if maximum == math.inf else f"from {minimum:g} to {maximum:.0f}"
         raise ValueError(f"{what} must be a finite number of seconds, {limits}, but it is {value}")
     return float(value)
 
@@ -29,12 +29,12 @@ def timeout(value: object) -> float:
     return math.inf if value is None else seconds("timeout", value)
 
 
-def count(what: str, value: object, most: int) -> int:
+def count(what: str, value: object, maximum: int) -> int:
     """Returns a positive integer."""
     if isinstance(value, bool) or not isinstance(value, int):
         raise TypeError(f"{what} must be an int, not {type(value).__name__}")
-    if not 1 <= value <= most:
-        raise ValueError(f"{what} must be from 1 to {most}, but it is {value}")
+    if not 1 <= value <= maximum:
+        raise ValueError(f"{what} must be from 1 to {maximum}, but it is {value}")
     return value
 
 
@@ -45,7 +45,7 @@ def flag(what: str, value: object) -> bool:
     return value
 
 
-def text(what: str, value: object, longest: int) -> str:
+def text(what: str, value: object, max_length: int) -> str:
     """Returns a text that is not empty. Its length counts UTF-16 code units, as on the server."""
     if not isinstance(value, str):
         raise TypeError(f"{what} must be a str, not {type(value).__name__}")
@@ -55,19 +55,19 @@ def text(what: str, value: object, longest: int) -> str:
         length = len(value.encode("utf-16-le")) // 2
     except UnicodeEncodeError:
         raise ValueError(f"{what} must be well-formed Unicode, but it has half of a surrogate pair") from None
-    if length > longest:
-        raise ValueError(f"{what} must have at most {longest} characters, but it has {length}")
+    if length > max_length:
+        raise ValueError(f"{what} must have at most {max_length} characters, but it has {length}")
     # The member of an enum with str as its base would be formatted as its name, and sent as its value.
     return str.__str__(value)
 
 
-def data(what: str, value: object, longest: int) -> bytes:
+def data(what: str, value: object, max_length: int) -> bytes:
     """Returns bytes, or a text as UTF-8."""
     if isinstance(value, str):
         value = value.encode()
     if not isinstance(value, (bytes, bytearray, memoryview)):
         raise TypeError(f"{what} must be bytes or a str, not {type(value).__name__}")
     content = bytes(value)
-    if len(content) > longest:
-        raise ValueError(f"{what} must have at most {longest} bytes, but it has {len(content)}")
+    if len(content) > max_length:
+        raise ValueError(f"{what} must have at most {max_length} bytes, but it has {len(content)}")
     return content

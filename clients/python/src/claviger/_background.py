@@ -1,14 +1,14 @@
 """The threads that do all work of the package in one process.
 
-A thread of the application only submits a job, and waits for a `Pending`. It takes no mutex and uses no socket. That
+A thread of the application only submits an action, and waits for a `Future`. It takes no mutex and uses no socket. That
 has three effects:
 
 * No interrupt or cancellation can stop a step halfway, because signal handlers run only in the main thread.
 * No call continues in a forked child, because the workers are threads of the operating system, which a fork ends.
 * A signal handler or a finalizer can call the package at any moment.
 
-A job must not block, unless it runs in a `Lane`. The lanes limit the threads and connections, and keep one kind of call
-from delaying another.
+An action must not block, unless it runs in a `Lane`. The lanes limit the threads and connections, and keep one kind of
+call from delaying another.
 """
 
 from __future__ import annotations
@@ -27,9 +27,9 @@ from collections.abc import Callable
 from . import _native
 from ._clock import steady
 from ._errors import RejectedError
-from ._log import Warnings, log
+from ._log import WarningQueue, log
 
-Job = Callable[[], object]
+Action = Callable[[], object]
 
 # Python 3.12 starts no thread once the main thread has ended, so a few are started early and kept.
 STARTS_EARLY = sys.version_info[:2] == (3, 12)
@@ -42,29 +42,29 @@ _BUSY_SLEEP = 0.04
 
 
 class Timer:
-    """A job that is submitted later."""
+    """An action that is submitted later."""
 
-    __slots__ = ("job",)
+    __slots__ = ("action",)
 
-    def __init__(self, job: Job) -> None:
-        self.job: Job | None = job
+    def __init__(self, action: Action) -> None:
+        self.action: Action | None = action
 
     def cancel(self) -> None:
-        self.job = None
+        self.action = None
 
 
-class Workers:
+class WorkerPool:
     """A pool that always has a thread which does not block. Only `submit` and `warn` are for the application's threads."""
 
     def __init__(self) -> None:
         self.pid = os.getpid()
-        self._jobs: _queue.SimpleQueue[Job] = _queue.SimpleQueue()
-        self.submit = self._jobs.put
-        """Takes a job. It is one call of C code, so an interrupt comes before it or after it."""
+        self._actions: _queue.SimpleQueue[Action] = _queue.SimpleQueue()
+        self.submit = self._actions.put
+        """Takes an action. It is one call of C code, so an interrupt comes before it or after it."""
         self.mutex = _native.mutex()
         self.is_started = False
         self.has_no_threads = False
-        """Whether the interpreter exits and starts no thread. Callers then run the jobs while they wait."""
+        """Whether the interpreter exits and starts no thread. Callers then run the actions while they wait."""
         self._ids: set[int] = set()
         self._threads = self._blocked = 0
         self._timers: list[tuple[float, int, Timer]] = []
@@ -72,9 +72,9 @@ class Workers:
         self._purge_at = 64
         self._wakes_at = math.inf
         self._has_new_timers = False
-        self._bell = _native.mutex()
+        self._wakeup = _native.mutex()
         self.log_lane = Lane(self, 1)
-        self.warnings = Warnings(self.log_lane.submit, lambda: self.inherited)
+        self.warnings = WarningQueue(self.log_lane.submit, lambda: self.inherited)
         self.warn = self.warnings.add
 
     @property
@@ -86,7 +86,7 @@ class Workers:
         return _native.thread_id() in self._ids
 
     def start(self) -> None:
-        """Starts the threads. A repetition after an interrupt adds only an idle thread."""
+        """Starts the threads. A second call after an interrupt adds only an idle thread."""
         try:
             if not self._threads:
                 _native.start_thread(self._keep_time, ())
@@ -101,26 +101,26 @@ class Workers:
             self.has_no_threads = not self._threads
         self.is_started = True
 
-    def after(self, seconds: float, job: Job) -> Timer:
-        timer, due = Timer(job), steady() + seconds
+    def after(self, seconds: float, action: Action) -> Timer:
+        timer, due = Timer(action), steady() + seconds
         with self.mutex:
             if len(self._timers) >= self._purge_at:
-                self._timers = sorted(entry for entry in self._timers if entry[2].job is not None)
+                self._timers = sorted(entry for entry in self._timers if entry[2].action is not None)
                 self._purge_at = 2 * len(self._timers) + 64
             heapq.heappush(self._timers, (due, next(self._numbers), timer))
             self._has_new_timers = True
             if due < self._wakes_at:
                 self._wakes_at = due
-                if self._bell.locked():
-                    self._bell.release()
+                if self._wakeup.locked():
+                    self._wakeup.release()
         return timer
 
-    def run_due_jobs(self) -> None:
+    def run_due_actions(self) -> None:
         """Does the work of the threads, if there are none."""
         self._submit_due()
         with contextlib.suppress(_queue.Empty):
             while True:
-                _run(self._jobs.get_nowait())
+                _run(self._actions.get_nowait())
 
     def begin_blocking(self) -> bool:
         """Counts a thread as blocked, under the mutex. Returns whether another thread is free."""
@@ -140,7 +140,7 @@ class Workers:
         self._ids.add(_native.thread_id())
         while True:
             try:
-                _run(self._jobs.get(timeout=_IDLE_SECONDS))
+                _run(self._actions.get(timeout=_IDLE_SECONDS))
             except _queue.Empty:
                 with self.mutex:
                     if self._threads - self._blocked > _KEPT_THREADS:
@@ -152,16 +152,16 @@ class Workers:
         self._ids.add(_native.thread_id())
         while True:
             seconds = self._submit_due()
-            self._bell.acquire(timeout=_IDLE_SECONDS if seconds == math.inf else min(seconds, _MAX_SLEEP))
+            self._wakeup.acquire(timeout=_IDLE_SECONDS if seconds == math.inf else min(seconds, _MAX_SLEEP))
 
     def _submit_due(self) -> float:
         """Returns the seconds until the next timer."""
         now = steady()
         with self.mutex:
-            while self._timers and (self._timers[0][0] <= now or self._timers[0][2].job is None):
-                job = heapq.heappop(self._timers)[2].job
-                if job is not None:
-                    self.submit(job)
+            while self._timers and (self._timers[0][0] <= now or self._timers[0][2].action is None):
+                action = heapq.heappop(self._timers)[2].action
+                if action is not None:
+                    self.submit(action)
             self._wakes_at = self._timers[0][0] if self._timers else math.inf
             if self._has_new_timers:
                 self._has_new_timers = False
@@ -170,29 +170,29 @@ class Workers:
 
 
 class Lane:
-    """Runs jobs that block: a limited number at a time, and the others in order."""
+    """Runs actions that block: a limited number at a time, and the others in order."""
 
-    def __init__(self, workers: Workers, limit: int) -> None:
+    def __init__(self, workers: WorkerPool, limit: int) -> None:
         self._workers = workers
         self._free = limit
-        self._queue: collections.deque[Job] = collections.deque()
+        self._queue: collections.deque[Action] = collections.deque()
 
-    def submit(self, job: Job) -> None:
-        """Takes a job from any thread."""
-        self._workers.submit(functools.partial(self.run, job))
+    def submit(self, action: Action) -> None:
+        """Takes an action from any thread."""
+        self._workers.submit(functools.partial(self.run, action))
 
-    def run(self, job: Job) -> None:
-        """Like `submit`, but saves a change of threads. Only for the last step of a job outside of a lane."""
+    def run(self, action: Action) -> None:
+        """Like `submit`, but saves a change of threads. Only for the last step of an action outside of a lane."""
         with self._workers.mutex:
             if not self._free:
-                self._queue.append(job)
+                self._queue.append(action)
                 return
             self._free -= 1
             self._workers.begin_blocking()
-        self._drain(job)
+        self._drain(action)
 
-    def offer(self, job: Job) -> bool:
-        """Starts a job only if that is possible now, and leaves a thread for other jobs. Only for workers."""
+    def offer(self, action: Action) -> bool:
+        """Starts an action only if that is possible now, and leaves a thread for others. Only for workers."""
         with self._workers.mutex:
             if not self._free:
                 return False
@@ -200,38 +200,38 @@ class Lane:
                 self._workers.end_blocking()
                 return False
             self._free -= 1
-        self._workers.submit(functools.partial(self._drain, job))
+        self._workers.submit(functools.partial(self._drain, action))
         return True
 
-    def _drain(self, job: Job) -> None:
+    def _drain(self, action: Action) -> None:
         while True:
-            _run(job)
+            _run(action)
             with self._workers.mutex:
                 if not self._queue:
                     self._free += 1
                     self._workers.end_blocking()
                     return
-                job = self._queue.popleft()
+                action = self._queue.popleft()
 
 
-def _run(job: Job) -> None:
+def _run(action: Action) -> None:
     try:
-        job()
+        action()
     except Exception:
         log.exception("a job of the client has failed with an internal error")
 
 
-_by_pid: dict[int, Workers] = {}
+_by_pid: dict[int, WorkerPool] = {}
 
 
-def workers() -> Workers:
+def workers() -> WorkerPool:
     """Returns the workers of this process."""
     pid = os.getpid()
-    found = _by_pid.get(pid) or _by_pid.setdefault(pid, Workers())
+    found = _by_pid.get(pid) or _by_pid.setdefault(pid, WorkerPool())
     if not found.is_started:
         found.start()
     if (library := _native.green_library()) and not found.is_own_thread():
-        found.warnings.enlist(library)
+        found.warnings.register_thread(library)
     return found
 
 

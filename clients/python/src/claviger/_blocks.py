@@ -1,9 +1,9 @@
 """Finds the lease of the block that ends.
 
-Python tells `__exit__` nothing about its block, and the thread says nothing either: generators interleave in one
+Python does not pass its block to `__exit__`, and the thread does not identify it: generators interleave in one
 thread, and frameworks end a block in another. But a `with` statement, like ExitStack, fetches `__exit__` just before it
-calls `__enter__`, and keeps it until the end. So `Exit` makes a new function each time, and `__enter__` ties it to its
-lease.
+calls `__enter__`, and keeps it until the end. So `ExitDescriptor` makes a new function each time, and `__enter__`
+ties it to its lease.
 
 An interrupt can also come before the first line of `__exit__`, where no `try` catches it. The statement then drops the
 function. A weak reference notices that, and submits the release from C code.
@@ -44,15 +44,15 @@ _fetched = threading.local()
 class Block:
     """One use of a lock or a lease as a context manager."""
 
-    __slots__ = ("alarm", "claim", "exits", "frame", "is_statement", "lease", "lock")
+    __slots__ = ("claim", "exits", "finalizer", "frame", "is_statement", "lease", "lock")
 
     def __init__(self, lock: object) -> None:
         self.lock = lock
         self.claim: Claim | None = None
         self.lease: Lease | None = None
-        # Only the block refers to the alarm. So it is silent when the garbage collector finds a generator, whose
+        # Only the block refers to the finalizer. So it does not run when the garbage collector finds a generator, whose
         # `finally` clauses still need the lock.
-        self.alarm: object = None
+        self.finalizer: object = None
         self.frame: FrameType | None = None
         self.is_statement = False
         self.exits: list[object] = []
@@ -68,12 +68,12 @@ class Block:
         return self.exits[0] is mark
 
     def dropped(self) -> None:
-        self.alarm = None
+        self.finalizer = None
         if self.claim is not None:
             self.claim.submit(self.claim.withdraw if self.lease is None else self.claim.end)
 
 
-class Exit:
+class ExitDescriptor:
     """Stands for `__exit__` or `__aexit__`. Its function gets the block, or None, before its usual arguments."""
 
     def __init__(self, function: Callable[..., object], prepare: Callable[[Any, Block], None] | None = None) -> None:
@@ -89,7 +89,7 @@ class Exit:
             if self._prepare is not None:
                 self._prepare(instance, block)
             # The callback's argument becomes the second one of `submit`, which ignores it.
-            block.alarm = weakref.ref(function, functools.partial(_background.workers().submit, block.dropped))
+            block.finalizer = weakref.ref(function, functools.partial(_background.workers().submit, block.dropped))
         elif (stack := _exit_stack(frame)) is not None and self._prepare is None:
             frame, function = stack, functools.partial(self._function, block, instance)
         else:
@@ -167,7 +167,7 @@ class LooseBlocks:
 
 
 def _exit_stack(frame: FrameType) -> FrameType | None:
-    """Returns the frame of the ExitStack that fetches `__exit__`. Since Python 3.15, it asks the instance."""
+    """Returns the frame of the ExitStack that fetches `__exit__`. Since Python 3.15, it reads it from the instance."""
     while frame.f_globals.get("__name__") in ("contextlib", "inspect") and frame.f_back is not None:
         if frame.f_code.co_name in ("enter_context", "enter_async_context"):
             return frame

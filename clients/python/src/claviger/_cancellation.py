@@ -24,7 +24,7 @@ def at_limit(lease: Lease) -> Iterator[None]:
 
     def cancel() -> None:
         nonlocal is_cancelled
-        if is_running and lease._claim.validity.excess:
+        if is_running and lease._claim.validity.stop_cause:
             is_cancelled = task.cancel()
 
     def wake(_: Lease) -> None:

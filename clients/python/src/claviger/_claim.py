@@ -7,9 +7,9 @@ from collections.abc import Callable
 from typing import Protocol
 
 from . import _native
+from ._future import Future, caller
 from ._loss import Validity
-from ._pending import Pending, caller
-from ._process import Share
+from ._process import ProcessContext
 from ._shutdown import enclosing_job
 
 
@@ -28,13 +28,13 @@ def _always() -> bool:
 
 
 class Claim(abc.ABC):
-    """A request for a lock or for an item of a pool. Its methods are jobs: a caller submits them, in any order."""
+    """A request for a lock or for an item of a pool. Its methods are actions: a caller submits them, in any order."""
 
     name: str
     token: int
     validity: Validity
     """Like the token, it exists once the request is granted."""
-    part_of: Claim | None = None
+    parent: Claim | None = None
     """The request for a pool that has made this one."""
     is_ending = False
     in_block = False
@@ -44,17 +44,17 @@ class Claim(abc.ABC):
     keeps_minimum = True
     """Whether the minimum hold time outlasts the release."""
 
-    def __init__(self, share: Share) -> None:
+    def __init__(self, context: ProcessContext) -> None:
         self.owner = id(caller())
-        """Identifies the thread, task or greenlet that has asked, without keeping it alive."""
+        """Identifies the thread, task or greenlet that has made the request, without keeping it alive."""
         self.thread = _native.thread_id()
         self.enclosing_job = enclosing_job.get()
-        self.share = share
-        self.workers = share.workers
-        self.submit = share.workers.submit
-        self.decided: Pending[None] = Pending(share.workers)
+        self.context = context
+        self.workers = context.workers
+        self.submit = context.workers.submit
+        self.decided: Future[None] = Future(context.workers)
         """Is set when the lock is held, or with the reason why it will not be."""
-        self.ended: Pending[None] = Pending(share.workers)
+        self.ended: Future[None] = Future(context.workers)
         """Is set when the server has confirmed the end, or the client has given that up."""
         self.epilogue: Epilogue | None = None
         self.is_reachable: Callable[[], bool] = _always
@@ -65,9 +65,9 @@ class Claim(abc.ABC):
         """Whether the application has done so."""
 
     @property
-    def whole(self) -> Claim:
+    def root(self) -> Claim:
         """The request that the application sees."""
-        return self.part_of or self
+        return self.parent or self
 
     @abc.abstractmethod
     def start(self) -> None: ...

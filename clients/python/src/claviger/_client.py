@@ -8,19 +8,19 @@ import ssl
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Literal, TypeVar
 
-from . import _arguments, _background, _mistakes, _names, _occurrences, _settings
+from . import _arguments, _background, _mistakes, _occurrences, _settings, _templates
 from ._arguments import MAX_NAME_LENGTH, Duration
 from ._lease import Lease, check_callback
 from ._lock import Lock, Lockable
 from ._once import DEFAULT_ATTEMPTS, Once
 from ._pool import Pool, PoolLease
-from ._process import RELEASE_TIMEOUT, Shares
+from ._process import RELEASE_TIMEOUT, ContextRegistry
 from ._records import Records
-from ._request import Terms
+from ._request import LockSpec
 from ._shutdown import CLOSE_TIMEOUT
 from ._values import FileName
 from ._watch import Watch
-from ._watched import WatchedLocks
+from ._watch_targets import WatchedLocks
 from .changes import LockChange
 
 L = TypeVar("L", bound=Lockable[Any])
@@ -51,8 +51,8 @@ def connect(
     url: `http://HOST:3145` or `https://…`, several of them in a list or with commas, or a URL of the command line.
     tls: True trusts the CAs of the system. `tls_ca` names other CAs, and `tls_cert` and `tls_key` a client certificate.
     label: how others see this client. The default names the user, the host, the process and the program.
-    connect_timeout: how long calls are repeated until a server has answered for the first time. The default is 5 s.
-    reconnect_timeout: how long they are repeated after that, for example during a restart.
+    connect_timeout: how long calls are retried until a server has responded for the first time. The default is 5 s.
+    reconnect_timeout: how long they are retried after that, for example during a restart.
     lazy: read the settings and their files at the first call. A build can then import the module without them.
     """
     arguments = {
@@ -70,19 +70,19 @@ def connect(
     settings = read if _arguments.flag("lazy", lazy) else read()
     if _background.STARTS_EARLY:
         _background.workers()
-    return Client(Shares(settings))
+    return Client(ContextRegistry(settings))
 
 
 class Client:
     """A client of one server or cluster, from `connect`. Threads, event loops and forked processes can share it."""
 
-    def __init__(self, shares: Shares) -> None:
-        self._shares = shares
+    def __init__(self, contexts: ContextRegistry) -> None:
+        self._contexts = contexts
 
     @property
     def records(self) -> Records:
         """The key-value store."""
-        return Records(self._shares)
+        return Records(self._contexts)
 
     def lock(
         self,
@@ -112,8 +112,8 @@ class Client:
         template: True lets a decorator fill a name such as "account/{account_id}" from the arguments of each call.
             False takes such a name as it is, without a warning.
         """
-        terms = _terms(name, ttl, at_least, at_most, actor, on_lost, _kind(capacity, permits, mode))
-        return _with_template(Lock(self._shares, terms, _arguments.timeout(timeout), on_lost), template)
+        spec = _spec(name, ttl, at_least, at_most, actor, on_lost, _kind(capacity, permits, mode))
+        return _with_template(Lock(self._contexts, spec, _arguments.timeout(timeout), on_lost), template)
 
     def pool(
         self,
@@ -132,8 +132,8 @@ class Client:
 
         While the pool is in use, all callers must name the same items. The other arguments are those of `lock`.
         """
-        terms = _terms(name, ttl, at_least, at_most, actor, on_lost, {})
-        return _with_template(Pool(self._shares, terms, _arguments.timeout(timeout), on_lost, items), template)
+        spec = _spec(name, ttl, at_least, at_most, actor, on_lost, {})
+        return _with_template(Pool(self._contexts, spec, _arguments.timeout(timeout), on_lost, items), template)
 
     def once(
         self,
@@ -150,7 +150,7 @@ class Client:
         `timeout`, `ttl` and `at_most` are those of the job's lock, which has the job's name.
         """
         key = _arguments.text("key", key, MAX_NAME_LENGTH)
-        job = Once(self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most), self._shares, key, attempts)
+        job = Once(self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most), self._contexts, key, attempts)
         _mistakes.check_key(name, key)
         return job
 
@@ -179,7 +179,7 @@ class Client:
             raise TypeError(f"zone must be a tzinfo such as ZoneInfo('Europe/Paris'), not {type(zone).__name__}")
         periods = _occurrences.Period(unit, zone, _occurrences.tolerance(tolerance))
         lock = self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most)
-        return Once(lock, self._shares, periods, attempts, watched)
+        return Once(lock, self._contexts, periods, attempts, watched)
 
     def once_at(
         self,
@@ -204,39 +204,39 @@ class Client:
         """
         occurrence = _occurrences.at(scheduled, next).tolerating(_occurrences.tolerance(tolerance))
         lock = self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most)
-        return Once(lock, self._shares, occurrence, attempts, watched)
+        return Once(lock, self._contexts, occurrence, attempts, watched)
 
     def watch(self, name: str) -> Watch[LockChange]:
         """Yields a snapshot of a lock's holders, and then their changes. For `for` and `async for`.
 
-        A watch is information. Only its lease tells a holder of a loss in time.
+        A watch is information. Only its lease notifies a holder of a loss in time.
         """
-        return Watch(self._shares, WatchedLocks("name", name))
+        return Watch(self._contexts, WatchedLocks("name", name))
 
     def watch_prefix(self, prefix: str) -> Watch[LockChange]:
         """Like `watch`, for all locks whose names begin with a prefix."""
-        return Watch(self._shares, WatchedLocks("prefix", prefix))
+        return Watch(self._contexts, WatchedLocks("prefix", prefix))
 
     def close(self, timeout: Duration | None = CLOSE_TIMEOUT) -> None:
         """Lets this process's running work finish, and then releases its locks and withdraws its requests.
 
         Watches end at once, and so do jobs that wait for their lock. Running work can still take locks and use records.
-        After `timeout`, it is asked to stop as after a loss, but its lock stays taken until its block ends. A lease of
-        `acquire()` is no longer renewed then, and is released if its thread or task has ended. The caller's own is
-        released as soon as no other work runs. None has no limit.
+        After `timeout`, it is signalled to stop as after a loss, but its lock stays taken until its block ends.
+        A lease of `acquire()` is no longer renewed then, and is released if its thread or task has ended. The caller's
+        own is released as soon as no other work runs. None has no limit.
 
-        It blocks until then, and for up to 5 s more if no server answers. Within running work, as in a signal handler
+        It blocks until then, and for up to 5 s more if no server responds. Within running work, as in a signal handler
         or an event loop, it returns at once. A second call only waits.
         """
         seconds = _arguments.timeout(timeout)
-        closing = self._shares.close(seconds, blocks_thread=True)
+        closing = self._contexts.close(seconds, blocks_thread=True)
         if closing is not None:
             closing.wait(seconds + RELEASE_TIMEOUT)
 
     async def close_async(self, timeout: Duration | None = CLOSE_TIMEOUT) -> None:
         """Like `close`, for a coroutine. It also waits for the work of other tasks."""
         seconds = _arguments.timeout(timeout)
-        closing = self._shares.close(seconds, blocks_thread=False)
+        closing = self._contexts.close(seconds, blocks_thread=False)
         if closing is not None:
             await closing.wait_async(seconds + RELEASE_TIMEOUT)
 
@@ -256,20 +256,20 @@ class Client:
         raise TypeError("a Client cannot be copied or pickled. Call claviger.connect() in the other process")
 
     def __repr__(self) -> str:
-        if not self._shares.has_settings:
+        if not self._contexts.has_settings:
             return "<Client, lazy>"
-        return f"<Client of {', '.join(map(str, self._shares.settings.servers))}>"
+        return f"<Client of {', '.join(map(str, self._contexts.settings.servers))}>"
 
 
 def _with_template(lock: L, template: object) -> L:
     if template is not None:
         lock._is_template = _arguments.flag("template", template)
     elif "{" in lock.name:
-        _names.check_literal(lock.name)
+        _templates.check_literal(lock.name)
     return lock
 
 
-def _terms(
+def _spec(
     name: object,
     ttl: object,
     at_least: object,
@@ -277,7 +277,7 @@ def _terms(
     actor: object,
     on_lost: object,
     more: dict[str, object],
-) -> Terms:
+) -> LockSpec:
     if minimum := _arguments.seconds("at_least", at_least, 0, MAX_TTL):
         more["at_least_seconds"] = round(minimum, 3)
     if actor is not None:
@@ -286,11 +286,11 @@ def _terms(
         check_callback(on_lost)
     checked = _arguments.text("name", name, MAX_NAME_LENGTH)
     limit = None if at_most is None else _arguments.seconds("at_most", at_most, 0.001, _occurrences.MAX_SECONDS)
-    return Terms(checked, round(_arguments.seconds("ttl", ttl, 1, MAX_TTL), 3), more, limit)
+    return LockSpec(checked, round(_arguments.seconds("ttl", ttl, 1, MAX_TTL), 3), more, limit)
 
 
 def _kind(capacity: object, permits: object, mode: object) -> dict[str, object]:
-    """Returns the fields that say which kind of lock a request takes."""
+    """Returns the fields that specify which kind of lock a request takes."""
     if mode is not None:
         if mode not in ("read", "write"):
             raise ValueError(f"mode must be 'read' or 'write', but it is {mode!r}")
@@ -301,5 +301,5 @@ def _kind(capacity: object, permits: object, mode: object) -> dict[str, object]:
         if permits is not None:
             raise ValueError("permits needs the capacity of the semaphore")
         return {}
-    most = _arguments.count("capacity", capacity, _MAX_CAPACITY)
-    return {"capacity": most, "permits": 1 if permits is None else _arguments.count("permits", permits, most)}
+    maximum = _arguments.count("capacity", capacity, _MAX_CAPACITY)
+    return {"capacity": maximum, "permits": 1 if permits is None else _arguments.count("permits", permits, maximum)}

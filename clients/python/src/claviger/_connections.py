@@ -13,14 +13,14 @@ from http.client import HTTPConnection, HTTPException, HTTPResponse, IncompleteR
 from typing import Protocol
 
 from . import _values
-from ._answer import Answer, Call
 from ._clock import Instant, steady
+from ._response import Call, Response
 from ._settings import Settings
 from ._sockets import Socket
 from ._url import Server
 
 SHORT_WAIT = 0.001
-"""The wait of a call that only takes or keeps a place in the queue."""
+"""The wait of a call that only takes or keeps a position in the queue."""
 
 _MAX_IDLE = 16
 # Below the time after which the server closes an idle connection.
@@ -30,12 +30,12 @@ _RESERVED_SECONDS = 0.5
 _MAX_BODY_BYTES = 64 << 20
 # Python 3.9 clears a buffer of the size that a read asks for.
 _PART_BYTES = 64 << 10
-# A server of 0.2.0 without room closes the connection in the middle of an answer.
-_BROKEN_OFF = b'{"code": "overloaded", "message": "the answer of the server has broken off"}'
+# A server of 0.2.0 that is overloaded closes the connection in the middle of a response.
+_TRUNCATED = b'{"code": "overloaded", "message": "the answer of the server has broken off"}'
 
 
-class BrokenExchange(Exception):
-    """A call has no answer."""
+class ExchangeError(Exception):
+    """A call has got no response."""
 
     def __init__(self, cause: Exception, *, sent: bool, was_idle: bool = False) -> None:
         super().__init__()
@@ -44,15 +44,15 @@ class BrokenExchange(Exception):
         """Whether the connection had been idle, so that a firewall may have dropped it."""
 
 
-class CutExchange(Exception):
+class CallCancelledError(Exception):
     """A watch has ended its call."""
 
 
 class Network(Protocol):
-    """The way to the servers. `claviger.testing` has one without sockets."""
+    """Exchanges calls with the servers. `claviger.testing` has one without sockets."""
 
-    def exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer:
-        """Sends a call once. Raises BrokenExchange."""
+    def exchange(self, server: Server, call: Call, timeout: float, retried: bool) -> Response:
+        """Sends a call once. Raises ExchangeError."""
 
     def close(self) -> None: ...
 
@@ -68,7 +68,7 @@ class _Connection:
         self.idle_since = 0.0
 
 
-class Connections:
+class ConnectionPool:
     """Lends each connection to one call at a time. Thread-safe."""
 
     def __init__(self, settings: Settings) -> None:
@@ -83,22 +83,22 @@ class Connections:
         self._headers = _headers(settings.password)
         self._read_password()  # A forked child may begin long after `connect`.
 
-    def exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer:
+    def exchange(self, server: Server, call: Call, timeout: float, retried: bool) -> Response:
         headers = self._headers
-        answer = self._exchange(server, call, timeout, repeated)
-        if answer.status == 401 and self._password_file is not None:
+        response = self._exchange(server, call, timeout, retried)
+        if response.status == 401 and self._password_file is not None:
             self._read_password()
             if self._headers != headers:
-                answer = self._exchange(server, call, timeout, repeated)
-            answer.password_file = self._password_file
-        return answer
+                response = self._exchange(server, call, timeout, retried)
+            response.password_file = self._password_file
+        return response
 
     def _read_password(self) -> None:
         if self._password_file is not None:
             with contextlib.suppress(ValueError):  # The file is being replaced.
                 self._headers = _headers(_values.password_of_file("password_file", self._password_file))
 
-    def _exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer:
+    def _exchange(self, server: Server, call: Call, timeout: float, retried: bool) -> Response:
         idle, sent, status = self._idle[server], None, 0
         # A waiting call leaves the last connection to renewals, in case the process cannot open another.
         leave = 1 if call.wait > SHORT_WAIT else 0
@@ -111,8 +111,8 @@ class Connections:
                 connection = _Connection(server, self._tls is not None)
                 self._open.add(connection)
                 connection.socket.connect(server, self._tls, timeout)
-            if call.tether is not None:
-                call.tether.tie(connection.socket)
+            if call.canceller is not None:
+                call.canceller.attach(connection.socket)
             sent = Instant.now()
             path = f"{server.path}/api/v1/{call.path}"
             connection.http.request(call.method, path, call.body, {**self._headers, **call.headers})
@@ -120,23 +120,23 @@ class Connections:
             with connection.http.getresponse() as response:
                 status = response.status
                 body = _body(response)
-            _untie(call)
+            _detach(call)
         except BaseException as failure:
             try:
-                _untie(call)
+                _detach(call)
             finally:
                 if connection is not None:
                     self._discard(connection)
             if not isinstance(failure, (OSError, HTTPException)):
                 raise
-            if call.tether is not None and sent is not None and status == 200:
-                return Answer(server, 503, _BROKEN_OFF, "", sent, repeated)
+            if call.canceller is not None and sent is not None and status == 200:
+                return Response(server, 503, _TRUNCATED, "", sent, retried)
             if sent is not None:
                 self._discard_all(idle)
             elif not call.wait:
-                # The calls of waiters would take each free connection before this call is repeated.
+                # The calls of waiters would take each free connection before this call is retried.
                 self._reserved_until = steady() + _RESERVED_SECONDS
-            raise BrokenExchange(failure, sent=sent is not None, was_idle=was_idle and sent is not None) from None
+            raise ExchangeError(failure, sent=sent is not None, was_idle=was_idle and sent is not None) from None
         if connection.http.sock is None or len(idle) >= _MAX_IDLE:
             self._discard(connection)
         else:
@@ -147,7 +147,7 @@ class Connections:
         if call.secret:
             body = body.replace(call.secret.encode(), b"ID")
         etag = "" if call.secret else response.getheader("ETag", "")
-        return Answer(server, response.status, body, etag, sent, repeated)
+        return Response(server, response.status, body, etag, sent, retried)
 
     def close(self) -> None:
         """Closes the idle connections now, and each other one after its call."""
@@ -190,12 +190,12 @@ def _headers(password: str | None) -> dict[str, str]:
     return headers
 
 
-def _untie(call: Call) -> None:
-    """The end of a call that its watch has cut says nothing about the server."""
-    if call.tether is not None:
-        call.tether.tie(None)
-        if call.tether.is_cut:
-            raise CutExchange
+def _detach(call: Call) -> None:
+    """The end of a call that its watch has cancelled proves nothing about the server."""
+    if call.canceller is not None:
+        call.canceller.attach(None)
+        if call.canceller.is_cancelled:
+            raise CallCancelledError
 
 
 def _body(response: HTTPResponse) -> bytes:

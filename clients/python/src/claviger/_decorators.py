@@ -7,11 +7,11 @@ import inspect
 from collections.abc import Callable, Generator, Mapping
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from . import _queues
+from . import _task_queues
 from ._errors import LockBusyError
 from ._lease import Lease
 from ._log import log
-from ._names import Template
+from ._templates import NameTemplate
 
 if TYPE_CHECKING:
     from ._lock import Lockable
@@ -22,10 +22,12 @@ T = TypeVar("T")
 def locked(lock: Lockable[Any], function: Any, *, skip: bool) -> Callable[..., Any]:
     """With `skip`, a call returns None if the lock is busy. A LockBusyError of the function itself is raised."""
     _check(function)
-    template = Template(lock.name, function) if lock._is_template else None
+    template = NameTemplate(lock.name, function) if lock._is_template else None
 
-    def prepare(arguments: tuple[object, ...], keywords: Mapping[str, object]) -> _Call:
-        return _Call(lock if template is None else lock._named(template.fill(arguments, keywords)), function, skip)
+    def prepare(arguments: tuple[object, ...], keywords: Mapping[str, object]) -> _DecoratedCall:
+        return _DecoratedCall(
+            lock if template is None else lock._named(template.fill(arguments, keywords)), function, skip
+        )
 
     def call(*arguments: object, **keywords: object) -> object:
         current = prepare(arguments, keywords)
@@ -63,22 +65,22 @@ def locked(lock: Lockable[Any], function: Any, *, skip: bool) -> Callable[..., A
     return functools.wraps(function)(generate if inspect.isgeneratorfunction(function) else call)
 
 
-class _Call:
+class _DecoratedCall:
     """One call of a decorated function. As a context manager, it sees the function's exception before the release."""
 
     def __init__(self, lock: Lockable[Any], function: object, skip: bool) -> None:
         self._function, self._skip = function, skip
         self._lease: Lease | None = None
-        wait = _queues.wait_of_retry(function) if skip else 0
+        wait = _task_queues.wait_of_retry(function) if skip else 0
         self._is_retry = wait > 0 and not lock._is_held_by_caller()
         self.lock = lock._waiting(max(wait, lock._timeout)) if self._is_retry else lock
 
-    def under(self, lease: Lease) -> _Call:
+    def under(self, lease: Lease) -> _DecoratedCall:
         self._lease = lease
         return self
 
     def ended(self, outcome: T) -> T:
-        if self._skip and self._lease is not None and _queues.is_retry(outcome):
+        if self._skip and self._lease is not None and _task_queues.is_retry(outcome):
             self._lease._claim.keeps_minimum = False  # The retry would be skipped.
         return outcome
 
@@ -99,7 +101,7 @@ class _Call:
 def _check(function: object) -> None:
     if isinstance(function, (type, staticmethod, classmethod)) or not callable(function):
         raise TypeError(f"a lock decorates a function, not {function!r}. Write it directly above the 'def'")
-    _queues.check_order(function)
+    _task_queues.check_order(function)
     if inspect.isasyncgenfunction(function):
         raise TypeError("a lock cannot decorate an asynchronous generator. Use 'async with lock' inside of it")
     if inspect.isgeneratorfunction(original := inspect.unwrap(function)) or inspect.isasyncgenfunction(original):

@@ -23,9 +23,9 @@ class LockLostError(ClavigerError):
 
 
 class UnavailableError(ClavigerError):
-    """No server has answered in time. `maybe_applied` says whether one may have received the call."""
+    """No server has responded in time. `maybe_applied` shows whether one may have received the call."""
 
-    _is_lasting = False  # Whether waiting cannot help, as with a wrong certificate.
+    _is_permanent = False  # Whether waiting cannot help, as with a wrong certificate.
 
 
 class ConflictError(ClavigerError):
@@ -37,7 +37,7 @@ class AttemptsExhaustedError(ClavigerError):
 
 
 class RejectedError(ClavigerError):
-    """The call was refused, and repeating it does not help."""
+    """The call was refused, and retrying it does not help."""
 
     code: str
     """The stable code of the server, or an empty text."""

@@ -9,13 +9,13 @@ from types import CodeType, FrameType
 from typing import NamedTuple
 
 from ._claim import Claim
+from ._future import caller
 from ._lease import Lease
-from ._pending import caller
 
 _GENERATOR = inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
 
 
-class _Holding(NamedTuple):
+class _HeldLease(NamedTuple):
     claim: Claim
     lease: weakref.ref[Lease]
     function: tuple[int, CodeType]
@@ -29,18 +29,18 @@ class Holders:
     """
 
     def __init__(self) -> None:
-        self._by_caller: weakref.WeakKeyDictionary[object, list[_Holding]] = weakref.WeakKeyDictionary()
+        self._by_caller: weakref.WeakKeyDictionary[object, list[_HeldLease]] = weakref.WeakKeyDictionary()
         self._generators: dict[Claim, FrameType] = {}
 
     def __reduce__(self) -> tuple[type[Holders], tuple[()]]:
         return Holders, ()
 
     def add(self, claim: Claim, lease: Lease, frame: FrameType) -> None:
-        me, frame = caller(), _of_the_application(frame)
+        me, frame = caller(), _application_frame(frame)
         is_kept, holders, owner = weakref.ref(lease), weakref.ref(self), weakref.ref(me)
         claim.has_running_owner = lambda: _is_running(owner())
         claim.is_reachable = lambda: is_kept() is not None or (holders() is not None and _is_running(owner()))
-        self._by_caller[me] = [*self._of(me), _Holding(claim, is_kept, (id(frame), frame.f_code))]
+        self._by_caller[me] = [*self._of(me), _HeldLease(claim, is_kept, (id(frame), frame.f_code))]
         if frame.f_code.co_flags & _GENERATOR:
             self._generators[claim] = frame
             claim.ended.then(lambda: (alive := holders()) and alive._generators.pop(claim, None))
@@ -61,11 +61,11 @@ class Holders:
         own = [each for each in self._of(caller()) if each.claim not in self._generators]
         return any(each.lease() is None and each.claim.validity.held() > 0 for each in own)
 
-    def _of(self, owner: object) -> list[_Holding]:
+    def _of(self, owner: object) -> list[_HeldLease]:
         return [each for each in self._by_caller.get(owner, ()) if not each.claim.is_released]
 
 
-def _of_the_application(frame: FrameType) -> FrameType:
+def _application_frame(frame: FrameType) -> FrameType:
     while frame.f_globals.get("__package__") == __package__ and frame.f_back is not None:
         frame = frame.f_back
     return frame

@@ -9,7 +9,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING
 
 from . import _transactions
-from ._blocks import Block, Exit
+from ._blocks import Block, ExitDescriptor
 from ._claim import Claim
 from ._errors import LockLostError, RejectedError
 from ._loss import LossEvent
@@ -58,7 +58,7 @@ class Lease:
     @property
     def remaining(self) -> float:
         """The seconds for which the lock is certainly held, even without a renewal. 0 after a loss or a release."""
-        return self._claim.validity.notice().remaining()
+        return self._claim.validity.mark_observed().remaining()
 
     @property
     def valid(self) -> bool:
@@ -72,20 +72,20 @@ class Lease:
 
     def check(self) -> None:
         """Raises LockLostError unless the lock is held."""
-        self._claim.validity.notice()
+        self._claim.validity.mark_observed()
         check(self._claim)
 
     def on_lost(self, callback: Callable[[Lease], object]) -> None:
         """Calls `callback(lease)` once if the lock is lost: in a thread of the client, or now if it is lost."""
         check_callback(callback)
-        # The client must not keep the lease alive, or it could not tell that the application has forgotten it.
+        # The client must not keep the lease alive, or it could not detect that the application has forgotten it.
         lease, kind, claim = weakref.ref(self), type(self), self._claim
         claim.validity.on_loss(lambda: callback(lease() or kind(claim)))
 
     def release(self) -> None:
         """Releases the lock. A second call does nothing.
 
-        It blocks for at most 5 s. Without an answer by then, the client goes on in the background, and the lock ends
+        It blocks for at most 5 s. Without a response by then, the client goes on in the background, and the lock ends
         with its ttl at the latest. Raises LockLostError if the lock was lost before.
         """
         self._claim.submit(self._claim.end)
@@ -118,8 +118,8 @@ class Lease:
         ) -> None: ...
 
     else:
-        __exit__ = Exit(_exit, _prepare)
-        __aexit__ = Exit(_exit_async, _prepare)
+        __exit__ = ExitDescriptor(_exit, _prepare)
+        __aexit__ = ExitDescriptor(_exit_async, _prepare)
 
     def __reduce__(self) -> str:
         raise TypeError(
@@ -136,7 +136,7 @@ class Lease:
 def begin_release(claim: Claim, block: Block | None) -> None:
     claim.submit(claim.end)
     if block is not None:
-        block.alarm = None
+        block.finalizer = None
 
 
 def wait_for_end(claim: Claim) -> None:

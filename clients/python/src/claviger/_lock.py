@@ -12,15 +12,15 @@ from typing import TYPE_CHECKING, Any, Generic, Literal, NoReturn, TypeVar, cast
 
 from . import _arguments, _decorators, _lease, _records
 from ._arguments import Duration
-from ._blocks import Block, Exit, LooseBlocks, fetched_block
+from ._blocks import Block, ExitDescriptor, LooseBlocks, fetched_block
 from ._claim import Claim, Epilogue
 from ._errors import LockBusyError, UnavailableError
+from ._future import caller
 from ._holders import Holders
 from ._lease import Lease
 from ._log import log
-from ._pending import caller
-from ._process import Share, Shares
-from ._request import TRY_SECONDS, Request, Terms
+from ._process import ContextRegistry, ProcessContext
+from ._request import TRY_SECONDS, LockRequest, LockSpec
 
 if TYPE_CHECKING:
     from typing import ParamSpec
@@ -61,9 +61,12 @@ class Lockable(Generic[L]):
 
     _is_template = False
 
-    def __init__(self, shares: Shares, terms: Terms, timeout: float, on_lost: Callable[[Any], object] | None) -> None:
-        self._shares = shares
-        self._terms = terms
+    def __init__(
+        self, contexts: ContextRegistry, spec: LockSpec, timeout: float, on_lost: Callable[[Any], object] | None
+    ) -> None:
+        # Pickles contain the names of these attributes.
+        self._shares = contexts
+        self._terms = spec
         self._timeout = timeout
         self._on_lost = on_lost
         self._epilogue: Epilogue | None = None
@@ -228,10 +231,10 @@ class Lockable(Generic[L]):
         ) -> None: ...
 
     else:
-        __exit__ = Exit(_exit)
-        __aexit__ = Exit(_exit_async)
+        __exit__ = ExitDescriptor(_exit)
+        __aexit__ = ExitDescriptor(_exit_async)
 
-    def _request(self, share: Share, timeout: float, patience: float) -> Claim:
+    def _request(self, context: ProcessContext, timeout: float, retry_timeout: float) -> Claim:
         raise NotImplementedError
 
     def _handle(self, claim: Claim) -> L:
@@ -283,7 +286,7 @@ class Lockable(Generic[L]):
 
     def _entered(self, block: Block, claim: Claim, loose_in: FrameType | None) -> L:
         lease = block.lease = self._lease(claim)
-        if block.alarm is None:
+        if block.finalizer is None:
             is_kept = weakref.ref(lease)
             claim.is_reachable = lambda: is_kept() is not None
         if loose_in is not None:
@@ -298,7 +301,7 @@ class Lockable(Generic[L]):
             block.claim = None
             return [claim], [claim]
         if block is not None:
-            block.alarm = None
+            block.finalizer = None
         ended, own = self._loose.close(self.name, frame)
         ending = [each.claim for each in ended if each.claim is not None]
         for claim in ending:
@@ -316,8 +319,8 @@ class Lockable(Generic[L]):
         return lock
 
     def _named(self: S, name: str) -> S:
-        lock, terms = copy.copy(self), self._terms
-        lock._terms, lock._is_template = Terms(name, terms.ttl, terms.more, terms.at_most), False
+        lock, spec = copy.copy(self), self._terms
+        lock._terms, lock._is_template = LockSpec(name, spec.ttl, spec.more, spec.at_most), False
         return lock
 
     def __getstate__(self) -> dict[str, object]:
@@ -350,8 +353,8 @@ class Lock(Lockable[Lease]):
     function. Each use is a request of its own, so threads and tasks can share a Lock, and it is not reentrant.
     """
 
-    def _request(self, share: Share, timeout: float, patience: float) -> Claim:
-        return Request(share, self._terms, timeout, patience)
+    def _request(self, context: ProcessContext, timeout: float, retry_timeout: float) -> Claim:
+        return LockRequest(context, self._terms, timeout, retry_timeout)
 
     def _handle(self, claim: Claim) -> Lease:
         return Lease(claim)

@@ -1,4 +1,4 @@
-"""Hands the warnings of the workers to the logger `claviger`.
+"""Forwards the warnings of the workers to the logger `claviger`.
 
 Under gevent and eventlet, the mutex of a logging handler belongs to the application's thread. If a worker took it, a
 greenlet that logs could fail or hang. So a greenlet writes the warnings there.
@@ -22,8 +22,8 @@ _MAX_UNWRITTEN = 10_000
 _EVENTLET_PAUSE = 0.25
 
 
-class Warnings:
-    """The warnings of one process. `submit` runs a job in a worker. It needs no mutex."""
+class WarningQueue:
+    """The warnings of one process. `submit` runs an action in a worker. It needs no mutex."""
 
     def __init__(self, submit: Callable[[Callable[[], None]], None], is_inherited: Callable[[], bool]) -> None:
         self._submit = submit
@@ -40,7 +40,7 @@ class Warnings:
             with contextlib.suppress(Exception):  # Its thread has ended.
                 wake()
 
-    def enlist(self, library: str) -> None:
+    def register_thread(self, library: str) -> None:
         """Lets the greenlets of the calling thread write the warnings."""
         if _native.thread_id() in self._wakers:
             return

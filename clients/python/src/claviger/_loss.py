@@ -9,11 +9,11 @@ import sys
 from collections.abc import Callable, Generator
 
 from . import _arguments, _native
-from ._background import Job, Workers
+from ._background import Action, WorkerPool
 from ._clock import Instant, steady
 from ._errors import RejectedError
+from ._future import Future
 from ._log import log
-from ._pending import Pending
 
 # The loss is signalled this much early, because the thread that signals it may have to wait for the interpreter.
 _MARGIN = 0.1
@@ -23,51 +23,53 @@ _RELEASED = ""
 class Validity:
     """The time for which a holder may rely on its grant. It never returns once it has ended. It needs no mutex."""
 
-    def __init__(self, workers: Workers, name: str, sent: Instant, seconds: float, trouble: Callable[[], str]) -> None:
-        self.signal: Pending[None] = Pending(workers)
-        """Is set when a loss is announced."""
-        self.settled: Pending[None] = Pending(workers)
-        """Is set when a loss is announced, or no longer can be."""
+    def __init__(
+        self, workers: WorkerPool, name: str, sent: Instant, seconds: float, failure_reason: Callable[[], str]
+    ) -> None:
+        self.signal: Future[None] = Future(workers)
+        """Is set when a loss is signalled."""
+        self.settled: Future[None] = Future(workers)
+        """Is set when a loss is signalled, or no longer can be."""
         self._workers = workers
         self._name = name
-        self._trouble = trouble
+        self._failure_reason = failure_reason
         self._term = (sent, seconds - min(_MARGIN, seconds / 10))
         self._ends: list[str] = []  # The first one counts.
         self._late_loss: str | None = None
-        self._announcers: list[object] = []
-        self._callbacks: collections.deque[Job] = collections.deque()
+        self._notifiers: list[object] = []
+        self._callbacks: collections.deque[Action] = collections.deque()
         self._has_greenlet = False
         self._until_limit: Callable[[], float] = lambda: math.inf
         self._limit = math.inf
-        self.excess: str | None = None
-        """The cause of the loss, if that is the time limit or a dismissal. The grant is still held then (O10)."""
-        self._dismissal: str | None = None
+        self.stop_cause: str | None = None
+        """The cause of the loss, if that is the time limit or an interruption. The grant is still held then (O10)."""
+        self._interruption: str | None = None
         self.is_renewed = True
 
-    def limit(self, seconds: float, skipped: Callable[[], float]) -> None:
+    def limit(self, seconds: float, clock_offset: Callable[[], float]) -> None:
         """Starts the time limit of the work."""
-        end = steady() + skipped() + seconds
-        self._limit, self._until_limit = seconds, lambda: end - steady() - skipped()
+        end = steady() + clock_offset() + seconds
+        self._limit, self._until_limit = seconds, lambda: end - steady() - clock_offset()
 
-    def dismiss(self, cause: str, *, is_renewed: bool) -> None:
-        """Asks the holder to stop. That becomes a loss when the holder learns of it, for it may then cut its work short."""
-        self._dismissal, self.is_renewed = cause, is_renewed
+    def interrupt(self, cause: str, *, is_renewed: bool) -> None:
+        """Signals the holder to stop. That is a loss once the holder sees it, as it may then cut its work short."""
+        self._interruption, self.is_renewed = cause, is_renewed
         self.signal.set()
         if self._callbacks:
-            self.notice().announce()
+            self.mark_observed().notify()
 
-    def notice(self) -> Validity:
-        """Notes that the application looks at the grant."""
-        if self._dismissal is not None and not self._ends:
-            self.excess = self.excess or self._dismissal
+    def mark_observed(self) -> Validity:
+        """Notes that the application checks the grant."""
+        if self._interruption is not None and not self._ends:
+            self.stop_cause = self.stop_cause or self._interruption
         return self
 
     def remaining(self) -> float:
         """Returns the seconds for which the holder may still work."""
         held, allowed = self.held(), self._until_limit()
         if held > 0 and allowed <= 0:
-            self.excess = f"its work has exceeded at_most of {self._limit:g} s. It stays taken until it is released"
-        return 0 if self.excess else max(0, min(held, allowed))
+            self.stop_cause = f"its work has exceeded at_most of {self._limit:g} s. It stays taken until it is released"
+        return 0 if self.stop_cause else max(0, min(held, allowed))
 
     def held(self) -> float:
         """Returns the seconds for which the grant is certainly held, also beyond the time limit."""
@@ -77,20 +79,22 @@ class Validity:
         left = seconds - since.elapsed()
         if left > 0:
             return left
-        if self._dismissal is not None and not self.is_renewed:
-            self.lose(self._dismissal)
+        if self._interruption is not None and not self.is_renewed:
+            self.lose(self._interruption)
         elif steady() - since.steady < seconds - _MARGIN:
             self.lose("the wall clock has jumped past its ttl. The machine was suspended, or its clock was set")
         else:
-            trouble = self._trouble() or "The server did not answer, this process was paused, or C code kept the GIL"
-            self.lose(f"no renewal was confirmed in time. {trouble}")
+            cause = (
+                self._failure_reason() or "The server did not answer, this process was paused, or C code kept the GIL"
+            )
+            self.lose(f"no renewal was confirmed in time. {cause}")
         return 0
 
     def loss(self) -> str | None:
         """Returns the cause of the loss, or None."""
         if self._workers.inherited:
             return "it belongs to the parent of this forked process"
-        return None if self.remaining() else self.excess or self._ends[0] or self._late_loss
+        return None if self.remaining() else self.stop_cause or self._ends[0] or self._late_loss
 
     def extend(self, sent: Instant, seconds: float) -> None:
         if self.held() > 0:
@@ -107,12 +111,12 @@ class Validity:
         return self._ends[0] == _RELEASED
 
     def lose_after_release(self, cause: str) -> None:
-        """Notes a loss that only the answer to the release has shown."""
+        """Notes a loss that only the response to the release has shown."""
         self._late_loss = cause
-        self.announce()
+        self.notify()
 
-    def on_loss(self, callback: Job) -> None:
-        if self.notice().loss() is not None:
+    def on_loss(self, callback: Action) -> None:
+        if self.mark_observed().loss() is not None:
             callback()
             return
         library = _native.green_library()
@@ -122,23 +126,23 @@ class Validity:
             sys.modules[library].spawn(self._call_back_when_settled)
         self._callbacks.append(callback)
         if self.signal.is_done:
-            self.notice()._call_back(self._callbacks)
+            self.mark_observed()._call_back(self._callbacks)
 
     def lose_in_this_thread(self, cause: str) -> None:
         """Loses the grant, and returns after its callbacks."""
         callbacks, self._callbacks = self._callbacks, collections.deque()
         self.lose(cause)
-        self.announce()
+        self.notify()
         if self.loss() is not None:
             self._call_back(callbacks)
 
-    def announce(self) -> None:
-        """Tells the holder of a loss, if there is one. Further calls do nothing."""
+    def notify(self) -> None:
+        """Notifies the holder of a loss, if there is one. Further calls do nothing."""
         cause, me = self.loss(), object()
-        if cause is None or self._announcers:
+        if cause is None or self._notifiers:
             return
-        self._announcers.append(me)
-        if self._announcers[0] is not me:
+        self._notifiers.append(me)
+        if self._notifiers[0] is not me:
             return
         self.signal.set()
         self.settled.set()
@@ -155,7 +159,7 @@ class Validity:
             if self.signal.is_done:
                 self._call_back(self._callbacks)
 
-    def _call_back(self, callbacks: collections.deque[Job]) -> None:
+    def _call_back(self, callbacks: collections.deque[Action]) -> None:
         while True:
             try:
                 callback = callbacks.popleft()
@@ -178,7 +182,7 @@ class LossEvent:
 
     def is_set(self) -> bool:
         """Returns whether the lock is lost. It reads the clocks, so it is right directly after a pause."""
-        return self._validity.notice().loss() is not None
+        return self._validity.mark_observed().loss() is not None
 
     def __bool__(self) -> bool:
         return self.is_set()

@@ -15,30 +15,30 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from . import _background, _native
-from ._answer import Answer, Call
 from ._clock import Instant, steady
-from ._pending import Pending
+from ._future import Future
+from ._response import Call, Response
 from ._url import Server
 
 _READ_WRITE_CAPACITY = 2**31 - 1
 _PAGE = 50
 _KEPT_CHANGES = 4096
-# A watch looks this often for records and minimum hold times that have ended.
+# A watch checks this often for records and minimum hold times that have ended.
 _EXPIRY_INTERVAL = 0.05
 
 
-class _Reply(NamedTuple):
+class _Result(NamedTuple):
     status: int
     body: object = b""
     etag: str = ""
 
 
-def _error(status: int, code: str, message: str, **more: object) -> _Reply:
-    return _Reply(status, {"code": code, "message": message, **more})
+def _error(status: int, code: str, message: str, **more: object) -> _Result:
+    return _Result(status, {"code": code, "message": message, **more})
 
 
 _NO_RECORD = _error(404, "no_record", "the record does not exist")
-_GONE = _error(410, "lost", "the request has expired, or never existed. Stop the work under its lock")
+_LOST = _error(410, "lost", "the request has expired, or never existed. Stop the work under its lock")
 
 
 @dataclass(eq=False)
@@ -52,7 +52,7 @@ class _Request:
     cause: str = ""
     has_ended: bool = False
     """An ended grant stays for its minimum hold time."""
-    changed: Pending[None] = field(default_factory=lambda: Pending(_background.workers()))
+    changed: Future[None] = field(default_factory=lambda: Future(_background.workers()))
 
     def described(self) -> dict[str, Any]:
         fields = self.fields
@@ -70,11 +70,11 @@ class _Record(NamedTuple):
         return {"key": key, "version": self.version, "value_base64": base64.b64encode(self.value).decode(), **left}
 
 
-class Memory:
+class MemoryBackend:
     """The locks and records. Thread-safe."""
 
     def __init__(self) -> None:
-        self.skipped = 0.0
+        self.clock_offset = 0.0
         self._mutex = _native.mutex()
         self._numbers = itertools.count(1)
         self._requests: dict[str, _Request] = {}
@@ -83,20 +83,20 @@ class Memory:
         self._records: dict[str, _Record] = {}
         self._position = 1
         self._changes: collections.deque[tuple[int, str, str, object]] = collections.deque(maxlen=_KEPT_CHANGES)
-        self._changed: Pending[None] | None = None
+        self._changed: Future[None] | None = None
 
-    def exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer:
+    def exchange(self, server: Server, call: Call, timeout: float, retried: bool) -> Response:
         sent, (path, _, query) = Instant.now(), call.path.partition("?")
         parameters = dict(urllib.parse.parse_qsl(query, keep_blank_values=True))
         if call.secret:
-            reply = self._request_call(call, "unused" in parameters)
+            result = self._request_call(call, "unused" in parameters)
         elif path == "changes":
-            reply = self._watch(call, parameters)
+            result = self._watch(call, parameters)
         else:
             with self._mutex:
-                reply = {"record": self._record, "records": self._list, "lock": self._lock}[path](call, parameters)
-        body = reply.body if isinstance(reply.body, bytes) else json.dumps(reply.body).encode()
-        return Answer(server, reply.status, body, reply.etag, sent, repeated)
+                result = {"record": self._record, "records": self._list, "lock": self._lock}[path](call, parameters)
+        body = result.body if isinstance(result.body, bytes) else json.dumps(result.body).encode()
+        return Response(server, result.status, body, result.etag, sent, retried)
 
     def close(self) -> None:
         pass
@@ -106,10 +106,10 @@ class Memory:
 
     def advance(self, seconds: float) -> None:
         with self._mutex:
-            self.skipped += seconds
+            self.clock_offset += seconds
             for name in list(self._locks):
                 for request in self._settle(name):
-                    self._tell(request)
+                    self._wake(request)
 
     def holders(self, name: str) -> list[int]:
         """Returns the tokens of the grants that have not ended."""
@@ -127,32 +127,32 @@ class Memory:
                     self._end(request, unused=True, cause="revoked")
 
     def _now(self) -> float:
-        return steady() + self.skipped
+        return steady() + self.clock_offset
 
-    def _request_call(self, call: Call, unused: bool) -> _Reply:
+    def _request_call(self, call: Call, unused: bool) -> _Result:
         until = self._now() + call.wait
         while True:
             with self._mutex:
                 if call.method == "DELETE":
                     return self._delete(call.secret, unused)
                 if call.method == "PUT" and call.secret not in self._requests and call.secret not in self._deleted:
-                    refusal = self._add(call.secret, json.loads(call.body or b""))
-                    if refusal is not None:
-                        return refusal
+                    rejection = self._add(call.secret, json.loads(call.body or b""))
+                    if rejection is not None:
+                        return rejection
                 request = self._requests.get(call.secret)
                 if request is None or request.has_ended:
-                    return _GONE
+                    return _LOST
                 others, now = self._settle(request.fields["name"]), self._now()
                 if request.token and (call.method != "GET" or now >= until):
                     seconds = 0.98 * request.fields["ttl_seconds"]
-                    return _Reply(200, {"state": "held", "token": request.token, "valid_seconds": seconds})
+                    return _Result(200, {"state": "held", "token": request.token, "valid_seconds": seconds})
                 if now >= until:
                     return _error(429, "queued", "the request is in the queue", state="queued")
                 wakes = min([until, *(each.kept_until for each in others if each.has_ended)])
                 changed = request.changed
             changed.wait(wakes - now)
 
-    def _add(self, secret: str, fields: dict[str, Any]) -> _Reply | None:
+    def _add(self, secret: str, fields: dict[str, Any]) -> _Result | None:
         name, mode = fields["name"], fields.get("mode")
         capacity = _READ_WRITE_CAPACITY if mode else fields.get("capacity", 1)
         request = _Request(fields, capacity, capacity if mode == "write" else fields.get("permits", 1))
@@ -194,23 +194,23 @@ class Memory:
                 return request in stuck
             stuck -= served
 
-    def _delete(self, secret: str, unused: bool) -> _Reply:
+    def _delete(self, secret: str, unused: bool) -> _Result:
         self._deleted.add(secret)
         request = self._requests.pop(secret, None)
         if request is None or request.has_ended:
-            return _GONE
+            return _LOST
         self._end(request, unused)
-        return _Reply(204)
+        return _Result(204)
 
     def _end(self, request: _Request, unused: bool, cause: str = "released") -> None:
         request.has_ended = True
         if unused:
             request.kept_until = 0
         request.cause = "minimum_time_ended" if request.kept_until > self._now() else cause
-        self._tell(request)
+        self._wake(request)
         waiting = [each for each in self._settle(request.fields["name"]) if not each.token]
         if waiting and request.kept_until:
-            self._tell(waiting[0])  # Its call must wake when the minimum hold time ends.
+            self._wake(waiting[0])  # Its call must wake when the minimum hold time ends.
 
     def _settle(self, name: str) -> list[_Request]:
         """Grants in order what is free, and returns the holders and waiters."""
@@ -223,7 +223,7 @@ class Memory:
                 ended.append(each)
         for each in ended:
             end = {"type": "ended", "cause": each.cause, "held_seconds": now - each.granted_at}
-            self._note("locks", name, {**end, "free": not queue and each is ended[-1], **each.described()})
+            self._record_change("locks", name, {**end, "free": not queue and each is ended[-1], **each.described()})
         taken = 0
         for request in queue:
             taken += request.permits
@@ -231,25 +231,25 @@ class Memory:
                 if taken > request.capacity:
                     break
                 request.token, request.granted_at = next(self._numbers), now
-                self._note("locks", name, {"type": "granted", **request.described()})
+                self._record_change("locks", name, {"type": "granted", **request.described()})
                 request.kept_until = now + request.fields.get("at_least_seconds", 0)
-                self._tell(request)
+                self._wake(request)
         if queue:
             self._locks[name] = queue
         return queue
 
-    def _tell(self, request: _Request) -> None:
-        changed, request.changed = request.changed, Pending(_background.workers())
+    def _wake(self, request: _Request) -> None:
+        changed, request.changed = request.changed, Future(_background.workers())
         changed.set()
 
-    def _note(self, of: str, name: str, change: object) -> None:
+    def _record_change(self, of: str, name: str, change: object) -> None:
         self._position += 1
         self._changes.append((self._position, of, name, change))
         changed, self._changed = self._changed, None
         if changed is not None:
             changed.set()
 
-    def _watch(self, call: Call, parameters: dict[str, str]) -> _Reply:
+    def _watch(self, call: Call, parameters: dict[str, str]) -> _Result:
         def matches(name: str) -> bool:
             return name == parameters["name"] if "name" in parameters else name.startswith(parameters["prefix"])
 
@@ -264,12 +264,12 @@ class Memory:
                     names = sorted(filter(matches, self._locks))
                     items = [each.described() for name in names for each in self._settle(name) if each.token]
                 if after < self._position - len(self._changes):
-                    return _Reply(200, {"position": str(self._position), "snapshot": items})
+                    return _Result(200, {"position": str(self._position), "snapshot": items})
                 changes = [it for at, kind, name, it in self._changes if at > after and kind == of and matches(name)]
                 if changes or steady() >= until:
-                    return _Reply(200, {"position": str(self._position), "changes": changes})
+                    return _Result(200, {"position": str(self._position), "changes": changes})
                 after = self._position
-                changed = self._changed = self._changed or Pending(_background.workers())
+                changed = self._changed = self._changed or Future(_background.workers())
             changed.wait(_EXPIRY_INTERVAL)
 
     def _unexpired(self, key: str) -> _Record | None:
@@ -279,25 +279,25 @@ class Memory:
 
     def _remove(self, key: str, cause: str) -> None:
         if self._records.pop(key, None):
-            self._note("records", key, {"type": "removed", "key": key, "cause": cause})
+            self._record_change("records", key, {"type": "removed", "key": key, "cause": cause})
 
-    def _lock(self, _: Call, parameters: dict[str, str]) -> _Reply:
+    def _lock(self, _: Call, parameters: dict[str, str]) -> _Result:
         holders = [{"token": each.token} for each in self._settle(parameters["name"]) if each.token]
-        return _Reply(200, {"lock": {"holders": holders}})
+        return _Result(200, {"lock": {"holders": holders}})
 
-    def _list(self, _: Call, parameters: dict[str, str]) -> _Reply:
+    def _list(self, _: Call, parameters: dict[str, str]) -> _Result:
         now, prefix, after = self._now(), parameters["q"], parameters["after"]
         keys = sorted(
             key for key, each in self._records.items() if key.startswith(prefix) and key > after and each.ends > now
         )
         page = [{"key": key, "version": self._records[key].version} for key in keys[:_PAGE]]
-        return _Reply(200, {"records": page, "more": len(keys) > _PAGE})
+        return _Result(200, {"records": page, "more": len(keys) > _PAGE})
 
-    def _record(self, call: Call, parameters: dict[str, str]) -> _Reply:
+    def _record(self, call: Call, parameters: dict[str, str]) -> _Result:
         key, now = parameters["key"], self._now()
         record = self._unexpired(key)
         if call.method == "GET":
-            return _NO_RECORD if record is None else _Reply(200, record.value, f'"{record.version}"')
+            return _NO_RECORD if record is None else _Result(200, record.value, f'"{record.version}"')
         for name, token in urllib.parse.parse_qsl(call.headers.get("Claviger-Fence", "")):
             if not any(each.token == int(token) and not each.has_ended for each in self._settle(name)):
                 return _error(412, "not_holding", "the lock of the guard is not held with this token")
@@ -307,9 +307,9 @@ class Memory:
             return _error(412, "version_mismatch", f"the record {state}")
         if call.method == "DELETE":
             self._remove(key, "deleted")
-            return _NO_RECORD if record is None else _Reply(204)
+            return _NO_RECORD if record is None else _Result(204)
         record = self._records[key] = _Record(
             call.body or b"", next(self._numbers), now + float(parameters.get("ttl", math.inf))
         )
-        self._note("records", key, {"type": "put", **record.described(key, now)})
-        return _Reply(204, b"", f'"{record.version}"')
+        self._record_change("records", key, {"type": "put", **record.described(key, now)})
+        return _Result(204, b"", f'"{record.version}"')

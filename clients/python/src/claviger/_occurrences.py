@@ -69,10 +69,10 @@ class Period:
     zone: datetime.tzinfo | None
     tolerance: float | None
 
-    def current(self, name: str, skipped: float) -> Occurrence:
+    def current(self, name: str, clock_offset: float) -> Occurrence:
         if self.zone is None and self.unit != "hour":
             _mistakes.check_zone(name)
-        now = datetime.datetime.now(_UTC) + datetime.timedelta(seconds=skipped)
+        now = datetime.datetime.now(_UTC) + datetime.timedelta(seconds=clock_offset)
         return of_period(self.unit, now, self.zone).tolerating(self.tolerance)
 
 
@@ -91,7 +91,7 @@ def at(scheduled: object, following: object) -> Occurrence:
             " Pass the planned time, for APScheduler and Celery with *claviger.planned_times(schedule)"
         )
     key = datetime.datetime.fromtimestamp(start, _UTC).isoformat()[: 19 if start % 60 else 16] + "Z"
-    # One gap says little about nights and weekends, so far more than 30 gaps are kept.
+    # One gap shows little about nights and weekends, so far more than 30 gaps are kept.
     retention = min(MAX_SECONDS, max(DAY, 45 * gap, min(1440 * gap, 35 * DAY)))
     return Occurrence(key, "", "", start, end, end + min(_MAX_DELAY, gap / 2), retention)
 

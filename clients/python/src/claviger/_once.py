@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 from typing import NoReturn
 
-from . import _arguments, _cancellation, _native, _queues, _records, _runs
+from . import _arguments, _cancellation, _native, _records, _runs, _task_queues
 from ._clock import steady
 from ._errors import (
     AttemptsExhaustedError,
@@ -25,22 +25,22 @@ from ._errors import (
     RejectedError,
     UnavailableError,
 )
+from ._future import Future
+from ._invocation import JobInvocation
 from ._lease import Lease, check
 from ._lock import Lock
 from ._log import log
 from ._occurrences import Occurrence, Period
-from ._pending import Pending
-from ._process import Share, Shares, closed
-from ._runs import Run
+from ._process import ContextRegistry, ProcessContext, closed
+from ._runs import RunRecord
 from ._shutdown import enclosing_job
-from ._start import Start
-from ._store import Record, Store
-from ._summary import Summary
+from ._store import Record, RecordStore
+from ._summary import JobSummary
 
 DEFAULT_ATTEMPTS = 3
 MAX_RESULT_BYTES = 64 * 1024
 
-# The write of a success is repeated for this long, for example on a full disk. Without it, the job would run again.
+# The write of a success is retried for this long, for example on a full disk. Without it, the job would run again.
 _RECORDING_TIME = 60.0
 _OUTAGE_PAUSE = 0.5
 _KEPT = (str, bytes, bytearray)
@@ -83,10 +83,16 @@ class Once:
     """
 
     def __init__(
-        self, lock: Lock, shares: Shares, when: str | Occurrence | Period, attempts: int, watched: bool = True
+        self,
+        lock: Lock,
+        contexts: ContextRegistry,
+        when: str | Occurrence | Period,
+        attempts: int,
+        watched: bool = True,
     ) -> None:
+        # Pickles contain the names of these attributes.
         self._lock = lock
-        self._shares = shares
+        self._shares = contexts
         self._when = when
         _runs.record_key(lock.name, self.key)
         self._watched = _arguments.flag("watched", watched)
@@ -115,15 +121,15 @@ class Once:
         _check(task)
         if inspect.iscoroutinefunction(task):
             raise TypeError("task is a coroutine function. Use 'await once.run_async(task)'")
-        start = self._start()
+        invocation = self._new_invocation()
         while True:
-            turn = _Turn(self._shares.current(), self._lock, start, self._attempts)
+            runner = _AttemptRunner(self._shares.current(), self._lock, invocation, self._attempts)
             try:
-                return self._take(turn, start, task)
+                return self._take(runner, invocation, task)
             except (UnavailableError, LockLostError) as failure:
-                if not turn.is_repeatable or not start.outlasts(failure):
+                if not runner.is_retryable or not invocation.outlasts(failure):
                     raise
-            Pending(turn.share.workers).wait(_OUTAGE_PAUSE)
+            Future(runner.context.workers).wait(_OUTAGE_PAUSE)
 
     async def run_async(self, task: Callable[[Attempt], Awaitable[object]]) -> Outcome:
         """Like `run`, for a coroutine function. Cancelling a running task is a failure of its attempt.
@@ -132,15 +138,15 @@ class Once:
         Under asyncio, `at_most` cancels the task, and the call raises LockLostError.
         """
         _check(task)
-        start = self._start()
+        invocation = self._new_invocation()
         while True:
-            turn = _Turn(self._shares.current(), self._lock, start, self._attempts)
+            runner = _AttemptRunner(self._shares.current(), self._lock, invocation, self._attempts)
             try:
-                return await self._take_async(turn, start, task)
+                return await self._take_async(runner, invocation, task)
             except (UnavailableError, LockLostError) as failure:
-                if not turn.is_repeatable or not start.outlasts(failure):
+                if not runner.is_retryable or not invocation.outlasts(failure):
                     raise
-            await Pending(turn.share.workers).wait_async(_OUTAGE_PAUSE)
+            await Future(runner.context.workers).wait_async(_OUTAGE_PAUSE)
 
     def forget(self) -> bool:
         """Deletes the record of the run, so that the job can run again with all its attempts (O6).
@@ -153,12 +159,12 @@ class Once:
         """Like `forget`, for a coroutine."""
         return await _records.run_async(self._shares, functools.partial(self._forget, self.key))
 
-    def _forget(self, key: str, store: Store) -> bool:
+    def _forget(self, key: str, store: RecordStore) -> bool:
         record = store.get(_runs.record_key(self._lock.name, key))
         if record is None:
             return False
         try:
-            run = Run.of(record)
+            run = RunRecord.of(record)
         except RejectedError:
             run = None
         tokens = store.tokens(self._lock.name) if run is not None and run.state == "running" else []
@@ -174,42 +180,46 @@ class Once:
 
     def _current(self) -> str | Occurrence:
         when = self._when
-        return when.current(self._lock.name, self._shares.skipped()) if isinstance(when, Period) else when
+        return when.current(self._lock.name, self._shares.clock_offset()) if isinstance(when, Period) else when
 
-    def _start(self) -> Start:
-        share, lock = self._shares.current(), self._lock
-        is_patient = lock._timeout == math.inf and not self._shares.settings.has_timeouts
-        return Start(share, lock.name, self._current(), watched=self._watched, is_patient=is_patient)
+    def _new_invocation(self) -> JobInvocation:
+        context, lock = self._shares.current(), self._lock
+        has_no_timeout = lock._timeout == math.inf and not self._shares.settings.has_timeouts
+        return JobInvocation(context, lock.name, self._current(), watched=self._watched, has_no_timeout=has_no_timeout)
 
-    def _take(self, turn: _Turn, start: Start, task: Callable[[Attempt], object]) -> Outcome:
+    def _take(self, runner: _AttemptRunner, invocation: JobInvocation, task: Callable[[Attempt], object]) -> Outcome:
         # One try is enough: after an outage, the job either records a run, or finds its lock busy.
-        if start.is_unknown:
-            _records.run(self._shares, start.record, 0)
+        if invocation.is_unknown:
+            _records.run(self._shares, invocation.record, 0)
         try:
-            with self._lock._with_epilogue(turn, start.wait_limit) as lease:
-                outcome = turn.begin(lease).result()
+            with self._lock._with_epilogue(runner, invocation.wait_limit) as lease:
+                outcome = runner.begin(lease).result()
                 if outcome is None:
                     with _within(lease):
-                        turn.perform(task, lease)
-                    return turn.conclude().result()
+                        runner.perform(task, lease)
+                    return runner.conclude().result()
         except LockBusyError:
-            outcome = None if turn.has_started else _records.run(self._shares, turn.success_without_lock)
+            outcome = None if runner.has_started else _records.run(self._shares, runner.success_without_lock)
             if outcome is None:
                 raise
         return self._skipped(outcome)
 
-    async def _take_async(self, turn: _Turn, start: Start, task: Callable[[Attempt], object]) -> Outcome:
-        if start.is_unknown:
-            await _records.run_async(self._shares, start.record, 0)
+    async def _take_async(
+        self, runner: _AttemptRunner, invocation: JobInvocation, task: Callable[[Attempt], object]
+    ) -> Outcome:
+        if invocation.is_unknown:
+            await _records.run_async(self._shares, invocation.record, 0)
         try:
-            async with self._lock._with_epilogue(turn, start.wait_limit) as lease:
-                outcome = await turn.begin(lease).result_async()
+            async with self._lock._with_epilogue(runner, invocation.wait_limit) as lease:
+                outcome = await runner.begin(lease).result_async()
                 if outcome is None:
                     with _within(lease):
-                        await turn.perform_async(task, lease)
-                    return await turn.conclude().result_async()
+                        await runner.perform_async(task, lease)
+                    return await runner.conclude().result_async()
         except LockBusyError:
-            outcome = None if turn.has_started else await _records.run_async(self._shares, turn.success_without_lock)
+            outcome = (
+                None if runner.has_started else await _records.run_async(self._shares, runner.success_without_lock)
+            )
             if outcome is None:
                 raise
         return self._skipped(outcome)
@@ -226,30 +236,30 @@ class Once:
         return f"<Once {self._lock.name!r}, key {self.key!r}>"
 
 
-class _Turn:
-    """The reads and writes of one caller, under the job's lock.
+class _AttemptRunner:
+    """Runs and records the attempt of one caller, under the job's lock.
 
     The caller only notes how far its task has come. Workers do the rest, and the release of the lock waits for `finish`.
     """
 
-    def __init__(self, share: Share, lock: Lock, start: Start, attempts: int) -> None:
-        self.share = share
-        self._start = start
+    def __init__(self, context: ProcessContext, lock: Lock, invocation: JobInvocation, attempts: int) -> None:
+        self.context = context
+        self._invocation = invocation
         self._name = lock.name
         self._at_most = lock._terms.at_most
-        self._key = start.key
+        self._key = invocation.key
         self._record_key = _runs.record_key(self._name, self._key)
-        self._occurrence = start.occurrence
-        self._retention = None if start.occurrence is None else start.occurrence.retention
-        self._summary: Summary | None = None
+        self._occurrence = invocation.occurrence
+        self._retention = None if invocation.occurrence is None else invocation.occurrence.retention
+        self._summary: JobSummary | None = None
         self._attempts = attempts
         self._mutex = _native.mutex()
         self._lease: Lease
         self._previous: bytes | None = None
-        self._run: Run | None = None
+        self._run: RunRecord | None = None
         self.has_started = self._is_finished = False
         self._returned: dict[None, object] = {}
-        self._concluded: Pending[Outcome] = Pending(self.share.workers)
+        self._concluded: Future[Outcome] = Future(self.context.workers)
         self._began = steady()
 
     @property
@@ -257,21 +267,21 @@ class _Turn:
         return bool(self._returned)
 
     @property
-    def is_repeatable(self) -> bool:
+    def is_retryable(self) -> bool:
         """Whether the task has not begun, for another reason than its time limit."""
-        return not self.has_started and not (hasattr(self, "_lease") and self._lease._claim.validity.excess)
+        return not self.has_started and not (hasattr(self, "_lease") and self._lease._claim.validity.stop_cause)
 
-    def begin(self, lease: Lease) -> Pending[Outcome | None]:
+    def begin(self, lease: Lease) -> Future[Outcome | None]:
         """Returns the earlier success, or records an attempt."""
         self._lease = lease
-        return self.share.call(self.share.jobs, self._begin)
+        return self.context.call(self.context.jobs, self._begin)
 
-    def success_without_lock(self, store: Store) -> Outcome | None:
+    def success_without_lock(self, store: RecordStore) -> Outcome | None:
         """Returns the earlier success of a scheduled run whose caller has given up its wait (O8)."""
-        if self._start.is_unknown:
-            self._start.record(store)
-        record = None if self._start.wait_limit == math.inf else store.get(self._record_key)
-        last = None if record is None else Run.of(record)
+        if self._invocation.is_unknown:
+            self._invocation.record(store)
+        record = None if self._invocation.wait_limit == math.inf else store.get(self._record_key)
+        last = None if record is None else RunRecord.of(record)
         return Outcome(False, self._key, last.result) if last is not None and last.state == "succeeded" else None
 
     def perform(self, task: Callable[[Attempt], object], lease: Lease) -> None:
@@ -288,9 +298,9 @@ class _Turn:
             self._returned[None] = await started if inspect.isawaitable(started) else started
         _finished(self._returned[None])
 
-    def conclude(self) -> Pending[Outcome]:
+    def conclude(self) -> Future[Outcome]:
         """Records the success."""
-        if self.share.workers.inherited:
+        if self.context.workers.inherited:
             self._lease.check()
         value = self._returned[None]
         if value is not None and not isinstance(value, _KEPT):
@@ -299,11 +309,11 @@ class _Turn:
                 self._name,
                 type(value).__name__,
             )
-        self.share.jobs.submit(self.finish)
+        self.context.jobs.submit(self.finish)
         return self._concluded
 
     def finish(self) -> None:
-        """Records the end of the attempt, or takes back one whose task has not started (O3)."""
+        """Records the end of the attempt, or rolls back one whose task has not started (O3)."""
         with self._mutex:
             if self._returned and not _is_unfinished(self._returned[None]):
                 if not self._concluded.is_done:
@@ -321,15 +331,15 @@ class _Turn:
                 self._summary.update(run)
 
     def _now(self) -> float:
-        return time.time() + self.share.skipped()
+        return time.time() + self.context.clock_offset()
 
-    def _described(self, run: Run) -> Run:
-        watched = self._start.watched
+    def _described(self, run: RunRecord) -> RunRecord:
+        watched = self._invocation.watched
         return dataclasses.replace(run, max_attempts=self._attempts, occurrence=self._occurrence, watched=watched)
 
-    def _summarize(self, run: Run) -> None:
+    def _summarize(self, run: RunRecord) -> None:
         if self._occurrence is not None:
-            self._summary = Summary(self.share, (self._name, self._lease.token), self._occurrence, self._now())
+            self._summary = JobSummary(self.context, (self._name, self._lease.token), self._occurrence, self._now())
             self._summary.begin(run)
 
     def _attempt(self, lease: Lease) -> Attempt:
@@ -341,9 +351,9 @@ class _Turn:
         with self._mutex:
             if self._is_finished:
                 raise closed()
-            record = Store(self.share.transport).get(self._record_key)
+            record = RecordStore(self.context.transport).get(self._record_key)
             record = self._without_own_attempt(record)
-            last = None if record is None else Run.of(record)
+            last = None if record is None else RunRecord.of(record)
             if last is not None and last.state == "succeeded":
                 self._summarize(self._described(last))
                 return Outcome(False, self._key, last.result)
@@ -357,21 +367,21 @@ class _Turn:
             self._previous = None if record is None else record.value
             now = int(1000 * self._now())
             deadline = None if self._at_most is None else now + int(1000 * self._at_most)
-            run = Run("running", number, socket.gethostname(), self._lease.token, now, deadline_ms=deadline)
+            run = RunRecord("running", number, socket.gethostname(), self._lease.token, now, deadline_ms=deadline)
             self._run = self._described(run)
-            self._start.replaced[run.token] = record
+            self._invocation.replaced[run.token] = record
             self._write(self._run.encoded().encode())
             self._summarize(self._run)
             self._began = steady()
             return None
 
     def _without_own_attempt(self, record: Record | None) -> Record | None:
-        """An outage may have kept an earlier turn from taking back its attempt, which has not begun (O3)."""
-        return None if record is None else self._start.replaced.get(Run.of(record).token, record)
+        """An outage may have kept an earlier runner from rolling back its attempt, which has not begun (O3)."""
+        return None if record is None else self._invocation.replaced.get(RunRecord.of(record).token, record)
 
     def _succeed(self) -> Outcome:
         validity = self._lease._claim.validity
-        if validity.remaining() == 0 and validity.excess:
+        if validity.remaining() == 0 and validity.stop_cause:
             self._fail()
             self._lease.check()
         value, result = self._returned[None], None
@@ -381,20 +391,20 @@ class _Turn:
         finally:
             # The work is done, even if its result cannot be kept.
             run = self._ended("succeeded", result)
-            self._write_persistently(run.encoded().encode())
+            self._write_with_retries(run.encoded().encode())
             if self._summary is not None:
                 self._summary.update(run)
         return Outcome(True, self._key, result)
 
-    def _ended(self, state: str, result: bytes | None) -> Run:
+    def _ended(self, state: str, result: bytes | None) -> RunRecord:
         assert self._run is not None
         duration_ms = int(1000 * (steady() - self._began))
         return dataclasses.replace(self._run, state=state, duration_ms=duration_ms, result=result, deadline_ms=None)
 
-    def _write_persistently(self, value: bytes) -> None:
+    def _write_with_retries(self, value: bytes) -> None:
         deadline = steady() + _RECORDING_TIME
         while True:
-            if self.share.is_closed and self._lease._claim.validity.remaining() == 0:
+            if self.context.is_closed and self._lease._claim.validity.remaining() == 0:
                 raise closed()
             try:
                 return self._write(value)
@@ -412,7 +422,7 @@ class _Turn:
     def _write(self, value: bytes | None) -> None:
         if self._lease._claim.validity.held() == 0:
             self._lease.check()
-        store, guard = Store(self.share.transport), (self._name, self._lease.token)
+        store, guard = RecordStore(self.context.transport), (self._name, self._lease.token)
         if value is None:
             store.delete(self._record_key, None, guard)
         else:
@@ -443,12 +453,12 @@ def _check(task: object) -> None:
 
 def _is_unfinished(value: object) -> bool:
     is_lazy = inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value)
-    return is_lazy or _queues.is_retry(value)
+    return is_lazy or _task_queues.is_retry(value)
 
 
 def _finished(value: object) -> None:
     """Refuses a value whose work has not run yet. It is recorded as a failure."""
-    if _queues.is_retry(value):
+    if _task_queues.is_retry(value):
         if isinstance(value, BaseException):
             raise value
         raise TypeError(

@@ -19,9 +19,9 @@ from ._clock import steady
 from ._errors import ClavigerError, ConflictError, LockBusyError, LockLostError, RejectedError
 from ._lease import Lease
 from ._lock import Lockable
-from ._process import RELEASE_TIMEOUT, Share, Shares
-from ._request import Request, Terms, withdrawn
-from ._store import MAX_KEY_LENGTH, Store
+from ._process import RELEASE_TIMEOUT, ContextRegistry, ProcessContext
+from ._request import LockRequest, LockSpec, withdrawn
+from ._store import MAX_KEY_LENGTH, RecordStore
 
 MAX_ITEMS = 256
 MAX_ITEM_LENGTH = 128
@@ -44,10 +44,15 @@ class Pool(Lockable[PoolLease]):
     """The description of a pool, from `Client.pool`. It works like a `Lock`, and each holder gets one item."""
 
     def __init__(
-        self, shares: Shares, terms: Terms, timeout: float, on_lost: Callable[[Any], object] | None, items: object
+        self,
+        contexts: ContextRegistry,
+        spec: LockSpec,
+        timeout: float,
+        on_lost: Callable[[Any], object] | None,
+        items: object,
     ) -> None:
-        super().__init__(shares, terms, timeout, on_lost)
-        _arguments.text("name", terms.name, MAX_KEY_LENGTH - len(_PREFIX))
+        super().__init__(contexts, spec, timeout, on_lost)
+        _arguments.text("name", spec.name, MAX_KEY_LENGTH - len(_PREFIX))
         self._items = _checked(items)
 
     @property
@@ -55,8 +60,8 @@ class Pool(Lockable[PoolLease]):
         """The items, in the order in which this caller prefers them."""
         return self._items
 
-    def _request(self, share: Share, timeout: float, patience: float) -> Claim:
-        return _PoolRequest(share, self._terms, self._items, timeout, patience)
+    def _request(self, context: ProcessContext, timeout: float, retry_timeout: float) -> Claim:
+        return _PoolRequest(context, self._terms, self._items, timeout, retry_timeout)
 
     def _handle(self, claim: Claim) -> PoolLease:
         return PoolLease(claim)
@@ -85,43 +90,45 @@ class _PoolRequest(Claim):
 
     item: str
 
-    def __init__(self, share: Share, terms: Terms, items: tuple[str, ...], timeout: float, patience: float) -> None:
-        super().__init__(share)
-        self.name = terms.name
-        self._terms, self._items, self._timeout, self._patience = terms, items, timeout, patience
-        self._deadline = steady() + share.skipped() + timeout
-        self._record = _PoolRecord(Store(share.transport, timeout or patience), terms.name, items)
-        actor = {key: value for key, value in terms.more.items() if key == "actor"}
-        of_permit = Terms(terms.name, terms.ttl, {"capacity": len(items), "permits": 1, **actor})
-        self._permit = Request(share, of_permit, timeout, patience)
-        self._permit.part_of = self
-        self._of_item: Request | None = None
+    def __init__(
+        self, context: ProcessContext, spec: LockSpec, items: tuple[str, ...], timeout: float, retry_timeout: float
+    ) -> None:
+        super().__init__(context)
+        self.name = spec.name
+        self._spec, self._items, self._timeout, self._retry_timeout = spec, items, timeout, retry_timeout
+        self._deadline = steady() + context.clock_offset() + timeout
+        self._record = _PoolRecord(RecordStore(context.transport, timeout or retry_timeout), spec.name, items)
+        actor = {key: value for key, value in spec.more.items() if key == "actor"}
+        permit_spec = LockSpec(spec.name, spec.ttl, {"capacity": len(items), "permits": 1, **actor})
+        self._permit = LockRequest(context, permit_spec, timeout, retry_timeout)
+        self._permit.parent = self
+        self._item_request: LockRequest | None = None
         self._mutex = _native.mutex()
 
     def start(self) -> None:
         self._permit.decided.then(functools.partial(self._step, self._admitted))
         self.submit(self._permit.start)
-        # A caller with other items should not wait for its turn to learn that.
-        self.share.records.run(self._check_early)
+        # A caller with other items should not wait for a permit to learn that.
+        self.context.records.run(self._check_early)
 
     def refuse(self) -> None:
-        self._fail(withdrawn(self._terms.name))
+        self._fail(withdrawn(self._spec.name))
 
     def end(self, unused: bool = False) -> None:
         with self._mutex:
             if self.is_ending:
                 return
             self.is_ending = True
-        self._permit.ended.then(self.ended.set if self._of_item is None else self._end_with_item)
-        if self._of_item is None:
+        self._permit.ended.then(self.ended.set if self._item_request is None else self._end_with_item)
+        if self._item_request is None:
             self._permit.withdraw()
         else:
             # The item comes first, so that the next caller finds it free.
-            self._of_item.ended.then(self._permit.end)
-            self._of_item.end(unused)
+            self._item_request.ended.then(self._permit.end)
+            self._item_request.end(unused)
 
     def _end_with_item(self) -> None:
-        cast("Request", self._of_item).ended.then(self.ended.set)
+        cast("LockRequest", self._item_request).ended.then(self.ended.set)
 
     def _check_early(self) -> None:
         try:
@@ -140,7 +147,7 @@ class _PoolRequest(Claim):
             except Exception as failure:
                 self._fail(failure)
 
-        self.share.pools.run(guarded)
+        self.context.pools.run(guarded)
 
     def _fail(self, failure: Exception) -> None:
         with self._mutex:
@@ -155,33 +162,35 @@ class _PoolRequest(Claim):
         except LockBusyError:
             self._record.read()
             raise self._busy() from None
-        except RejectedError as refusal:
-            if refusal.code != "other_capacity":
+        except RejectedError as rejection:
+            if rejection.code != "other_capacity":
                 raise
             self._record.read()
             raise RejectedError(
-                f"{self._terms.name!r} is in use, but not as a pool of {len(self._items)} items. Name the same items as"
+                f"{self._spec.name!r} is in use, but not as a pool of {len(self._items)} items. Name the same items as"
                 " its other callers, or give the pool another name",
-                code=refusal.code,
+                code=rejection.code,
             ) from None
         self._record.confirm(self._permit.token)
         self._search()
 
     def _search(self) -> None:
-        more = {key: value for key, value in self._terms.more.items() if key != "actor"}
+        more = {key: value for key, value in self._spec.more.items() if key != "actor"}
         # Other callers can move from item to item behind a search, so it goes round twice.
         for item in 2 * self._items:
             if self._permit.validity.remaining() == 0:
                 cause = self._permit.validity.loss() or "it was released"
-                raise LockLostError(f"lost the place in the pool {self._terms.name!r}: {cause}")
-            name = f"{self._terms.name}/.item/{item.replace('%', '%25').replace('/', '%2F')}"
-            patience = self._patience if self._timeout < math.inf else math.inf
-            request = Request(self.share, Terms(name, self._terms.ttl, more, self._terms.at_most), 0, patience)
-            request.part_of = self
+                raise LockLostError(f"lost the place in the pool {self._spec.name!r}: {cause}")
+            name = f"{self._spec.name}/.item/{item.replace('%', '%25').replace('/', '%2F')}"
+            retry_timeout = self._retry_timeout if self._timeout < math.inf else math.inf
+            request = LockRequest(
+                self.context, LockSpec(name, self._spec.ttl, more, self._spec.at_most), 0, retry_timeout
+            )
+            request.parent = self
             with self._mutex:
                 if self.is_ending:
                     return
-                self._of_item = request
+                self._item_request = request
             self.submit(request.start)
             try:
                 request.decided.result()
@@ -189,12 +198,12 @@ class _PoolRequest(Claim):
                 request.ended.wait(RELEASE_TIMEOUT)
             else:
                 return self._deliver(item, request)
-        left = self._deadline - steady() - self.share.skipped()
+        left = self._deadline - steady() - self.context.clock_offset()
         if left <= 0:
             raise self._busy()
         self.workers.after(min(left, _SEARCH_PAUSE), functools.partial(self._step, self._search))
 
-    def _deliver(self, item: str, request: Request) -> None:
+    def _deliver(self, item: str, request: LockRequest) -> None:
         self.item, self.name, self.token, self.validity = item, request.name, request.token, request.validity
         request.is_reachable = lambda: self.is_reachable()
         self._permit.validity.signal.then(self._permit_is_lost)
@@ -205,14 +214,14 @@ class _PoolRequest(Claim):
 
     def _permit_is_lost(self) -> None:
         self.validity.lose(self._permit.validity.loss() or "")
-        self.validity.announce()
+        self.validity.notify()
 
     def _busy(self) -> LockBusyError:
         waited = f" after {self._timeout:g} s" if self._timeout else ""
-        return LockBusyError(f"all items of the pool {self._terms.name!r} are taken{waited}")
+        return LockBusyError(f"all items of the pool {self._spec.name!r} are taken{waited}")
 
 
-class _Stored(NamedTuple):
+class _StoredItems(NamedTuple):
     items: list[str]
     token: int
     version: int
@@ -225,11 +234,11 @@ class _PoolRecord:
     these items while a permit up to that token is held.
     """
 
-    def __init__(self, store: Store, pool: str, items: tuple[str, ...]) -> None:
+    def __init__(self, store: RecordStore, pool: str, items: tuple[str, ...]) -> None:
         self._store, self._pool, self._items = store, pool, items
         self._key = _PREFIX + pool
 
-    def read(self) -> _Stored | None:
+    def read(self) -> _StoredItems | None:
         """Raises RejectedError if the pool is in use with other items."""
         record = self._store.get(self._key)
         if record is None:
@@ -238,7 +247,7 @@ class _PoolRecord:
             fields = urllib.parse.parse_qs(record.text, keep_blank_values=True, strict_parsing=True)
             if fields["format"][0] != _FORMAT:
                 raise ValueError
-            stored = _Stored(fields.get("item", []), int(fields["token"][0]), record.version)
+            stored = _StoredItems(fields.get("item", []), int(fields["token"][0]), record.version)
         except (KeyError, ValueError):
             raise RejectedError(
                 f"the record {self._key!r} is damaged or comes from a newer version. Upgrade Claviger, or delete it"
@@ -262,7 +271,7 @@ class _PoolRecord:
             except ConflictError:
                 pass
 
-    def _agrees(self, stored: _Stored) -> bool:
+    def _agrees(self, stored: _StoredItems) -> bool:
         return set(stored.items) == set(self._items)
 
 

@@ -15,13 +15,13 @@ from typing import TYPE_CHECKING, Protocol, TypeVar
 from . import _background, _native
 from ._background import Lane
 from ._clock import steady
-from ._connections import Connections, Network
+from ._connections import ConnectionPool, Network
 from ._errors import RejectedError
-from ._pending import Pending
+from ._future import Future
 from ._settings import MAX_LABEL_LENGTH, Settings
 from ._shutdown import CAUSE, Shutdown
 from ._transport import Transport
-from ._waiters import Waiters
+from ._waiters import WaiterScheduler
 
 if TYPE_CHECKING:
     from ._claim import Claim
@@ -29,30 +29,30 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 RELEASE_TIMEOUT = 5.0
-"""The longest time for which a caller waits for the confirmation of a release."""
+"""The maximum time for which a caller waits for the confirmation of a release."""
 _LOG_TIMEOUT = 5.0
 
 
-class Member(Protocol):
+class Operation(Protocol):
     """A request or a watch that ends with its client."""
 
-    ended: Pending[None]
+    ended: Future[None]
 
     @property
-    def whole(self) -> Claim | None:
+    def root(self) -> Claim | None:
         """The request that the application sees. A watch has none."""
 
     def abort(self, cause: str) -> None: ...
 
 
-class Share:
+class ProcessContext:
     """The part of a client that belongs to one process."""
 
-    def __init__(self, shares: Shares) -> None:
+    def __init__(self, contexts: ContextRegistry) -> None:
         self.workers = workers = _background.workers()
-        self.transport = Transport(shares.settings, shares.network())
-        self.skipped = shares.skipped
-        self.label = shares.settings.label or _default_label()
+        self.transport = Transport(contexts.settings, contexts.network())
+        self.clock_offset = contexts.clock_offset
+        self.label = contexts.settings.label or _default_label()
         # Each kind of call has its own lane, so that waiters cannot delay a holder (L6).
         self.first_calls = Lane(workers, 8)
         self.renewals = Lane(workers, 8)
@@ -62,49 +62,51 @@ class Share:
         self.records = Lane(workers, 16)
         self.jobs = Lane(workers, 8)
         self.pools = Lane(workers, 4)
-        self.waiters = Waiters(workers, self.transport, self.first_calls)
-        self.members: set[Member] = set()
+        self.waiters = WaiterScheduler(workers, self.transport, self.first_calls)
+        self.operations: set[Operation] = set()
         self.holding: dict[str, Claim] = {}
         """The newest grant of each name. It only serves warnings and retries."""
         self.shutdown: Shutdown | None = None
         self.is_closed = False
-        _shares.add(self)
+        _contexts.add(self)
         weakref.finalize(self, _close_unused, workers, self.transport.network).atexit = False
 
-    def call(self, lane: Lane, call: Callable[[], T]) -> Pending[T]:
+    def call(self, lane: Lane, call: Callable[[], T]) -> Future[T]:
         """Starts a call that blocks."""
-        pending: Pending[T] = Pending(self.workers)
-        lane.submit(functools.partial(pending.run, call))
-        return pending
+        future: Future[T] = Future(self.workers)
+        lane.submit(functools.partial(future.run, call))
+        return future
 
-    def admit(self, member: Member) -> bool:
+    def admit(self, operation: Operation) -> bool:
         """Adds a request, and returns whether the client is still open."""
-        self.members.add(member)
+        self.operations.add(operation)
         return not self.is_closed
 
-    def close(self, cause: str) -> Pending[None]:
+    def close(self, cause: str) -> Future[None]:
         """Starts to end all requests."""
         return self.call(Lane(self.workers, 1), functools.partial(self._close, cause))
 
     def _close(self, cause: str) -> None:
         deadline = steady() + RELEASE_TIMEOUT
         self.is_closed = True
-        members = self.members.copy()
-        for member in members:
-            self.workers.submit(functools.partial(member.abort, cause))
-        for member in members:
-            member.ended.wait(deadline - steady())
+        operations = self.operations.copy()
+        for operation in operations:
+            self.workers.submit(functools.partial(operation.abort, cause))
+        for operation in operations:
+            operation.ended.wait(deadline - steady())
         self.transport.network.close()
 
 
-class Shares:
-    """Gives each process that uses a client a share of its own. So a forked child starts without locks and sockets."""
+class ContextRegistry:
+    """Keeps a client's context for each process. So a forked child starts without locks and sockets."""
+
+    __qualname__ = "Shares"  # Its name in pickles, which other versions read and write too.
 
     def __init__(self, settings: Settings | Callable[[], Settings]) -> None:
         self._settings = settings
-        self.skipped: Callable[[], float] = float
+        self.clock_offset: Callable[[], float] = float
         """Returns the seconds by which a test has advanced the clock: 0, except in `claviger.testing`."""
-        self._by_workers: dict[_background.Workers, Share] = {}
+        self._by_workers: dict[_background.WorkerPool, ProcessContext] = {}
         self._closed = False
 
     @property
@@ -120,16 +122,16 @@ class Shares:
         return isinstance(self._settings, Settings)
 
     def network(self) -> Network:
-        return Connections(self.settings)
+        return ConnectionPool(self.settings)
 
-    def current(self) -> Share:
+    def current(self) -> ProcessContext:
         self.check_open()
         workers = _background.workers()
-        share = self._by_workers.get(workers) or self._by_workers.setdefault(workers, Share(self))
-        if share.is_closed and _native.thread_id() in _exiting and not self._closed:
+        context = self._by_workers.get(workers) or self._by_workers.setdefault(workers, ProcessContext(self))
+        if context.is_closed and _native.thread_id() in _exiting and not self._closed:
             # An exit handler of the application runs after that of the package.
-            share = self._by_workers[workers] = Share(self)
-        return share
+            context = self._by_workers[workers] = ProcessContext(self)
+        return context
 
     @property
     def is_closed(self) -> bool:
@@ -138,38 +140,41 @@ class Shares:
     def check_open(self) -> None:
         """Raises RejectedError after `close`, unless running work may still need the client."""
         if self._closed:
-            share = self._own()
-            if share is None or share.shutdown is None or not share.shutdown.admits():
+            context = self._own()
+            if context is None or context.shutdown is None or not context.shutdown.admits():
                 raise closed()
 
-    def close(self, timeout: float, *, blocks_thread: bool) -> Pending[None] | None:
+    def close(self, timeout: float, *, blocks_thread: bool) -> Future[None] | None:
         """Begins the shutdown. Returns its end, if the caller can wait for that."""
-        share = self._own()
-        if share is not None and share.shutdown is None:
-            share.shutdown = Shutdown(share, timeout)
+        context = self._own()
+        if context is not None and context.shutdown is None:
+            context.shutdown = Shutdown(context, timeout)
         self._closed = True
-        shutdown = None if share is None else share.shutdown
+        shutdown = None if context is None else context.shutdown
         return shutdown.done if shutdown is not None and shutdown.join(blocks_thread=blocks_thread) else None
 
-    def abort(self) -> Pending[None] | None:
+    def abort(self) -> Future[None] | None:
         """Closes without regard to running work."""
         self._closed = True
-        share = self._own()
-        return None if share is None else share.close(CAUSE)
+        context = self._own()
+        return None if context is None else context.close(CAUSE)
 
-    def _own(self) -> Share | None:
-        return next((share for workers, share in self._by_workers.copy().items() if not workers.inherited), None)
+    def _own(self) -> ProcessContext | None:
+        return next((context for workers, context in self._by_workers.copy().items() if not workers.inherited), None)
 
-    def __deepcopy__(self, _: object) -> Shares:
+    def __deepcopy__(self, _: object) -> ContextRegistry:
         return self
 
-    def __reduce__(self) -> tuple[type[Shares], tuple[Settings]]:
-        if self.settings.tls is not None or type(self) is not Shares:
+    def __reduce__(self) -> tuple[type[ContextRegistry], tuple[Settings]]:
+        if self.settings.tls is not None or type(self) is not ContextRegistry:
             raise TypeError(
                 "this object cannot be pickled, because its client uses TLS or is in memory."
                 " Pass the name instead, and call claviger.connect() in the other process"
             )
-        return Shares, (self.settings,)
+        return ContextRegistry, (self.settings,)
+
+
+Shares = ContextRegistry  # Only for pickle.
 
 
 def _default_label() -> str:
@@ -183,7 +188,7 @@ def _default_label() -> str:
     return label.encode("utf-16-le", "replace")[: 2 * MAX_LABEL_LENGTH].decode("utf-16-le", "ignore")
 
 
-def _close_unused(workers: _background.Workers, network: Network) -> None:
+def _close_unused(workers: _background.WorkerPool, network: Network) -> None:
     workers.submit(network.close)
 
 
@@ -191,29 +196,29 @@ def closed() -> RejectedError:
     return RejectedError("the client is closed. Nothing was changed")
 
 
-_shares: weakref.WeakSet[Share] = weakref.WeakSet()
+_contexts: weakref.WeakSet[ProcessContext] = weakref.WeakSet()
 _exiting: list[int] = []
 
 
 def _after_fork() -> None:
-    for share in list(_shares):
-        share.transport.network.forget_after_fork()
-    _shares.clear()
+    for context in list(_contexts):
+        context.transport.network.forget_after_fork()
+    _contexts.clear()
 
 
 @atexit.register
 def _at_exit() -> None:
     _exiting.append(_native.thread_id())
     deadline = steady() + RELEASE_TIMEOUT
-    own = [share for share in list(_shares) if not share.workers.inherited]
-    for closing in [share.close("the interpreter exits") for share in own]:
+    own = [context for context in list(_contexts) if not context.workers.inherited]
+    for closing in [context.close("the interpreter exits") for context in own]:
         closing.wait(deadline - steady())
-    for share in own[:1]:
+    for context in own[:1]:
         # The interpreter aborts if it ends while a worker writes to stderr.
         if _native.green_library() is None:
-            share.call(share.workers.log_lane, share.workers.warnings.write).wait(_LOG_TIMEOUT)
+            context.call(context.workers.log_lane, context.workers.warnings.write).wait(_LOG_TIMEOUT)
         else:
-            share.workers.warnings.write()
+            context.workers.warnings.write()
 
 
 if hasattr(os, "register_at_fork"):

@@ -10,10 +10,10 @@ from typing import TypeVar
 from . import _arguments
 from ._arguments import Duration
 from ._lease import Lease, check
-from ._process import Shares
-from ._store import MAX_KEY_LENGTH, MAX_VALUE_BYTES, Guard, Record, Store
+from ._process import ContextRegistry
+from ._store import MAX_KEY_LENGTH, MAX_VALUE_BYTES, Guard, Record, RecordStore
 from ._watch import Watch
-from ._watched import WatchedRecords
+from ._watch_targets import WatchedRecords
 from .changes import RecordChange
 
 T = TypeVar("T")
@@ -29,8 +29,8 @@ class Records:
     KeyboardInterrupt or a cancellation, it perhaps took effect.
     """
 
-    def __init__(self, shares: Shares) -> None:
-        self._shares = shares
+    def __init__(self, contexts: ContextRegistry) -> None:
+        self._shares = contexts  # Pickles contain the name of this attribute.
 
     def get(self, key: str) -> Record | None:
         """Returns a record with every write that was confirmed before, or None."""
@@ -106,58 +106,58 @@ class Records:
         return await run_async(self._shares, _list(prefix, after, limit))
 
 
-def run(shares: Shares, operation: Callable[[Store], T], limit: float = float("inf")) -> T:
-    """Lets a worker do an operation, unless the caller has left before its turn."""
-    share = shares.current()
-    store = Store(share.transport, limit)
+def run(contexts: ContextRegistry, operation: Callable[[RecordStore], T], limit: float = float("inf")) -> T:
+    """Lets a worker do an operation, unless the caller has left before it starts."""
+    context = contexts.current()
+    store = RecordStore(context.transport, limit)
     try:
-        return share.call(share.records, lambda: _if_needed(store, operation)).result()
+        return context.call(context.records, lambda: _if_needed(store, operation)).result()
     finally:
         store.is_needed = False
 
 
-async def run_async(shares: Shares, operation: Callable[[Store], T], limit: float = float("inf")) -> T:
-    share = shares.current()
-    store = Store(share.transport, limit)
+async def run_async(contexts: ContextRegistry, operation: Callable[[RecordStore], T], limit: float = float("inf")) -> T:
+    context = contexts.current()
+    store = RecordStore(context.transport, limit)
     try:
-        return await share.call(share.records, lambda: _if_needed(store, operation)).result_async()
+        return await context.call(context.records, lambda: _if_needed(store, operation)).result_async()
     finally:
         store.is_needed = False
 
 
-def _if_needed(store: Store, operation: Callable[[Store], T]) -> T:
+def _if_needed(store: RecordStore, operation: Callable[[RecordStore], T]) -> T:
     if not store.is_needed:
         raise InterruptedError("the caller has left")
     return operation(store)
 
 
-def _get(key: object) -> Callable[[Store], Record | None]:
+def _get(key: object) -> Callable[[RecordStore], Record | None]:
     checked = _key(key)
     return lambda store: store.get(checked)
 
 
 def _put(
     key: object, value: object, ttl: object, if_version: object, if_absent: object, guard: object
-) -> Callable[[Store], int]:
+) -> Callable[[RecordStore], int]:
     checked, seconds = _key(key), None if ttl is None else _arguments.seconds("ttl", ttl, 0.001)
     version, data = _version(if_version, if_absent), _arguments.data("value", value, MAX_VALUE_BYTES)
     grant = _guard(guard)
     return lambda store: store.put(checked, data, seconds, version, grant)
 
 
-def _delete(key: object, if_version: object, guard: object) -> Callable[[Store], bool]:
+def _delete(key: object, if_version: object, guard: object) -> Callable[[RecordStore], bool]:
     checked, version, grant = _key(key), _version(if_version, False), _guard(guard)
     return lambda store: store.delete(checked, version, grant)
 
 
-def _list(prefix: object, after: object, limit: object) -> Callable[[Store], list[Record]]:
+def _list(prefix: object, after: object, limit: object) -> Callable[[RecordStore], list[Record]]:
     start = "" if prefix == "" else _arguments.text("prefix", prefix, MAX_KEY_LENGTH)
     last = "" if after == "" else _arguments.text("after", after, MAX_KEY_LENGTH)
-    most = None if limit is None else _arguments.count("limit", limit, 2**31 - 1)
+    maximum = None if limit is None else _arguments.count("limit", limit, 2**31 - 1)
 
-    def read(store: Store) -> list[Record]:
+    def read(store: RecordStore) -> list[Record]:
         keys = (key for key, _ in store.versions(start, last))
-        return list(itertools.islice(filter(None, map(store.get, keys)), most))
+        return list(itertools.islice(filter(None, map(store.get, keys)), maximum))
 
     return read
 

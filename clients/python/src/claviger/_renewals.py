@@ -1,4 +1,4 @@
-"""Keeps a grant: renews it, watches for its revocation, and announces its loss. It never acquires (H4)."""
+"""Keeps a grant: renews it, watches for its revocation, and signals its loss. It never acquires (H4)."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ import contextlib
 import math
 from collections.abc import Callable
 
-from ._answer import Answer, Call
 from ._background import Timer
 from ._claim import Claim
 from ._clock import Instant
 from ._errors import UnavailableError
 from ._loss import Validity
-from ._transport import ANSWER_TIMEOUT
+from ._response import Call, Response
+from ._transport import RESPONSE_TIMEOUT
 
 _MAX_RENEWAL_INTERVAL = 20.0
 # A lock that is released within this time needs no second connection.
@@ -22,20 +22,20 @@ _CHECK_INTERVAL = 0.5
 _RETRY_PAUSE = 0.1
 
 
-class Renewals:
+class LeaseRenewer:
     """The checks of one grant. They never wait for the network, and start the calls that do. Only for workers."""
 
     def __init__(
         self, claim: Claim, call: Callable[[str, str, float], Call], ttl: float, sent: Instant, seconds: float
     ) -> None:
-        self.validity = Validity(claim.workers, claim.name, sent, seconds, self._trouble)
+        self.validity = Validity(claim.workers, claim.name, sent, seconds, self._failure_reason)
         self._claim = claim
         self._call = call
         self._ttl = ttl
         self._interval = min(ttl / 3, _MAX_RENEWAL_INTERVAL)
         self._timer: Timer
         self._is_renewing = self._is_watching = self._has_warned = False
-        self._refusal = ""
+        self._rejection = ""
 
     def start(self) -> None:
         self._timer = self._claim.workers.after(_FIRST_CHECK, self._check)
@@ -44,30 +44,30 @@ class Renewals:
         """Returns whether the grant was valid until now."""
         self._timer.cancel()
         was_held = self.validity.release()
-        if not was_held or self.validity.excess:
-            self.validity.announce()
+        if not was_held or self.validity.stop_cause:
+            self.validity.notify()
         return was_held
 
     def _check(self) -> None:
-        left, allowed, share = self.validity.held(), self.validity.remaining(), self._claim.share
+        left, allowed, context = self.validity.held(), self.validity.remaining(), self._claim.context
         if allowed == 0:
-            self.validity.announce()
+            self.validity.notify()
         if left == 0:
             return
         until_renewal = left - (0.98 * self._ttl - self._interval)
         pause = until_renewal if until_renewal > 0.01 else max(_RETRY_PAUSE, self._interval / 4)
-        self._timer = share.workers.after(min(allowed or left, pause, _CHECK_INTERVAL), self._check)
+        self._timer = context.workers.after(min(allowed or left, pause, _CHECK_INTERVAL), self._check)
         if until_renewal <= 0.01 and self.validity.is_renewed and not self._is_renewing:
             self._is_renewing = True
-            share.renewals.submit(self._renew)
-        if not self._is_watching and not share.transport.lacks_files:
-            # Without a free place in the lane, the next renewal shows a revocation.
+            context.renewals.submit(self._renew)
+        if not self._is_watching and not context.transport.lacks_files:
+            # Without a free slot in the lane, the next renewal shows a revocation.
             self._is_watching = True
-            if not share.watches.offer(self._watch):
+            if not context.watches.offer(self._watch):
                 self._is_watching = False
         if not self._has_warned and not self._claim.is_reachable():
             self._has_warned = True
-            share.workers.warn(
+            context.workers.warn(
                 "the lock %r was not released, and nothing refers to its lease. It stays taken until the client is"
                 " closed or the process exits. Use 'with', or keep the lease and release it",
                 self._claim.name,
@@ -76,13 +76,13 @@ class Renewals:
     def _renew(self) -> None:
         try:
             if (left := self.validity.held()) > 0:
-                answer = self._ask(self._call("POST", "/renew", 0), left)
-                seconds = valid_seconds(answer, self._ttl)
-                if seconds is not None and answer.fields.get("token") == self._claim.token:
-                    self.validity.extend(answer.sent, seconds)
-                    self._refusal = ""
+                response = self._send(self._call("POST", "/renew", 0), left)
+                seconds = valid_seconds(response, self._ttl)
+                if seconds is not None and response.fields.get("token") == self._claim.token:
+                    self.validity.extend(response.sent, seconds)
+                    self._rejection = ""
                 else:
-                    self._refusal = f"The server has refused it: {answer.reason}"
+                    self._rejection = f"The server has refused it: {response.reason}"
         except UnavailableError:
             pass
         finally:
@@ -92,38 +92,38 @@ class Renewals:
         try:
             with contextlib.suppress(UnavailableError):
                 wait = round(self._interval, 3)
-                self._ask(self._call("GET", f"?wait={wait}", wait), 0)
+                self._send(self._call("GET", f"?wait={wait}", wait), 0)
         finally:
             self._is_watching = False
 
-    def _ask(self, call: Call, within: float) -> Answer:
-        """Makes a call about the grant, and notes a loss that the answer shows."""
-        answer = self._claim.share.transport.send(
+    def _send(self, call: Call, within: float) -> Response:
+        """Makes a call about the grant, and notes a loss that the response shows."""
+        response = self._claim.context.transport.send(
             f"cannot renew the lock {self._claim.name!r}",
             lambda: call,
             within,
-            answer_timeout=min(ANSWER_TIMEOUT, self._ttl / 6),
+            response_timeout=min(RESPONSE_TIMEOUT, self._ttl / 6),
             needed=lambda: self.validity.held() > 0,
         )
-        if answer.status == 410:
-            self.validity.lose(cause_of_loss(answer))
-        elif answer.status == 200 and answer.fields.get("token", self._claim.token) != self._claim.token:
+        if response.status == 410:
+            self.validity.lose(cause_of_loss(response))
+        elif response.status == 200 and response.fields.get("token", self._claim.token) != self._claim.token:
             self.validity.lose("the server has ended it, and has granted it anew")
-        self.validity.announce()
-        return answer
+        self.validity.notify()
+        return response
 
-    def _trouble(self) -> str:
-        outage = self._claim.share.transport.outage
-        return self._refusal if outage is None else outage.cause[0].upper() + outage.cause[1:]
+    def _failure_reason(self) -> str:
+        outage = self._claim.context.transport.outage
+        return self._rejection if outage is None else outage.cause[0].upper() + outage.cause[1:]
 
 
-def valid_seconds(answer: Answer, ttl: float) -> float | None:
-    seconds = answer.fields.get("valid_seconds")
-    if answer.status == 200 and isinstance(seconds, (int, float)) and math.isfinite(seconds):
+def valid_seconds(response: Response, ttl: float) -> float | None:
+    seconds = response.fields.get("valid_seconds")
+    if response.status == 200 and isinstance(seconds, (int, float)) and math.isfinite(seconds):
         return min(seconds, ttl)
     return None
 
 
-def cause_of_loss(answer: Answer) -> str:
+def cause_of_loss(response: Response) -> str:
     # The server's message asks for a DELETE, which this client sends by itself.
-    return "an administrator has revoked it" if answer.text("code") == "revoked" else answer.reason
+    return "an administrator has revoked it" if response.text("code") == "revoked" else response.reason

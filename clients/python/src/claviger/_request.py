@@ -9,29 +9,30 @@ import os
 from collections.abc import Mapping
 
 from . import _native
-from ._answer import Answer, Call
 from ._background import Timer
 from ._claim import Claim
 from ._clock import steady
 from ._connections import SHORT_WAIT
 from ._errors import ClavigerError, LockBusyError, RejectedError, UnavailableError
-from ._process import Share, closed
-from ._renewals import Renewals, cause_of_loss, valid_seconds
-from ._transport import ANSWER_TIMEOUT, GRACE, SECOND_CHANCE
+from ._process import ProcessContext, closed
+from ._renewals import LeaseRenewer, cause_of_loss, valid_seconds
+from ._response import Call, Response
+from ._transport import GRACE, RESPONSE_TIMEOUT, SECOND_CHANCE
 
 TRY_SECONDS = 4.0
-"""How long a call that must not wait is repeated. That is enough for a failover (L7)."""
+"""How long a call that must not wait is retried. That is enough for a failover (L7)."""
 
 _RECHECK = 0.25
 _MAX_END_SECONDS = 120.0
-_PERHAPS = "The lock was perhaps granted. If so, it is given back or ends with its ttl"
+_MAYBE_GRANTED = "The lock was perhaps granted. If so, it is given back or ends with its ttl"
 _JSON = {"Content-Type": "application/json"}
 _encode = json.JSONEncoder(ensure_ascii=False).encode
 
 
-class Terms:
+class LockSpec:
     """The fields of a request. They are the same in each of its calls (H2)."""
 
+    __qualname__ = "Terms"  # Its name in pickles, which other versions read and write too.
     at_most: float | None = None  # A lock that 0.1.0 has pickled lacks it.
 
     def __init__(self, name: str, ttl: float, more: Mapping[str, object], at_most: float | None = None) -> None:
@@ -46,73 +47,78 @@ class Terms:
         return f'{{{self._fields}, "label": {_encode(label)}, "wait_seconds": {wait}}}'.encode()
 
 
-class Request(Claim):
+Terms = LockSpec  # Only for pickle.
+
+
+class LockRequest(Claim):
     """One request, with a secret id of its own.
 
-    It waits for `timeout` seconds. If that is 0, it is a single try, which waits `patience` seconds for a server.
+    It waits for `timeout` seconds. If that is 0, it is a single try, which waits `retry_timeout` seconds for a server.
     """
 
-    def __init__(self, share: Share, terms: Terms, timeout: float, patience: float = TRY_SECONDS) -> None:
-        super().__init__(share)
-        self.name = terms.name
-        self.has_actor = "actor" in terms.more
-        self._terms = terms
+    def __init__(
+        self, context: ProcessContext, spec: LockSpec, timeout: float, retry_timeout: float = TRY_SECONDS
+    ) -> None:
+        super().__init__(context)
+        self.name = spec.name
+        self.has_actor = "actor" in spec.more
+        self._spec = spec
         self._timeout = timeout
-        self._began = self._heard_at = steady()
-        self._deadline = self._began + share.skipped() + (timeout or patience)
+        self._began = self._responded_at = steady()
+        self._deadline = self._began + context.clock_offset() + (timeout or retry_timeout)
         self._id = os.urandom(24).hex()
         self._mutex = _native.mutex()
         self._is_known = False  # Whether a server may know the request.
-        self._is_asking = False
+        self._is_in_flight = False
         self._timer: Timer | None = None
-        self._renewals: Renewals | None = None
+        self._renewer: LeaseRenewer | None = None
 
     def start(self) -> None:
         with self._mutex:
             if self.is_ending:
                 return
-            is_open = self.share.admit(self)
+            is_open = self.context.admit(self)
             if self._deadline < math.inf:
                 self._timer = self.workers.after(self._left(), self.check_deadline)
         if not is_open:
             self._fail(closed())
         elif self._timeout == 0:
-            self.share.first_calls.run(functools.partial(self.ask, 0))
+            self.context.first_calls.run(functools.partial(self.send, 0))
         else:
-            if self.name in self.share.holding:
+            if self.name in self.context.holding:
                 self._check_nesting()
-            self.share.waiters.join(self)
+            self.context.waiters.join(self)
 
     def refuse(self) -> None:
         self._fail(withdrawn(self.name))
 
-    def ask(self, wait: float) -> None:
+    def send(self, wait: float) -> None:
         """Sends PUT until the request is held, queued or refused."""
         with self._mutex:
-            is_needed = self._is_asking = not self.is_ending
+            is_needed = self._is_in_flight = not self.is_ending
         if not is_needed:
-            self.share.waiters.leave(self)
+            self.context.waiters.leave(self)
             return
         try:
-            answer = self._put(wait)
-            while answer.status == 429 and answer.text("state") == "ready" and not self.is_ending:
-                answer = self._put(min(wait, SHORT_WAIT))
-            self._answered(answer)
+            response = self._put(wait)
+            while response.status == 429 and response.text("state") == "ready" and not self.is_ending:
+                response = self._put(min(wait, SHORT_WAIT))
+            self._handle_response(response)
         except Exception as failure:
             self._is_known |= not isinstance(failure, ClavigerError) or failure.maybe_applied
-            self._is_asking = False
+            self._is_in_flight = False
             self._fail(failure)
 
     def check_deadline(self) -> None:
         """Ends a request whose time is up, if its own call cannot: it waits in this process, or the call hangs."""
-        left, transport = self._left(), self.share.transport
+        left, transport = self._left(), self.context.transport
         if self.decided.is_done or left == math.inf:
             return
-        is_silent = -left > GRACE + SECOND_CHANCE + 0.5 and steady() - transport.answered_at > ANSWER_TIMEOUT
-        is_overdue = left <= 0 and not self._is_asking
+        is_silent = -left > GRACE + SECOND_CHANCE + 0.5 and steady() - transport.responded_at > RESPONSE_TIMEOUT
+        is_overdue = left <= 0 and not self._is_in_flight
         if is_silent or (is_overdue and transport.has_failed_since(self._began)):
-            self._fail(transport.unavailable(self._failed, _PERHAPS if self._is_asking else None))
-        elif is_overdue and self._timeout and self.share.waiters.is_blocked(self):
+            self._fail(transport.unavailable(self._failed, _MAYBE_GRANTED if self._is_in_flight else None))
+        elif is_overdue and self._timeout and self.context.waiters.is_blocked(self):
             self._fail(self._busy(""))
         else:
             self._stop_timer()
@@ -123,101 +129,103 @@ class Request(Claim):
             if self.is_ending:
                 return
             self.is_ending = True
-        if self.epilogue is None or self._renewals is None:
-            self._give_back(unused)
+        if self.epilogue is None or self._renewer is None:
+            self._begin_release(unused)
         else:
-            self.share.jobs.run(functools.partial(self._finish_and_give_back, unused))
+            self.context.jobs.run(functools.partial(self._finish_and_release, unused))
 
     def abort(self, cause: str) -> None:
-        """Ends the request without its holder, who is told of a loss."""
+        """Ends the request without its holder, who is notified of a loss."""
         with self._mutex:
-            if self._renewals is None:
+            if self._renewer is None:
                 self.decided.set(failure=withdrawn(self.name))
             elif not self.is_ending and not (self.epilogue is not None and self.epilogue.is_due):
                 self.validity.lose(cause)
         self.end()
 
     def call(self, method: str, suffix: str = "", wait: float = 0, body: bytes | None = None) -> Call:
-        return Call(method, f"requests/{self._id}{suffix}", body, _JSON if body else {}, wait, self._id, _PERHAPS)
+        return Call(method, f"requests/{self._id}{suffix}", body, _JSON if body else {}, wait, self._id, _MAYBE_GRANTED)
 
     @property
     def _failed(self) -> str:
         return f"cannot acquire the lock {self.name!r}"
 
     def _left(self) -> float:
-        return self._deadline - steady() - self.share.skipped()
+        return self._deadline - steady() - self.context.clock_offset()
 
     def _check_nesting(self) -> None:
-        outer = self.share.holding.get(self.name)
-        if isinstance(outer, Request) and outer.owner == self.owner and outer.blocks_owner and not outer.is_ending:
-            if outer._terms.is_exclusive or self._terms.is_exclusive:
+        outer = self.context.holding.get(self.name)
+        if isinstance(outer, LockRequest) and outer.owner == self.owner and outer.blocks_owner and not outer.is_ending:
+            if outer._spec.is_exclusive or self._spec.is_exclusive:
                 self.workers.warn(
                     "this thread or task asks for the lock %r within a block that holds it. Locks are not reentrant, so"
                     " it waits for itself. Pass the lease to the inner code instead",
                     self.name,
                 )
 
-    def _put(self, longest_wait: float) -> Answer:
-        transport = self.share.transport
+    def _put(self, max_wait: float) -> Response:
+        transport = self.context.transport
 
         def put() -> Call:
-            wait = longest_wait
+            wait = max_wait
             if wait > SHORT_WAIT:
                 wait = SHORT_WAIT if transport.lacks_files else round(max(SHORT_WAIT, min(wait, self._left())), 3)
-            return self.call("PUT", "", wait, self._terms.body(self.share.label, wait))
+            return self.call("PUT", "", wait, self._spec.body(self.context.label, wait))
 
-        within = min(transport.patience(self._heard_at), self._left())
-        answer = transport.send(self._failed, put, within, since=self._heard_at, needed=lambda: not self.is_ending)
-        self._heard_at = steady()
-        is_queued = answer.status == 429 and answer.text("state") in ("queued", "ready")
-        self._is_known |= answer.repeated or is_queued or answer.status in (200, 500)
-        return answer
+        within = min(transport.retry_timeout(self._responded_at), self._left())
+        response = transport.send(
+            self._failed, put, within, since=self._responded_at, needed=lambda: not self.is_ending
+        )
+        self._responded_at = steady()
+        is_queued = response.status == 429 and response.text("state") in ("queued", "ready")
+        self._is_known |= response.retried or is_queued or response.status in (200, 500)
+        return response
 
-    def _answered(self, answer: Answer) -> None:
-        state = answer.text("state")
-        if answer.status == 200 and state == "held":
-            self._hold(answer)
-        elif answer.status == 423:
-            raise self._busy(_holders(answer))
-        elif answer.status != 429 or state not in ("queued", "ready"):
-            raise answer.refusal(self._failed)
+    def _handle_response(self, response: Response) -> None:
+        state = response.text("state")
+        if response.status == 200 and state == "held":
+            self._hold(response)
+        elif response.status == 423:
+            raise self._busy(_holders(response))
+        elif response.status != 429 or state not in ("queued", "ready"):
+            raise response.rejection(self._failed)
         elif self._left() <= 0 or not self._timeout:
             raise self._busy("")
         else:
-            self._is_asking = False
-            self.share.waiters.queued(self)
+            self._is_in_flight = False
+            self.context.waiters.queued(self)
 
-    def _hold(self, answer: Answer) -> None:
-        token, seconds = answer.fields.get("token"), valid_seconds(answer, self._terms.ttl)
+    def _hold(self, response: Response) -> None:
+        token, seconds = response.fields.get("token"), valid_seconds(response, self._spec.ttl)
         if not isinstance(token, int) or seconds is None:
-            raise answer.refusal(self._failed)
-        if self.share.shutdown is not None and not self.share.shutdown.admits(self.whole):
+            raise response.rejection(self._failed)
+        if self.context.shutdown is not None and not self.context.shutdown.admits(self.root):
             raise withdrawn(self.name)
-        renewals = Renewals(self, self.call, self._terms.ttl, answer.sent, seconds)
-        if renewals.validity.remaining() == 0:
+        renewer = LeaseRenewer(self, self.call, self._spec.ttl, response.sent, seconds)
+        if renewer.validity.remaining() == 0:
             raise UnavailableError(
-                f"{self._failed}: the grant arrived after its ttl of {self._terms.ttl:g} s, and is given back."
+                f"{self._failed}: the grant arrived after its ttl of {self._spec.ttl:g} s, and is given back."
                 " Use a longer ttl"
             )
-        if self._terms.at_most is not None:
-            renewals.validity.limit(self._terms.at_most, self.share.skipped)
+        if self._spec.at_most is not None:
+            renewer.validity.limit(self._spec.at_most, self.context.clock_offset)
         with self._mutex:
             has_crossed = self.is_ending
             if not has_crossed and not self.decided.is_done:
-                self.token, self.validity, self._renewals = token, renewals.validity, renewals
-                self.share.holding[self.name] = self
-                renewals.start()
+                self.token, self.validity, self._renewer = token, renewer.validity, renewer
+                self.context.holding[self.name] = self
+                renewer.start()
         if has_crossed:
             # The grant and the withdrawal have crossed (S9).
-            self.share.withdrawals.submit(functools.partial(self._delete, True, steady()))
+            self.context.withdrawals.submit(functools.partial(self._delete, True, steady()))
         self._stop_timer()
-        self.share.waiters.leave(self)
-        if self._renewals is not None:
+        self.context.waiters.leave(self)
+        if self._renewer is not None:
             self.decided.set()
 
     def _fail(self, failure: Exception) -> None:
         with self._mutex:
-            if self._renewals is not None:
+            if self._renewer is not None:
                 return
             self.decided.set(failure=failure)
         self.submit(self.withdraw)
@@ -230,50 +238,50 @@ class Request(Claim):
         if self._timer is not None:
             self._timer.cancel()
 
-    def _finish_and_give_back(self, unused: bool) -> None:
+    def _finish_and_release(self, unused: bool) -> None:
         try:
             if self.epilogue is not None:
                 self.epilogue.finish()
         finally:
-            self.submit(functools.partial(self._give_back, unused))
+            self.submit(functools.partial(self._begin_release, unused))
 
-    def _give_back(self, unused: bool) -> None:
-        if self._renewals is not None:
-            unused = unused or not self.whole.keeps_minimum
-            self.share.releases.run(functools.partial(self._release, self._renewals.stop(), unused, steady()))
+    def _begin_release(self, unused: bool) -> None:
+        if self._renewer is not None:
+            unused = unused or not self.root.keeps_minimum
+            self.context.releases.run(functools.partial(self._release, self._renewer.stop(), unused, steady()))
             return
         self._stop_timer()
         if not self.decided.is_done:
             self.decided.set(failure=withdrawn(self.name))
-        self.share.waiters.leave(self)
-        if self._is_asking or self._is_known:
-            self.share.withdrawals.run(functools.partial(self._release, False, True, steady()))
+        self.context.waiters.leave(self)
+        if self._is_in_flight or self._is_known:
+            self.context.withdrawals.run(functools.partial(self._release, False, True, steady()))
         else:
             self._forget()
 
     def _release(self, was_held: bool, unused: bool, since: float) -> None:
         try:
-            answer = self._delete(unused, since)
-            if was_held and (answer is None or answer.status not in (204, 410)):
+            response = self._delete(unused, since)
+            if was_held and (response is None or response.status not in (204, 410)):
                 self.workers.warn("the release of the lock %r was not confirmed. It ends with its ttl", self.name)
-            elif was_held and answer is not None and answer.status == 410 and not answer.repeated:
-                self.validity.lose_after_release(f"it had ended before its release: {cause_of_loss(answer)}")
+            elif was_held and response is not None and response.status == 410 and not response.retried:
+                self.validity.lose_after_release(f"it had ended before its release: {cause_of_loss(response)}")
         finally:
             self._forget()
 
     def _forget(self) -> None:
-        self.share.members.discard(self)
-        if self.share.holding.get(self.name) is self:
-            self.share.holding.pop(self.name, None)
-        self.share.waiters.released(self.name)
-        if self._renewals is not None:
+        self.context.operations.discard(self)
+        if self.context.holding.get(self.name) is self:
+            self.context.holding.pop(self.name, None)
+        self.context.waiters.released(self.name)
+        if self._renewer is not None:
             self.validity.settled.set()
         self.ended.set()
 
-    def _delete(self, unused: bool, since: float) -> Answer | None:
-        call, transport = self.call("DELETE", "?unused=true" if unused else ""), self.share.transport
-        # The lease stands still while the server is down, so the release is repeated beyond the ttl.
-        within = min(_MAX_END_SECONDS, transport.patience(since))
+    def _delete(self, unused: bool, since: float) -> Response | None:
+        call, transport = self.call("DELETE", "?unused=true" if unused else ""), self.context.transport
+        # The lease stands still while the server is down, so the release is retried beyond the ttl.
+        within = min(_MAX_END_SECONDS, transport.retry_timeout(since))
         try:
             return transport.send("cannot release", lambda: call, within, since=since)
         except UnavailableError:
@@ -284,7 +292,7 @@ def withdrawn(name: str) -> RejectedError:
     return RejectedError(f"cannot acquire the lock {name!r}: the client was closed. The request is withdrawn")
 
 
-def _holders(answer: Answer) -> str:
-    holders = answer.fields.get("holders")
+def _holders(response: Response) -> str:
+    holders = response.fields.get("holders")
     labels = [each.get("label") for each in holders if isinstance(each, dict)] if isinstance(holders, list) else []
     return ". Held by " + ", ".join(repr(label) for label in labels[:3]) if labels else ""

@@ -69,7 +69,7 @@ def occurrence_of(key: str, fields: dict[str, str]) -> Occurrence:
 
 
 @dataclass(frozen=True)
-class Run:
+class RunRecord:
     """The last attempt under a key."""
 
     state: str
@@ -86,11 +86,11 @@ class Run:
     watched: bool = True
 
     @staticmethod
-    def of(record: Record) -> Run:
+    def of(record: Record) -> RunRecord:
         try:
             pairs = urllib.parse.parse_qsl(record.text, keep_blank_values=True, strict_parsing=True)
             fields = dict(reversed(pairs))
-            run = Run(
+            run = RunRecord(
                 fields["state"].lower(),
                 number(fields["attempts"]),
                 fields["host"][:MAX_TEXT_LENGTH],

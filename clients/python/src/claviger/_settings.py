@@ -33,7 +33,7 @@ class Settings:
     """Whether the user has limited the wait for a server."""
 
 
-class _Given(NamedTuple):
+class _SettingValue(NamedTuple):
     """The value of a setting, and the name under which the user gave it."""
 
     name: str
@@ -45,7 +45,7 @@ def read(url: str | Sequence[str] | None, arguments: Mapping[str, object]) -> Se
     """Reads the settings. An argument that is None was not given."""
     parsed = _url.parse(_url_text(url), _variable("CLAVIGER_HTTP_PORT"))
 
-    def first(*keys: str) -> dict[str, _Given]:
+    def first(*keys: str) -> dict[str, _SettingValue]:
         return _first_source(keys, arguments, parsed.options)
 
     label = first("label").get("label")
@@ -59,7 +59,7 @@ def read(url: str | Sequence[str] | None, arguments: Mapping[str, object]) -> Se
         _connect_timeout(connect_timeout),
         _arguments.seconds("reconnect_timeout", arguments["reconnect_timeout"], 0.001),
         None if file is None else os.path.abspath(_values.file_name(file.name, file.value)),
-        # The identity tells the default from an equal argument.
+        # The identity distinguishes the default from an equal argument.
         connect_timeout is not None or arguments["reconnect_timeout"] is not RECONNECT_TIMEOUT,
     )
 
@@ -87,28 +87,28 @@ def _url_text(url: object) -> str:
 
 def _first_source(
     keys: Sequence[str], arguments: Mapping[str, object], options: Mapping[str, str]
-) -> dict[str, _Given]:
+) -> dict[str, _SettingValue]:
     """Returns settings that belong together, all from the first source that has one of them."""
     passed, in_url, in_variables = {}, {}, {}
     for key in keys:
         option, variable = _URL_OPTIONS.get(key, key.replace("_", "-")), f"CLAVIGER_{key.upper()}"
         if arguments[key] is not None:
-            passed[key] = _Given(key, arguments[key], is_argument=True)
+            passed[key] = _SettingValue(key, arguments[key], is_argument=True)
         if option in options:
-            in_url[key] = _Given(f"the URL's option {option}", options[option])
+            in_url[key] = _SettingValue(f"the URL's option {option}", options[option])
         if _variable(variable) is not None:
-            in_variables[key] = _Given(variable, _variable(variable))
+            in_variables[key] = _SettingValue(variable, _variable(variable))
     return passed or in_url or in_variables
 
 
-def _connect_timeout(given: _Given | None) -> float:
+def _connect_timeout(given: _SettingValue | None) -> float:
     if given is None:
         return CONNECT_TIMEOUT
     value = given.value if given.is_argument else _values.duration(given.name, str(given.value))
     return _arguments.seconds(given.name, value, 0.001)
 
 
-def _password(given: Mapping[str, _Given]) -> str | None:
+def _password(given: Mapping[str, _SettingValue]) -> str | None:
     if len(given) > 1:
         raise ValueError(f"{given['password_file'].name} cannot be combined with {given['password'].name}")
     if "password_file" in given:
@@ -116,28 +116,28 @@ def _password(given: Mapping[str, _Given]) -> str | None:
     return _values.password(given["password"].name, given["password"].value) if given else None
 
 
-def _tls(scheme: str, given: Mapping[str, _Given]) -> ssl.SSLContext | None:
+def _tls(scheme: str, given: Mapping[str, _SettingValue]) -> ssl.SSLContext | None:
     files = {key: each for key, each in given.items() if key != "tls"}
     switch = given.get("tls")
     if switch is None:
-        wanted = scheme == "https" or bool(files)
+        is_enabled = scheme == "https" or bool(files)
     elif switch.is_argument:
-        wanted = isinstance(switch.value, ssl.SSLContext) or _arguments.flag("tls", switch.value)
+        is_enabled = isinstance(switch.value, ssl.SSLContext) or _arguments.flag("tls", switch.value)
     else:
-        wanted = _values.boolean(switch.name, str(switch.value))
+        is_enabled = _values.boolean(switch.name, str(switch.value))
     names = " and ".join(each.name for each in given.values())
-    if wanted and scheme == "http":
+    if is_enabled and scheme == "http":
         raise ValueError(f"the URL begins with http://, but TLS is set by {names}. Write https://, or pass tls=False")
-    if not wanted and (files or scheme == "https"):
+    if not is_enabled and (files or scheme == "https"):
         raise ValueError(f"TLS is turned off, but https:// or a file asks for it. Check {names}")
     if switch is not None and isinstance(switch.value, ssl.SSLContext):
         if files:
             raise ValueError("an SSLContext cannot be combined with tls_ca, tls_cert or tls_key")
         return switch.value
-    return _context(files) if wanted else None
+    return _context(files) if is_enabled else None
 
 
-def _context(files: Mapping[str, _Given]) -> ssl.SSLContext:
+def _context(files: Mapping[str, _SettingValue]) -> ssl.SSLContext:
     paths = {key: _values.file_name(each.name, each.value) for key, each in files.items()}
     if ("tls_cert" in paths) != ("tls_key" in paths):
         raise ValueError("a client certificate needs both tls_cert and tls_key")

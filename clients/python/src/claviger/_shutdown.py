@@ -1,6 +1,6 @@
 """Closes a client after its running work.
 
-Work is a block, a decorated call, a job, or a lease of `acquire()` that somebody can still release. Nothing tells which
+Work is a block, a decorated call, a job, or a lease of `acquire()` that somebody can still release. It is unknown which
 other threads and tasks belong to it. So while work from before the shutdown runs, every caller may take locks and use
 records. A job begins only within running work.
 """
@@ -20,11 +20,11 @@ from typing import TYPE_CHECKING
 from . import _native
 from ._background import Timer
 from ._clock import steady
-from ._pending import Pending, caller
+from ._future import Future, caller
 
 if TYPE_CHECKING:
     from ._claim import Claim
-    from ._process import Member, Share
+    from ._process import Operation, ProcessContext
 
 CLOSE_TIMEOUT = 5.0
 CAUSE = "its client was closed"
@@ -36,19 +36,19 @@ _REVIEW_INTERVAL = 0.05
 
 
 class Shutdown:
-    """The end of one share. `join` and `admits` are for any thread, and take no mutex."""
+    """Shuts down one `ProcessContext`. `join` and `admits` are for any thread, and take no mutex."""
 
-    def __init__(self, share: Share, timeout: float) -> None:
-        self.done: Pending[None] = Pending(share.workers)
+    def __init__(self, context: ProcessContext, timeout: float) -> None:
+        self.done: Future[None] = Future(context.workers)
         """Is set when the client is closed, or when work has outlasted the timeout."""
-        self._share = share
+        self._context = context
         self._timeout, self._deadline = timeout, steady() + timeout
         self._given_up: set[Claim] = set()
         self._earlier_work = self._running()
-        self._aborted: list[Member] | None = None
+        self._aborted: list[Operation] | None = None
         self._mutex = _native.mutex()
         self._timer: Timer | None = None
-        self._is_over = False
+        self._has_ended = False
 
     def join(self, *, blocks_thread: bool) -> bool:
         """Adds a caller of `close`. Returns False if it must not wait, because that would hold up running work."""
@@ -59,7 +59,7 @@ class Shutdown:
             # The caller is done with its own leases. Only those of other tasks in its event loop are still in use.
             has_loop = asyncio._get_running_loop() is not None
             self._given_up.update(each for each in behind if not each.in_block and (each.owner == me or not has_loop))
-        self._share.workers.submit(self._review)
+        self._context.workers.submit(self._review)
         return self._given_up.issuperset(behind)
 
     def admits(self, claim: Claim | None = None) -> bool:
@@ -75,7 +75,7 @@ class Shutdown:
         return {each.owner for each in self._running()}
 
     def _running(self) -> list[Claim]:
-        return list(filter(self._is_running, _claims(self._share.members.copy())))
+        return list(filter(self._is_running, _claims(self._context.operations.copy())))
 
     def _is_running(self, claim: Claim) -> bool:
         is_held = claim.decided.has_succeeded and not claim.is_ending and claim.validity.held() > 0
@@ -85,29 +85,29 @@ class Shutdown:
         with self._mutex:
             if self._timer is not None:
                 self._timer.cancel()
-            if self._is_over:
+            if self._has_ended:
                 return
-            members, is_open, owners = self._share.members.copy(), self._is_open(), self._owners()
-            for member in members:
-                if member.whole is None:
-                    member.abort(CAUSE)
-            waiting = [each for each in _claims(members) if not each.decided.is_done]
+            operations, is_open, owners = self._context.operations.copy(), self._is_open(), self._owners()
+            for operation in operations:
+                if operation.root is None:
+                    operation.abort(CAUSE)
+            waiting = [each for each in _claims(operations) if not each.decided.is_done]
             for claim in waiting:
                 if not _is_admitted(claim, is_open, owners):
                     claim.refuse()
             running = self._running()
             if not running and all(each.decided.is_done and not self._is_running(each) for each in waiting):
-                self._is_over = True
-                self._share.close(CAUSE).then(self.done.set)
+                self._has_ended = True
+                self._context.close(CAUSE).then(self.done.set)
                 return
             if self._aborted is None and steady() >= self._deadline:
-                self._aborted = self._expire(members, running)
+                self._aborted = self._expire(operations, running)
             elif self._aborted is not None and all(each.ended.is_done for each in self._aborted):
                 self.done.set()
-            self._timer = self._share.workers.after(_REVIEW_INTERVAL, self._review)
+            self._timer = self._context.workers.after(_REVIEW_INTERVAL, self._review)
 
-    def _expire(self, members: Iterable[Member], running: list[Claim]) -> list[Member]:
-        """Asks the work to stop.
+    def _expire(self, operations: Iterable[Operation], running: list[Claim]) -> list[Operation]:
+        """Signals the work to stop.
 
         A lease outside of all blocks may never be released. It ends with its ttl, or now if its thread or task has ended.
         """
@@ -115,7 +115,7 @@ class Shutdown:
         leases = {each for each in running if each.owner not in owners}
         work = [each for each in running if each.in_block or (each in leases and each.has_running_owner())]
         for claim in work:
-            self._share.workers.warn(
+            self._context.workers.warn(
                 "the work under the lock %r still runs %g s after close(), and is asked to stop. The lock stays taken"
                 " until it %s. To give it more time, pass timeout= to close()",
                 claim.name,
@@ -123,16 +123,16 @@ class Shutdown:
                 "has ended" if claim.in_block else "is released, or for its ttl",
             )
             cause = f"{CAUSE}, and the work has outlasted the timeout of close()"
-            claim.validity.dismiss(cause, is_renewed=claim.in_block)
+            claim.validity.interrupt(cause, is_renewed=claim.in_block)
         unused = self._given_up.union(leases.difference(work))
-        aborted = [member for member in members if member.whole in unused]
-        for member in aborted:
-            self._share.workers.submit(functools.partial(member.abort, CAUSE))
+        aborted = [operation for operation in operations if operation.root in unused]
+        for operation in aborted:
+            self._context.workers.submit(functools.partial(operation.abort, CAUSE))
         return aborted
 
 
-def _claims(members: Iterable[Member]) -> set[Claim]:
-    return {claim for member in members if (claim := member.whole) is not None}
+def _claims(operations: Iterable[Operation]) -> set[Claim]:
+    return {claim for operation in operations if (claim := operation.root) is not None}
 
 
 def _is_admitted(claim: Claim, is_open: bool, owners: set[int]) -> bool:

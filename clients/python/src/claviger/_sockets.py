@@ -56,7 +56,7 @@ class Socket:
         self._unsent.append(data)
 
     def flush(self, timeout: float) -> None:
-        """Sends the call. The timeout also holds for each read of the answer."""
+        """Sends the call. The timeout also holds for each read of the response."""
         data, self._unsent = b"".join(self._unsent), []
         self._raw.settimeout(timeout)
         (self._tls or self._raw).sendall(data)
@@ -67,7 +67,7 @@ class Socket:
         return io.BufferedReader(reader)
 
     def close(self) -> None:
-        """Does nothing, because `http.client` calls it before it reads the last answer of a connection."""
+        """Does nothing, because `http.client` calls it before it reads the last response of a connection."""
 
     def shut_down(self) -> None:
         """Ends the connection, and with it the wait of another thread."""
@@ -82,23 +82,23 @@ class Socket:
             pass
 
 
-class Tether:
-    """Lets another worker end a waiting call. The server then frees its place."""
+class CallCanceller:
+    """Lets another worker end a waiting call. The server then releases its slot."""
 
     def __init__(self) -> None:
-        self.is_cut = False
+        self.is_cancelled = False
         self._mutex = _native.mutex()
         self._socket: Socket | None = None
 
-    def tie(self, socket: Socket | None) -> None:
+    def attach(self, socket: Socket | None) -> None:
         with self._mutex:
             self._socket = socket
-        if self.is_cut:
-            self.cut()
+        if self.is_cancelled:
+            self.cancel()
 
-    def cut(self) -> None:
+    def cancel(self) -> None:
         with self._mutex:
-            self.is_cut = True
+            self.is_cancelled = True
             if self._socket is not None:
                 self._socket.shut_down()
 

@@ -10,49 +10,49 @@ from collections.abc import Iterator
 from . import _runs
 from ._errors import ClavigerError, LockLostError
 from ._occurrences import Occurrence
-from ._process import Share
-from ._runs import Run
-from ._store import Guard, Store
+from ._process import ProcessContext
+from ._runs import RunRecord
+from ._store import Guard, RecordStore
 
 _FORMAT = "1"
-_PATIENCE = 10.0
+_RETRY_TIMEOUT = 10.0
 _MAX_CLOCK_DIFFERENCE = 3600
-# A longer copy could keep the summary from being written again.
-_MAX_COPY_LENGTH = 32 * 1024
+# A longer entry could keep the summary from being written again.
+_MAX_ENTRY_LENGTH = 32 * 1024
 
 
-class _Copy:
+class _SummaryEntry:
     """A run in a summary. Raises KeyError or ValueError if its text is damaged."""
 
     def __init__(self, key: str, text: str) -> None:
-        if len(text) > _MAX_COPY_LENGTH or len(key) > _runs.MAX_LONG_TEXT_LENGTH:
+        if len(text) > _MAX_ENTRY_LENGTH or len(key) > _runs.MAX_LONG_TEXT_LENGTH:
             raise ValueError("the copy is too long")
         fields = _runs.decoded(text)
         self.key, self.text, self.host = key, text, fields["host"][: _runs.MAX_TEXT_LENGTH]
         self.has_succeeded = fields["state"] == "succeeded"
         self.occurrence = _runs.occurrence_of(key, fields)
         started, start, end = _runs.number(fields["started_ms"]) / 1e3, self.occurrence.start, self.occurrence.next
-        # A late repetition does not become the newest run.
-        self.place = min(max(started, start), end - 0.001)
+        # A late rerun does not become the newest run.
+        self.sort_time = min(max(started, start), end - 0.001)
 
 
-class Summary:
+class JobSummary:
     """Keeps the summary up to date during one call, under the job's lock. Only a lost lock stops the job (O12)."""
 
-    def __init__(self, share: Share, guard: Guard, own: Occurrence, now: float) -> None:
-        self._share, self._guard, self._own, self._now = share, guard, own, now
+    def __init__(self, context: ProcessContext, guard: Guard, own: Occurrence, now: float) -> None:
+        self._context, self._guard, self._own, self._now = context, guard, own, now
         self._name = guard[0]
         self._key = _runs.summary_key(self._name)
-        self._before: list[_Copy] | None = None
+        self._before: list[_SummaryEntry] | None = None
 
-    def begin(self, run: Run) -> None:
+    def begin(self, run: RunRecord) -> None:
         """Warns if the last run had another schedule (O9), and adds the run."""
         with self._store(run) as store:
             record = store.get(self._key)
-            before = [] if record is None else list(_copies(record.value))
+            before = [] if record is None else list(_entries(record.value))
             last = self._newest(before)
             if last is not None and self._own.contradicts(last.occurrence):
-                self._share.workers.warn(
+                self._context.workers.warn(
                     "the job %r has %s here, but its last run on %r had %r. Give all hosts the same schedule and time"
                     " zone, or the job may run twice",
                     self._name,
@@ -68,50 +68,50 @@ class Summary:
             if not (run.state == "succeeded" and last and last.has_succeeded and last.occurrence.due == self._own.due):
                 self.update(run)
 
-    def update(self, run: Run | None) -> None:
-        """Adds a state of the run. None takes back an attempt that has not started."""
-        copies = self._before
-        if copies is None:
+    def update(self, run: RunRecord | None) -> None:
+        """Adds a state of the run. None rolls back an attempt that has not started."""
+        entries = self._before
+        if entries is None:
             return
         if run is not None:
-            own = _Copy(self._own.key, dataclasses.replace(run, result=None).encoded())
-            newest = self._newest([own, *(each for each in copies if each.key != own.key)])
-            copies = [own, *copies]
+            own = _SummaryEntry(self._own.key, dataclasses.replace(run, result=None).encoded())
+            newest = self._newest([own, *(each for each in entries if each.key != own.key)])
+            entries = [own, *entries]
         else:
-            newest = self._newest(copies)
+            newest = self._newest(entries)
         with self._store(run) as store:
             if newest is None:
                 store.delete(self._key, None, self._guard)
                 return
             fields = {"format": _FORMAT, "run_key": newest.key, "run": newest.text}
-            success = self._newest([each for each in copies if each.has_succeeded])
+            success = self._newest([each for each in entries if each.has_succeeded])
             if success is not None and success is not newest:
                 fields.update(success_key=success.key, success=success.text)
             ttl = _runs.retention_for_check(newest.occurrence, self._now)
             store.put(self._key, urllib.parse.urlencode(fields).encode(), ttl, None, self._guard)
 
-    def _newest(self, copies: list[_Copy]) -> _Copy | None:
+    def _newest(self, entries: list[_SummaryEntry]) -> _SummaryEntry | None:
         """A run from the future would hide all others, so it counts as the oldest."""
         future = self._now + _MAX_CLOCK_DIFFERENCE
-        return max(copies, key=lambda each: (each.place < future, each.place, each.key), default=None)
+        return max(entries, key=lambda each: (each.sort_time < future, each.sort_time, each.key), default=None)
 
     @contextlib.contextmanager
-    def _store(self, run: Run | None) -> Iterator[Store]:
+    def _store(self, run: RunRecord | None) -> Iterator[RecordStore]:
         try:
-            yield Store(self._share.transport, _PATIENCE)
+            yield RecordStore(self._context.transport, _RETRY_TIMEOUT)
         except ClavigerError as failure:
             # The server knows of a loss before the lease does. The task must not start then.
             if isinstance(failure, LockLostError) and run is not None and run.state == "running":
                 raise
-            self._share.workers.warn(
+            self._context.workers.warn(
                 "the summary of the job %r was not written, so its check relies on the records of its runs: %s",
                 self._name,
                 failure,
             )
 
 
-def _copies(value: bytes) -> Iterator[_Copy]:
+def _entries(value: bytes) -> Iterator[_SummaryEntry]:
     fields = _runs.decoded(value)
     for field in ("run", "success") if fields.get("format") == _FORMAT else ():
         with contextlib.suppress(KeyError, ValueError):
-            yield _Copy(fields[f"{field}_key"], fields[field])
+            yield _SummaryEntry(fields[f"{field}_key"], fields[field])

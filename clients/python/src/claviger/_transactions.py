@@ -1,6 +1,6 @@
 """Warns if a lock ends inside a transaction of Django. The next holder would read the data from before the commit.
 
-The package never imports Django. It only looks at the connections that the application has opened.
+The package never imports Django. It only inspects the connections that the application has opened.
 """
 
 from __future__ import annotations
@@ -24,26 +24,26 @@ _reported: set[tuple[CodeType, int, str]] = set()
 
 
 def check(name: str, is_job: bool) -> None:
-    """Looks at the transactions of the caller."""
+    """Checks the transactions of the caller."""
     if "django.db" not in sys.modules:
         return
     frame = _mistakes.calling_frame()
-    look = functools.partial(_look, name, is_job, frame.f_code, frame.f_lineno)
-    look()
+    warn = functools.partial(_warn_if_open, name, is_job, frame.f_code, frame.f_lineno)
+    warn()
     # Under async_to_sync, the queries of a coroutine run in the thread that waits for it, and in its transaction.
     executors = getattr(getattr(sys.modules.get("asgiref.sync"), "AsyncToSync", None), "executors", None)
     if (executor := getattr(executors, "current", None)) is not None:
         with contextlib.suppress(RuntimeError):  # This is that thread, or it no longer waits.
-            executor.submit(look)
+            executor.submit(warn)
 
 
-def _look(name: str, is_job: bool, code: CodeType, line: int) -> None:
+def _warn_if_open(name: str, is_job: bool, code: CodeType, line: int) -> None:
     aliases = [each.alias for each in _connections() if _is_in_transaction(each)]
-    if not aliases or (place := (code, line, _ID.sub("", name))) in _reported:
+    if not aliases or (location := (code, line, _ID.sub("", name))) in _reported:
         return
     if len(_reported) >= _MAX_REPORTED:
         _reported.clear()
-    _reported.add(place)
+    _reported.add(location)
     log.warning(
         "the %s %r has ended inside an open transaction of the database %s (%s:%d), so %s. Put transaction.atomic()"
         " inside of the %s, and with ATOMIC_REQUESTS, give the view @transaction.non_atomic_requests",

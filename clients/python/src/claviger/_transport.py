@@ -1,4 +1,4 @@
-"""Sends calls to the servers, and repeats them until one answers. Every call of the API may be repeated."""
+"""Sends calls to the servers, and retries them until one responds. Every call of the API may be retried."""
 
 from __future__ import annotations
 
@@ -11,34 +11,34 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from . import _native
-from ._answer import NOTHING, Answer, Call
 from ._clock import steady
-from ._connections import BrokenExchange, Network
+from ._connections import ExchangeError, Network
 from ._errors import UnavailableError
+from ._response import NOTHING_CHANGED, Call, Response
 from ._settings import Settings
 from ._url import HTTP_PORT, Server
 
-ANSWER_TIMEOUT = 4.0
-"""The time after which a call moves on to the next server. Except in a burst, a server answers within 3 s."""
+RESPONSE_TIMEOUT = 4.0
+"""The time after which a call moves on to the next server. Except in a burst, a server responds within 3 s."""
 GRACE = 3.0
-"""The time by which a call may exceed its limit, so that each server gets its turn."""
+"""The time by which a call may exceed its limit, so that each server gets a try."""
 SECOND_CHANCE = 1.5
 """The time that a call gets beyond that, on a new connection, if an idle one has failed."""
 
-_MAX_PAUSE = 0.25
-_TRY_AGAIN = (408, 502, 503, 504)
+_MAX_BACKOFF = 0.25
+_RETRYABLE_STATUSES = (408, 502, 503, 504)
 _FILES_PAUSE = 5.0
 _NO_FILES = "this process has too many open files. Close some, or raise the limit with 'ulimit -n'"
 # The application's generator may be seeded.
 _random = random.Random()
 
 
-class _NoAnswer(NamedTuple):
+class _CallFailure(NamedTuple):
     reason: str
     sent: bool
     timed_out: bool = False
-    lasting: bool = False
-    """Whether a repetition cannot help."""
+    permanent: bool = False
+    """Whether a retry cannot help."""
     is_tls: bool = False
     """Whether the two sides disagree about TLS. A restart can look the same for a moment."""
     was_idle: bool = False
@@ -47,7 +47,7 @@ class _NoAnswer(NamedTuple):
 
 
 class Outage(NamedTuple):
-    """A time in which every server has failed, and none has answered."""
+    """A time in which every server has failed, and none has responded."""
 
     began: float
     latest: float
@@ -56,12 +56,12 @@ class Outage(NamedTuple):
 
 
 class Transport:
-    """Stays with the server that has answered last. Thread-safe. `send` blocks, so it needs a lane."""
+    """Stays with the server that has responded last. Thread-safe. `send` blocks, so it needs a lane."""
 
     def __init__(self, settings: Settings, network: Network) -> None:
         self.network = network
         self.outage: Outage | None = None
-        self.answered_at = -math.inf
+        self.responded_at = -math.inf
         self._settings = settings
         self._current = 0
         self._lacked_files_at = -math.inf
@@ -71,25 +71,25 @@ class Transport:
         """Whether the process has just failed to open a connection. Then no call should occupy one for long."""
         return steady() - self._lacked_files_at < _FILES_PAUSE
 
-    def patience(self, since: float) -> float:
-        """Returns how long a call is still repeated. A server that has answered before is probably only restarting.
+    def retry_timeout(self, since: float) -> float:
+        """Returns how long a call is still retried. A server that has responded before is probably only restarting.
 
         The time that the call has spent in this process, from `since`, counts only during an outage.
         """
         settings, outage = self._settings, self.outage
-        limit = settings.connect_timeout if self.answered_at == -math.inf else settings.reconnect_timeout
+        limit = settings.connect_timeout if self.responded_at == -math.inf else settings.reconnect_timeout
         return limit if outage is None else limit - (steady() - max(since, outage.began))
 
     def has_failed_since(self, since: float) -> bool:
         outage = self.outage
         return outage is not None and outage.latest >= since
 
-    def unavailable(self, failed: str, perhaps: str | None = None) -> UnavailableError:
+    def unavailable(self, failed: str, effect: str | None = None) -> UnavailableError:
         """Returns the error for a call that others have shown to be hopeless."""
         outage = self.outage
-        silent = dict.fromkeys(self._settings.servers, _NoAnswer("no answer in time", sent=False))
+        silent = dict.fromkeys(self._settings.servers, _CallFailure("no answer in time", sent=False))
         cause = _cause(silent) if outage is None else outage.cause
-        return _unavailable(failed, cause, perhaps, outage is not None and outage.is_tls)
+        return _unavailable(failed, cause, effect, outage is not None and outage.is_tls)
 
     def send(
         self,
@@ -98,13 +98,13 @@ class Transport:
         within: float,
         *,
         since: float = math.inf,
-        answer_timeout: float = ANSWER_TIMEOUT,
+        response_timeout: float = RESPONSE_TIMEOUT,
         needed: Callable[[], bool] = lambda: True,
         on_failure: Callable[[str], None] | None = None,
-    ) -> Answer:
-        """Returns the first answer, or raises UnavailableError with a message that begins with `failed`.
+    ) -> Response:
+        """Returns the first response, or raises UnavailableError with a message that begins with `failed`.
 
-        The call is repeated for `within` seconds, and only while it is `needed`. Without any time left, it is sent
+        The call is retried for `within` seconds, and only while it is `needed`. Without any time left, it is sent
         once, unless other calls have failed since the time `since`. The failure of a connection that had been idle
         is no proof of an outage, so another round always follows it.
         """
@@ -112,26 +112,26 @@ class Transport:
             raise self.unavailable(failed)
         servers, began = self._settings.servers, steady()
         deadline = began + within
-        failures: dict[Server, _NoAnswer] = {}
-        lasting: set[Server] = set()
+        failures: dict[Server, _CallFailure] = {}
+        permanent: set[Server] = set()
         refusing: set[Server] = set()
-        repeated, pause, has_doubted, is_last_chance = False, 0.02, False, False
+        retried, backoff, has_doubted, is_last_chance = False, 0.02, False, False
         while True:
             timed_out, is_in_doubt, first, round_began = False, False, self._current, steady()
-            for turn in range(len(servers)):
-                call, index = make_call(), (first + turn) % len(servers)
-                share = (max(deadline, began) + GRACE - steady() - min(call.wait, GRACE)) / (len(servers) - turn)
-                timeout = SECOND_CHANCE / len(servers) if is_last_chance else max(0.1, min(answer_timeout, share))
-                result = self._exchange(servers[index], call, timeout, repeated)
-                if isinstance(result, Answer):
-                    self._current, self.answered_at, self.outage = index, steady(), None
+            for offset in range(len(servers)):
+                call, index = make_call(), (first + offset) % len(servers)
+                budget = (max(deadline, began) + GRACE - steady() - min(call.wait, GRACE)) / (len(servers) - offset)
+                timeout = SECOND_CHANCE / len(servers) if is_last_chance else max(0.1, min(response_timeout, budget))
+                result = self._exchange(servers[index], call, timeout, retried)
+                if isinstance(result, Response):
+                    self._current, self.responded_at, self.outage = index, steady(), None
                     return result
                 failures[servers[index]] = result
-                repeated |= result.sent
+                retried |= result.sent
                 timed_out |= result.timed_out
                 is_in_doubt |= result.was_idle and not has_doubted
-                if result.lasting:
-                    lasting.add(servers[index])
+                if result.permanent:
+                    permanent.add(servers[index])
                 (refusing.add if result.is_tls else refusing.discard)(servers[index])
                 if self._current == index and not result.lacks_files:
                     self._current = (index + 1) % len(servers)
@@ -140,55 +140,57 @@ class Transport:
                 if on_failure is not None:
                     on_failure(_cause(failures))
             else:
-                if self.answered_at < round_began and not is_in_doubt:
+                if self.responded_at < round_began and not is_in_doubt:
                     now, outage = steady(), self.outage
                     first_failure = now if outage is None else outage.began
                     self.outage = Outage(first_failure, now, _cause(failures), refusing == set(servers))
             if timed_out:
-                answer_timeout *= 2  # The servers may only be slow (L10).
+                response_timeout *= 2  # The servers may only be slow (L10).
             if is_in_doubt and needed():
                 has_doubted, is_last_chance = True, steady() >= deadline
                 continue
-            _native.sleep(min(pause * _random.uniform(0.5, 1), deadline - steady()))
-            pause = min(2 * pause, _MAX_PAUSE)
-            if steady() >= deadline or lasting == set(servers) or not needed():
-                perhaps = call.perhaps if repeated and call.method != "GET" else None
-                raise _unavailable(failed, _cause(failures), perhaps, refusing == set(servers))
+            _native.sleep(min(backoff * _random.uniform(0.5, 1), deadline - steady()))
+            backoff = min(2 * backoff, _MAX_BACKOFF)
+            if steady() >= deadline or permanent == set(servers) or not needed():
+                effect = call.effect if retried and call.method != "GET" else None
+                raise _unavailable(failed, _cause(failures), effect, refusing == set(servers))
 
-    def _exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer | _NoAnswer:
+    def _exchange(self, server: Server, call: Call, timeout: float, retried: bool) -> Response | _CallFailure:
         try:
-            answer = self.network.exchange(server, call, timeout, repeated)
-        except BrokenExchange as broken:
-            result = self._no_answer(server, broken.cause, broken.sent)
+            response = self.network.exchange(server, call, timeout, retried)
+        except ExchangeError as broken:
+            result = self._call_failure(server, broken.cause, broken.sent)
             return result._replace(is_tls=_is_about_tls(broken.cause), was_idle=broken.was_idle)
-        if answer.status in _TRY_AGAIN and not (call.tether is not None and answer.code == "overloaded"):
-            return _NoAnswer(answer.reason, sent=True)
-        return answer
+        if response.status in _RETRYABLE_STATUSES and not (
+            call.canceller is not None and response.code == "overloaded"
+        ):
+            return _CallFailure(response.reason, sent=True)
+        return response
 
-    def _no_answer(self, server: Server, failure: Exception, sent: bool) -> _NoAnswer:
+    def _call_failure(self, server: Server, failure: Exception, sent: bool) -> _CallFailure:
         """Describes a failure without the texts of `http.client`, which can quote the call."""
         if isinstance(failure, ssl.SSLCertVerificationError):
             cause = getattr(failure, "verify_message", str(failure)).rstrip(".")
-            return _NoAnswer(
-                f"its certificate is not trusted, {cause}. Check the host name and tls_ca", sent, lasting=True
+            return _CallFailure(
+                f"its certificate is not trusted, {cause}. Check the host name and tls_ca", sent, permanent=True
             )
         if isinstance(failure, ConnectionRefusedError):
             usual = f" Its default is {HTTP_PORT}" if server.port in (80, 443) else ""
-            return _NoAnswer(f"connection refused. Is 'claviger serve' running, with this HTTP port?{usual}", sent)
+            return _CallFailure(f"connection refused. Is 'claviger serve' running, with this HTTP port?{usual}", sent)
         if isinstance(failure, (TimeoutError, _socket.timeout)):
-            return _NoAnswer("no answer in time", sent, timed_out=True)
+            return _CallFailure("no answer in time", sent, timed_out=True)
         if isinstance(failure, ssl.SSLError):
             reason = f"TLS failed, {failure.reason or 'connection closed'}"
         elif isinstance(failure, OSError):
             if failure.errno in (errno.EMFILE, errno.ENFILE) or (not sent and _cannot_open_a_socket()):
                 self._lacked_files_at = steady()
-                return _NoAnswer(_NO_FILES, sent, lacks_files=True)
+                return _CallFailure(_NO_FILES, sent, lacks_files=True)
             reason = failure.strerror or "connection closed"
         else:
             reason = "its answer is incomplete, or is not HTTP"
-        if self.answered_at == -math.inf and (sent or isinstance(failure, ssl.SSLError)):
+        if self.responded_at == -math.inf and (sent or isinstance(failure, ssl.SSLError)):
             reason += ". Check that this is the HTTP port, and whether it needs TLS or a client certificate"
-        return _NoAnswer(reason, sent)
+        return _CallFailure(reason, sent)
 
 
 def _is_about_tls(failure: Exception) -> bool:
@@ -205,14 +207,14 @@ def _cannot_open_a_socket() -> bool:
     return False
 
 
-def _cause(failures: dict[Server, _NoAnswer]) -> str:
+def _cause(failures: dict[Server, _CallFailure]) -> str:
     if all(failure.lacks_files for failure in failures.values()):
         return _NO_FILES
     reasons = "; ".join(f"{server}: {failure.reason}" for server, failure in failures.items())
     return f"no server is available ({reasons})"
 
 
-def _unavailable(failed: str, cause: str, perhaps: str | None, is_lasting: bool) -> UnavailableError:
-    error = UnavailableError(f"{failed}: {cause}. {perhaps or NOTHING}", maybe_applied=perhaps is not None)
-    error._is_lasting = is_lasting
+def _unavailable(failed: str, cause: str, effect: str | None, is_permanent: bool) -> UnavailableError:
+    error = UnavailableError(f"{failed}: {cause}. {effect or NOTHING_CHANGED}", maybe_applied=effect is not None)
+    error._is_permanent = is_permanent
     return error

@@ -41,12 +41,12 @@ class Url:
 
 def parse(text: str, http_port: str | None) -> Url:
     """Reads a URL. `http_port` is the value of CLAVIGER_HTTP_PORT, for the URLs of the command line."""
-    place, _, query = clean(text).partition("?")
-    if re.match(r"(local|dynamodb|postgres|postgresql|jdbc|claviger\+unix):(?![0-9]+(,|$))", place):
-        raise ValueError(f"a {place.partition(':')[0]}: URL works only in Java and on the command line. {_FORM}")
-    if "@" in place or "@" in query.partition("=")[0]:
+    authority, _, query = clean(text).partition("?")
+    if re.match(r"(local|dynamodb|postgres|postgresql|jdbc|claviger\+unix):(?![0-9]+(,|$))", authority):
+        raise ValueError(f"a {authority.partition(':')[0]}: URL works only in Java and on the command line. {_FORM}")
+    if "@" in authority or "@" in query.partition("=")[0]:
         raise ValueError("the URL must not contain a user or a password. Pass password=, or set CLAVIGER_PASSWORD")
-    entries = [_entry(clean(entry)) for entry in place.split(",")]
+    entries = [_entry(clean(entry)) for entry in authority.split(",")]
     scheme = (entries[0]["scheme"] or "claviger").lower()
     if scheme not in ("http", "https", "claviger"):
         raise ValueError(f"invalid URL: {scheme}:// is not supported. {_FORM}")

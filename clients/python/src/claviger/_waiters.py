@@ -1,7 +1,7 @@
-"""Decides when each waiting request of a client asks the server, so that any number of them need few connections.
+"""Decides when each waiting request of a client polls the server, so that any number of them need few connections.
 
-The requests for one name form a line. Up to 64 have a place in the server's queue, and the others wait here, in order.
-Only the first four can be next, so only they keep a call open. The others renew their places with short calls. If too
+The requests for one name form a queue. Up to 64 are in the server's queue, and the others wait here, in order.
+Only the first four can be next, so only they keep a call open. The others keep their positions with short calls. If too
 many names have waiters, the first four also use short calls, but more often.
 """
 
@@ -13,16 +13,16 @@ import itertools
 from typing import Protocol
 
 from . import _native
-from ._background import Lane, Timer, Workers
+from ._background import Lane, Timer, WorkerPool
 from ._connections import SHORT_WAIT
 from ._transport import Transport
 
-_PLACES = 64
-_FRONT = 4
+_MAX_ENQUEUED = 64
+_HEAD_SIZE = 4
 _OPEN_CALLS = 32
 # A waiter has 10 s to collect its grant (H3). That must be enough to leave a frozen server.
 _LONG_WAIT = 5.0
-_MIN_PAUSE, _MAX_PAUSE = 0.1, 6.0
+_MIN_INTERVAL, _MAX_INTERVAL = 0.1, 6.0
 _SHORT_CALLS_PER_SECOND = 200
 
 
@@ -30,119 +30,119 @@ class Waiter(Protocol):
     name: str
     has_actor: bool
 
-    def ask(self, wait: float) -> None:
-        """Sends the request, and then calls `Waiters.queued` or `Waiters.leave`."""
+    def send(self, wait: float) -> None:
+        """Sends the request, and then calls `WaiterScheduler.queued` or `WaiterScheduler.leave`."""
 
 
-class _Line:
-    __slots__ = ("entering", "outside", "placed")
+class _WaitQueue:
+    __slots__ = ("enqueued", "entering", "local")
 
     def __init__(self) -> None:
-        self.outside: collections.OrderedDict[Waiter, None] = collections.OrderedDict()
+        self.local: collections.OrderedDict[Waiter, None] = collections.OrderedDict()
         self.entering: set[Waiter] = set()
-        self.placed: dict[Waiter, None] = {}
+        self.enqueued: dict[Waiter, None] = {}
 
     def has_room(self) -> bool:
-        # Calls that are under way together can arrive in any order. That is harmless only within the front.
-        inside = len(self.entering) + len(self.placed)
-        return inside < (_FRONT if self.entering else _PLACES)
+        # Calls that are in flight together can arrive in any order. That is harmless only within the head.
+        inside = len(self.entering) + len(self.enqueued)
+        return inside < (_HEAD_SIZE if self.entering else _MAX_ENQUEUED)
 
-    def front(self) -> list[Waiter]:
-        return list(itertools.islice(self.placed, _FRONT))
+    def head(self) -> list[Waiter]:
+        return list(itertools.islice(self.enqueued, _HEAD_SIZE))
 
 
-class Waiters:
-    """The lines of a client. Only for workers."""
+class WaiterScheduler:
+    """The wait queues of a client. Only for workers."""
 
-    def __init__(self, workers: Workers, transport: Transport, first_calls: Lane) -> None:
+    def __init__(self, workers: WorkerPool, transport: Transport, first_calls: Lane) -> None:
         self._workers = workers
         self._transport = transport
         self._first_calls = first_calls
         self._open_calls = Lane(workers, _OPEN_CALLS)
         self._short_calls = Lane(workers, 4)
         self._mutex = _native.mutex()
-        self._lines: dict[str, _Line] = {}
-        self._resting: dict[Waiter, Timer] = {}
+        self._queues: dict[str, _WaitQueue] = {}
+        self._sleeping: dict[Waiter, Timer] = {}
 
     def join(self, waiter: Waiter) -> None:
-        """Adds a request. It must be the last step of a job."""
+        """Adds a request. It must be the last step of an action."""
         with self._mutex:
-            line = self._lines.get(waiter.name) or self._lines.setdefault(waiter.name, _Line())
+            queue = self._queues.get(waiter.name) or self._queues.setdefault(waiter.name, _WaitQueue())
             # The server finds a deadlock only among the requests that it knows.
-            if not waiter.has_actor and (line.outside or not line.has_room()):
-                line.outside[waiter] = None
+            if not waiter.has_actor and (queue.local or not queue.has_room()):
+                queue.local[waiter] = None
                 return
-            line.entering.add(waiter)
-        self._first_calls.run(functools.partial(waiter.ask, SHORT_WAIT))
+            queue.entering.add(waiter)
+        self._first_calls.run(functools.partial(waiter.send, SHORT_WAIT))
 
     def queued(self, waiter: Waiter) -> None:
-        """Plans the next call of a request that has a place."""
+        """Schedules the next call of a request that the server has queued."""
         with self._mutex:
-            line = self._lines.get(waiter.name)
-            if line is None:
+            queue = self._queues.get(waiter.name)
+            if queue is None:
                 return
-            if waiter in line.entering:
-                line.entering.remove(waiter)
-                line.placed[waiter] = None
-                self._admit(line)
-            if waiter not in line.placed:
+            if waiter in queue.entering:
+                queue.entering.remove(waiter)
+                queue.enqueued[waiter] = None
+                self._admit(queue)
+            if waiter not in queue.enqueued:
                 return
-            pause = _MAX_PAUSE
-            if waiter in line.front():
+            interval = _MAX_INTERVAL
+            if waiter in queue.head():
                 if self._open_call(waiter):
                     return
-                pause = min(pause, max(_MIN_PAUSE, len(self._lines) / _SHORT_CALLS_PER_SECOND))
-            self._resting[waiter] = self._workers.after(pause, functools.partial(self._rested, waiter))
+                interval = min(interval, max(_MIN_INTERVAL, len(self._queues) / _SHORT_CALLS_PER_SECOND))
+            self._sleeping[waiter] = self._workers.after(interval, functools.partial(self._wake, waiter))
 
     def leave(self, waiter: Waiter) -> None:
         """Removes a request, if it is there."""
         with self._mutex:
-            line = self._lines.get(waiter.name)
-            if line is None:
+            queue = self._queues.get(waiter.name)
+            if queue is None:
                 return
-            was_in_front = bool(line.placed) and waiter in line.front()
-            line.outside.pop(waiter, None)
-            line.entering.discard(waiter)
-            line.placed.pop(waiter, None)
-            if timer := self._resting.pop(waiter, None):
+            was_in_head = bool(queue.enqueued) and waiter in queue.head()
+            queue.local.pop(waiter, None)
+            queue.entering.discard(waiter)
+            queue.enqueued.pop(waiter, None)
+            if timer := self._sleeping.pop(waiter, None):
                 timer.cancel()
-            self._admit(line)
-            if not line.entering and not line.placed:
-                del self._lines[waiter.name]
-            elif was_in_front:
-                self._wake_front(line)
+            self._admit(queue)
+            if not queue.entering and not queue.enqueued:
+                del self._queues[waiter.name]
+            elif was_in_head:
+                self._wake_head(queue)
 
     def released(self, name: str) -> None:
-        """Lets the next requests ask at once, because this client has released their lock."""
-        if name in self._lines:
+        """Lets the next requests poll at once, because this client has released their lock."""
+        if name in self._queues:
             with self._mutex:
-                if line := self._lines.get(name):
-                    self._wake_front(line)
+                if queue := self._queues.get(name):
+                    self._wake_head(queue)
 
     def is_blocked(self, waiter: Waiter) -> bool:
         """Returns whether the server has queued this request, or one before it."""
         with self._mutex:
-            line = self._lines.get(waiter.name)
-            return line is not None and bool(line.placed) and waiter not in line.entering
+            queue = self._queues.get(waiter.name)
+            return queue is not None and bool(queue.enqueued) and waiter not in queue.entering
 
-    def _admit(self, line: _Line) -> None:
-        while line.outside and line.has_room():
-            waiter, _ = line.outside.popitem(last=False)
-            line.entering.add(waiter)
-            self._first_calls.submit(functools.partial(waiter.ask, SHORT_WAIT))
+    def _admit(self, queue: _WaitQueue) -> None:
+        while queue.local and queue.has_room():
+            waiter, _ = queue.local.popitem(last=False)
+            queue.entering.add(waiter)
+            self._first_calls.submit(functools.partial(waiter.send, SHORT_WAIT))
 
-    def _wake_front(self, line: _Line) -> None:
-        for waiter in line.front():
-            if timer := self._resting.pop(waiter, None):
+    def _wake_head(self, queue: _WaitQueue) -> None:
+        for waiter in queue.head():
+            if timer := self._sleeping.pop(waiter, None):
                 timer.cancel()
                 if not self._open_call(waiter):
-                    self._first_calls.submit(functools.partial(waiter.ask, SHORT_WAIT))
+                    self._first_calls.submit(functools.partial(waiter.send, SHORT_WAIT))
 
     def _open_call(self, waiter: Waiter) -> bool:
-        return not self._transport.lacks_files and self._open_calls.offer(functools.partial(waiter.ask, _LONG_WAIT))
+        return not self._transport.lacks_files and self._open_calls.offer(functools.partial(waiter.send, _LONG_WAIT))
 
-    def _rested(self, waiter: Waiter) -> None:
+    def _wake(self, waiter: Waiter) -> None:
         with self._mutex:
-            if self._resting.pop(waiter, None) is None:
+            if self._sleeping.pop(waiter, None) is None:
                 return
-        self._short_calls.run(functools.partial(waiter.ask, SHORT_WAIT))
+        self._short_calls.run(functools.partial(waiter.send, SHORT_WAIT))

@@ -15,28 +15,28 @@ from . import _arguments, _settings, _url
 from ._client import Client
 from ._connections import Network
 from ._lease import Lease
-from ._memory import Memory
-from ._process import RELEASE_TIMEOUT, Shares
-from ._request import Request
+from ._memory import MemoryBackend
+from ._process import RELEASE_TIMEOUT, ContextRegistry
+from ._request import LockRequest
 
 __all__ = ["MemoryServer"]
 
 
-class _MemoryShares(Shares):
-    def __init__(self, memory: Memory, label: str | None) -> None:
+class _MemoryContextRegistry(ContextRegistry):
+    def __init__(self, memory: MemoryBackend, label: str | None) -> None:
         servers = (_url.Server("memory", 0),)
         super().__init__(
             _settings.Settings(servers, None, None, label, _settings.CONNECT_TIMEOUT, _settings.RECONNECT_TIMEOUT)
         )
         self._memory = memory
-        self.skipped = lambda: memory.skipped
+        self.clock_offset = lambda: memory.clock_offset
 
     def network(self) -> Network:
         return self._memory
 
-    def requests(self) -> list[Request]:
-        shares = [share for workers, share in self._by_workers.copy().items() if not workers.inherited]
-        return [member for share in shares for member in share.members.copy() if isinstance(member, Request)]
+    def requests(self) -> list[LockRequest]:
+        contexts = [context for workers, context in self._by_workers.copy().items() if not workers.inherited]
+        return [each for context in contexts for each in context.operations.copy() if isinstance(each, LockRequest)]
 
 
 class MemoryServer:
@@ -46,15 +46,15 @@ class MemoryServer:
     """
 
     def __init__(self) -> None:
-        self._memory = Memory()
-        self._shares: list[_MemoryShares] = []
+        self._memory = MemoryBackend()
+        self._registries: list[_MemoryContextRegistry] = []
 
     def connect(self, *, label: str | None = None) -> Client:
         """Returns a new client. Each one stands for a process of the application."""
         checked = None if label is None else _arguments.text("label", label, _settings.MAX_LABEL_LENGTH)
-        shares = _MemoryShares(self._memory, checked)
-        self._shares.append(shares)
-        return Client(shares)
+        contexts = _MemoryContextRegistry(self._memory, checked)
+        self._registries.append(contexts)
+        return Client(contexts)
 
     def advance(self, seconds: _arguments.Duration) -> None:
         """Moves the clock forward, which also runs by itself.
@@ -90,7 +90,7 @@ class MemoryServer:
 
     def close(self) -> None:
         """Closes all clients at once. Their holders see a loss."""
-        for closing in [shares.abort() for shares in self._shares]:
+        for closing in [contexts.abort() for contexts in self._registries]:
             if closing is not None:
                 closing.wait(RELEASE_TIMEOUT)
 
@@ -100,8 +100,8 @@ class MemoryServer:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def _requests(self) -> list[Request]:
-        return [request for shares in self._shares for request in shares.requests()]
+    def _requests(self) -> list[LockRequest]:
+        return [request for contexts in self._registries for request in contexts.requests()]
 
 
 def _claviger_server() -> Iterator[MemoryServer]:

@@ -111,6 +111,6 @@ def test_a_damaged_or_newer_run_stops_the_job(client, name, value):
 
 
 def test_a_success_is_not_retried_after_the_client_has_ended(client, name, threads):
-    running = threads.submit(client.once(name, "v1").run, lambda attempt: client._shares.abort().result())
+    running = threads.submit(client.once(name, "v1").run, lambda attempt: client._contexts.abort().result())
     # The retries would last a minute.
     assert isinstance(running.exception(30), claviger.RejectedError)

@@ -11,7 +11,7 @@ from zoneinfo import ZoneInfo
 import claviger
 import pytest
 from claviger._occurrences import of_period
-from claviger._store import Store
+from claviger._store import RecordStore
 from servers import LIMIT, ROOT, until
 
 BERLIN = ZoneInfo("Europe/Berlin")
@@ -128,7 +128,7 @@ def test_O10_a_success_within_the_limit_is_recorded_after_it(monkeypatch):
 
     with claviger.testing.MemoryServer() as server:
         job = server.connect().once("job", "v1", at_most=3600)
-        assert job.run(lambda attempt: monkeypatch.setattr(Store, "put", refuse_once))
+        assert job.run(lambda attempt: monkeypatch.setattr(RecordStore, "put", refuse_once))
         assert not job.run(pytest.fail)
 
 

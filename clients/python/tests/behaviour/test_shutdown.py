@@ -23,7 +23,7 @@ class Gate:
 
 def begin_closing(client, threads, timeout=None):
     closing = threads.submit(client.close, timeout)
-    until(lambda: client._shares.is_closed)
+    until(lambda: client._contexts.is_closed)
     return closing
 
 
@@ -99,7 +99,7 @@ def test_work_keeps_its_lock_and_a_waiter_never_begins(client, server, name, thr
 def test_a_signal_handler_does_not_wait_for_the_work_that_it_interrupts(client, server, name, use):
     def work():
         os.kill(os.getpid(), signal.SIGUSR1)
-        until(lambda: client._shares.is_closed)
+        until(lambda: client._contexts.is_closed)
         with client.lock(name + "/row"):
             assert not server.is_free(name)
 
@@ -145,7 +145,7 @@ def test_the_tasks_of_a_loop_finish(client, server, name, awaits):
 
     async def task(_):
         began.append(True)
-        await asyncio.to_thread(until, lambda: client._shares.is_closed)
+        await asyncio.to_thread(until, lambda: client._contexts.is_closed)
         return (await asyncio.ensure_future(client.once(name + "/nested", "v1").run_async(nested))).text
 
     async def main():

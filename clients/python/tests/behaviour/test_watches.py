@@ -4,9 +4,9 @@ import asyncio
 
 import claviger
 import pytest
-from claviger import Record, _watch, _watched
-from claviger._answer import Answer
-from claviger._connections import Connections
+from claviger import Record, _watch, _watch_targets
+from claviger._connections import ConnectionPool
+from claviger._response import Response
 from claviger.changes import Granted, Holder, LockSnapshot, Put, RecordSnapshot, Removed
 from servers import LIMIT, recipe, until
 
@@ -116,10 +116,10 @@ def test_W3_only_a_watch_that_has_begun_outlasts_an_outage(client, proxy, name, 
 
 @pytest.mark.real
 def test_W1_on_an_older_server_each_difference_gives_a_snapshot(client, name, monkeypatch):
-    def without_watches(self, server, call, *more, exchange=Connections.exchange):
+    def without_watches(self, server, call, *more, exchange=ConnectionPool.exchange):
         return exchange(self, server, call._replace(path=call.path.replace("changes?", "unknown?")), *more)
 
-    monkeypatch.setattr(Connections, "exchange", without_watches)
+    monkeypatch.setattr(ConnectionPool, "exchange", without_watches)
     key = name + "/a"
     watches = [client.records.watch(name), client.watch_prefix(name), client.records.watch_key(key), client.watch(key)]
     assert [next(each) for each in watches] == 2 * [RecordSnapshot(()), LockSnapshot(())]
@@ -156,7 +156,7 @@ def test_W8_a_watch_is_current_while_its_loop_asks(client, name, monkeypatch):
 
 
 def test_a_prefix_that_outgrows_a_snapshot_gets_one_warning(client, name, monkeypatch, caplog):
-    monkeypatch.setattr(_watched, "_MAX_ENTRIES", 2)
+    monkeypatch.setattr(_watch_targets, "_MAX_ENTRIES", 2)
     watch = client.records.watch(name)
     next(watch)
     for key in "aabcd":
@@ -172,21 +172,21 @@ def test_W7_a_closed_watch_ends_its_call_at_once(client, name, threads, monkeypa
     watch = client.watch_prefix(name)
     next(watch)
     loop = threads.submit(list, watch)
-    socket = until(lambda: watch._round and watch._round.tether._socket)
+    socket = until(lambda: watch._request and watch._request.canceller._socket)
     watch.close()
-    assert loop.result(LIMIT) == [] and until(lambda: watch._round.tether.is_cut)
+    assert loop.result(LIMIT) == [] and until(lambda: watch._request.canceller.is_cancelled)
     until(lambda: socket._raw.fileno() == -1)
-    assert client._shares.current().transport.outage is None
+    assert client._contexts.current().transport.outage is None
 
 
 @pytest.mark.real
 def test_W7_a_first_snapshot_waits_for_its_turn(server, name, monkeypatch):
-    def overloaded(self, server, call, timeout, repeated, exchange=Connections.exchange):
-        answer = exchange(self, server, call, timeout, repeated)
-        return Answer(server, 503, b'{"code": "overloaded"}', "", answer.sent, False) if next(refusals, 0) else answer
+    def overloaded(self, server, call, timeout, retried, exchange=ConnectionPool.exchange):
+        response = exchange(self, server, call, timeout, retried)
+        return Response(server, 503, b'{"code": "overloaded"}', "", response.sent, False) if next(refusals, 0) else response
 
     refusals = iter([1])
-    monkeypatch.setattr(Connections, "exchange", overloaded)
+    monkeypatch.setattr(ConnectionPool, "exchange", overloaded)
     with server.connect(connect_timeout=0.001) as client:
         assert next(client.records.watch(name)) == RecordSnapshot(())
 
@@ -201,14 +201,14 @@ def test_W7_a_first_snapshot_that_breaks_off_is_repeated(client, proxy, name):
 
 @pytest.mark.real
 def test_W8_a_watch_warns_if_the_server_refuses_only_its_waiting_calls(client, name, threads, monkeypatch, caplog):
-    exchange = Connections.exchange
+    exchange = ConnectionPool.exchange
 
     def refuse_waits(self, server, call, timeout, repeated):
-        if call.tether is None or not call.wait:
+        if call.canceller is None or not call.wait:
             return exchange(self, server, call, timeout, repeated)
-        return Answer(server, 503, b'{"code": "overloaded", "message": "too many calls are waiting"}', "", None, False)
+        return Response(server, 503, b'{"code": "overloaded", "message": "too many calls are waiting"}', "", None, False)
 
-    monkeypatch.setattr(Connections, "exchange", refuse_waits)
+    monkeypatch.setattr(ConnectionPool, "exchange", refuse_waits)
     monkeypatch.setattr(_watch, "_WARN_AFTER", 0.05)
     with client.watch(name) as watch:
         threads.submit(list, watch)

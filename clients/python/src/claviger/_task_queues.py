@@ -1,4 +1,4 @@
-"""What a lock must know about task queues: their decorators and their retries. It imports none of them."""
+"""Recognizes the decorators and the retries of task queues. It imports none of them."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _HANDOVER_SECONDS = 5.0
 
 
 def check_order(function: object) -> None:
-    """Objects to a lock above a decorator that has handed the function to a queue, a scheduler or a router."""
+    """Refuses or warns of a lock above a decorator that has handed the function to a queue, a scheduler or a router."""
     if hasattr(function, "apply_async"):
         raise TypeError("Celery would run this task without the lock. Write the lock below @app.task")
     inner = inspect.unwrap(function, stop=_is_task) if callable(function) else function
@@ -36,7 +36,7 @@ def check_order(function: object) -> None:
 
 
 def is_retry(outcome: object) -> bool:
-    """Returns whether a task has raised or returned a queue's signal to repeat it. That of RQ is no exception."""
+    """Returns whether a task has raised or returned a queue's signal to retry it. That of RQ is no exception."""
     kind = type(outcome)
     is_signal = issubclass(kind, BaseException) or kind.__module__ == "rq.job"
     return is_signal and any(each.__name__ in _RETRY_SIGNALS for each in kind.__mro__)
@@ -46,7 +46,7 @@ def wait_of_retry(function: object) -> float:
     """Returns how long a call must wait for its lock, so that no retry is skipped.
 
     Celery sends a retry before its task has returned, and delivers the task of a crashed worker anew. Either finds the
-    lock of its own predecessor. The other queues repeat a task only after its end.
+    lock of its own predecessor. The other queues retry a task only after its end.
     """
     state = sys.modules.get("celery._state")
     task = None if state is None else state.get_current_task()

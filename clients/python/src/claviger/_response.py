@@ -1,4 +1,4 @@
-"""One call of the HTTP API, and the answer of a server."""
+"""One call of the HTTP API, and the response of a server."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from ._errors import AccessDeniedError, RejectedError
 from ._url import Server
 
 if TYPE_CHECKING:
-    from ._sockets import Tether
+    from ._sockets import CallCanceller
 
-NOTHING = "Nothing was changed"
-PERHAPS = "The change perhaps happened"
+NOTHING_CHANGED = "Nothing was changed"
+MAYBE_APPLIED = "The change perhaps happened"
 
 _PASSWORD_VARIABLES = ("CLAVIGER_PASSWORD", "CLAVIGER_PASSWORD_FILE")
 
@@ -29,24 +29,24 @@ class Call(NamedTuple):
     """The time for which the server may keep the call waiting."""
     secret: str = ""
     """A part of the path that no message may show."""
-    perhaps: str = PERHAPS
+    effect: str = MAYBE_APPLIED
     """The end of the error's message if the call may have taken effect."""
-    tether: Tether | None = None
+    canceller: CallCanceller | None = None
     """Lets a watch end its call. Such a call also deals with an overloaded server by itself."""
 
     def __repr__(self) -> str:
         return f"<Call {self.method}>"
 
 
-class Answer:
-    __slots__ = ("_fields", "body", "etag", "password_file", "repeated", "sent", "server", "status")
+class Response:
+    __slots__ = ("_fields", "body", "etag", "password_file", "retried", "sent", "server", "status")
 
-    def __init__(self, server: Server, status: int, body: bytes, etag: str, sent: Instant, repeated: bool) -> None:
+    def __init__(self, server: Server, status: int, body: bytes, etag: str, sent: Instant, retried: bool) -> None:
         self.server, self.status, self.body, self.etag = server, status, body, etag
         self.sent = sent
-        """The time just before this copy of the call was sent. Validity counts from it."""
-        self.repeated = repeated
-        """Whether an earlier copy of the call may have reached a server."""
+        """The time just before this try of the call was sent. Validity counts from it."""
+        self.retried = retried
+        """Whether an earlier try of the call may have reached a server."""
         self.password_file: str | None = None
         """The source of the password that the server has refused."""
         self._fields: dict[str, object] | None = None
@@ -75,11 +75,11 @@ class Answer:
     def reason(self) -> str:
         if self.code:
             # The errors of this package end with their own statement about the effect.
-            return self.text("message").rstrip(".").removesuffix(f". {NOTHING}") or self.code
+            return self.text("message").rstrip(".").removesuffix(f". {NOTHING_CHANGED}") or self.code
         return self.text("error").rstrip(".") or f"HTTP status {self.status}"
 
-    def refusal(self, failed: str, *, changes: bool = False) -> RejectedError:
-        """Returns the error for an answer that the caller does not expect. `failed` begins its message."""
+    def rejection(self, failed: str, *, changes: bool = False) -> RejectedError:
+        """Returns the error for a response that the caller does not expect. `failed` begins its message."""
         kind = AccessDeniedError if self.status in (401, 403) else RejectedError
         if self.status == 401 and self.password_file is not None:
             cause = f"{self.server} refuses the password in {self.password_file}. Write the current one there"
@@ -96,6 +96,6 @@ class Answer:
                 f"{self.server} answers with HTTP status {self.status}, but not as Claviger's API."
                 " Check that the URL names the HTTP port of a current 'claviger serve'"
             )
-        maybe = changes and (self.repeated or self.status < 300 or self.status == 500)
-        effect = f". {PERHAPS}" if maybe else "" if NOTHING in cause else f". {NOTHING}"
+        maybe = changes and (self.retried or self.status < 300 or self.status == 500)
+        effect = f". {MAYBE_APPLIED}" if maybe else "" if NOTHING_CHANGED in cause else f". {NOTHING_CHANGED}"
         return kind(f"{failed}: {cause}{effect}", code=self.code, maybe_applied=maybe)

@@ -24,7 +24,7 @@ def check_literal(name: str) -> None:
         )
 
 
-class Template:
+class NameTemplate:
     """Has the syntax of `str.format`, with the parameters of a function as its fields."""
 
     def __init__(self, text: str, function: Callable[..., object]) -> None:

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import Any, Generic, TypeVar, cast
 
 from . import _native
-from ._background import Job, Workers
+from ._background import Action, WorkerPool
 from ._clock import steady
 from ._errors import RejectedError
 
@@ -21,13 +21,13 @@ T = TypeVar("T")
 
 # On Windows, and if another thread gets the signal, Ctrl-C takes effect only when a wait ends.
 _SLICE = 0.25
-# A greenlet looks this often whether it is now in a forked child.
+# A greenlet checks this often whether it is now in a forked child.
 _GREEN_SLICE = 1.0
 # If a signal handler raises in the callback that wakes a task, asyncio only logs that. The task then wakes by itself.
 _LOOP_SLICE = 5.0
 
 
-class Pending(Generic[T]):
+class Future(Generic[T]):
     """The future result of a call. The first result counts. It needs no mutex, and forgets a caller that has left.
 
     In a forked child, waiting raises RejectedError, even if the result has arrived: it belongs to the parent.
@@ -35,10 +35,10 @@ class Pending(Generic[T]):
 
     __slots__ = ("_outcome", "_wakers", "_workers")
 
-    def __init__(self, workers: Workers) -> None:
+    def __init__(self, workers: WorkerPool) -> None:
         self._workers = workers
         self._outcome: list[tuple[T | None, BaseException | None]] = []
-        self._wakers: dict[Job, None] = {}
+        self._wakers: dict[Action, None] = {}
 
     @property
     def is_done(self) -> bool:
@@ -64,16 +64,16 @@ class Pending(Generic[T]):
         else:
             self.set(value)
 
-    def then(self, job: Job) -> None:
-        """Submits a job, once, when the result is there."""
-        wake = functools.partial(self._workers.submit, job)
+    def then(self, action: Action) -> None:
+        """Submits an action, once, when the result is there."""
+        wake = functools.partial(self._workers.submit, action)
         self._wakers[wake] = None
         if self._outcome and self._wakers.pop(wake, True) is None:
             wake()
 
     def wait(self, timeout: float = math.inf) -> bool:
         """Returns whether the result has arrived within the timeout."""
-        wake, pause = self._bell()
+        wake, pause = self._wakeup()
         deadline = steady() + timeout
         try:
             self._wakers[wake] = None
@@ -128,7 +128,7 @@ class Pending(Generic[T]):
                 maybe_applied=True,
             )
         if self._workers.has_no_threads:
-            self._workers.run_due_jobs()
+            self._workers.run_due_actions()
         return bool(self._outcome)
 
     async def _wait_in_trio(self, trio: Any, timeout: float) -> bool:
@@ -143,7 +143,7 @@ class Pending(Generic[T]):
             self._wakers.pop(wake, None)
         return self._is_ready()
 
-    def _bell(self) -> tuple[Job, Callable[[float], object]]:
+    def _wakeup(self) -> tuple[Action, Callable[[float], object]]:
         """Returns a function for any thread that wakes the caller, and one that pauses the caller for a while."""
         library = _native.green_library()
         if library is None or self._workers.is_own_thread():

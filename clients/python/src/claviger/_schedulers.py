@@ -1,4 +1,4 @@
-"""Finds the planned times in the schedules of APScheduler and Celery, which do not tell a job its time."""
+"""Finds the planned times in the schedules of APScheduler and Celery, which do not pass its time to a job."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def planned_times(schedule: object) -> tuple[datetime.datetime, datetime.datetim
         following = successor(datetime.datetime.fromtimestamp(second, _UTC))
         return math.inf if following is None else following.timestamp()
 
-    # Schedules only look forward. So this searches the last second whose next time has already come.
+    # Schedules only compute later times. So this searches the last second whose next time has already come.
     now = math.floor(datetime.datetime.now(_UTC).timestamp())
     low, high = now - 1, now
     while after(low) > now:

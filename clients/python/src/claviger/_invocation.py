@@ -12,38 +12,40 @@ from ._clock import steady
 from ._errors import ClavigerError, UnavailableError
 from ._log import log
 from ._occurrences import Occurrence
-from ._process import Share
-from ._store import Record, Store
+from ._process import ProcessContext
+from ._store import Record, RecordStore
 
 MAX_OUTAGE = 3600.0
-"""The longest outage that a scheduled start waits for."""
+"""The maximum outage that a scheduled start waits for."""
 
 _FORMAT = "1"
 
 
-class Start:
-    """Its turns share the key and the time limits. `occurrence` is None for a key that the caller has chosen."""
+class JobInvocation:
+    """Its runners share the key and the time limits. `occurrence` is None for a key that the caller has chosen."""
 
-    def __init__(self, share: Share, name: str, current: str | Occurrence, *, watched: bool, is_patient: bool) -> None:
+    def __init__(
+        self, context: ProcessContext, name: str, current: str | Occurrence, *, watched: bool, has_no_timeout: bool
+    ) -> None:
         self.key = current if isinstance(current, str) else current.key
         self.occurrence = None if isinstance(current, str) else current
         self.watched = watched
         self.is_unknown = watched and self.occurrence is not None
         """Whether the record of the start is still to be written."""
         self.replaced: dict[int, Record | None] = {}
-        """By its token, the record that an earlier turn has perhaps replaced by an attempt that never began."""
-        self._share, self._name, self._is_patient = share, name, is_patient
-        self._time = time.time() + share.skipped()
+        """By its token, the record that an earlier runner has perhaps replaced by an attempt that never began."""
+        self._context, self._name, self._has_no_timeout = context, name, has_no_timeout
+        self._time = time.time() + context.clock_offset()
         self._began = self._clock()
         self._failed_at = self._outage_ends = -math.inf
 
     @property
     def wait_limit(self) -> float:
-        """The time for which a turn may still wait for the lock (O8)."""
+        """The time for which a runner may still wait for the lock (O8)."""
         limit = math.inf if self.occurrence is None else self.occurrence.wait_limit(self._time)
         return max(0.001, round(self._began + limit - self._clock(), 3))
 
-    def record(self, store: Store) -> None:
+    def record(self, store: RecordStore) -> None:
         """Writes the record of the start if the job has no summary. A failure never keeps it from running (O12)."""
         own = self.occurrence
         assert own is not None
@@ -59,11 +61,11 @@ class Start:
         self.is_unknown = False
 
     def outlasts(self, failure: ClavigerError) -> bool:
-        """Returns whether another turn follows one whose task has not begun."""
-        if self.occurrence is None or not self._is_patient or getattr(failure, "_is_lasting", False):
+        """Returns whether to retry after a failure that came before the task began."""
+        if self.occurrence is None or not self._has_no_timeout or getattr(failure, "_is_permanent", False):
             return False
         now, own = self._clock(), self.occurrence
-        is_new = self._share.transport.answered_at >= self._failed_at
+        is_new = self._context.transport.responded_at >= self._failed_at
         if is_new:
             self._outage_ends = now + MAX_OUTAGE
         self._failed_at = steady()
@@ -74,4 +76,4 @@ class Start:
         return left > 0
 
     def _clock(self) -> float:
-        return steady() + self._share.skipped()
+        return steady() + self._context.clock_offset()

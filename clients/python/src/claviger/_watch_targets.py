@@ -1,4 +1,4 @@
-"""The two subjects of a watch: records and locks."""
+"""The two targets of a watch: records and locks."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any, Generic, TypeVar
 
 from . import _arguments
 from ._errors import RejectedError
-from ._store import MAX_KEY_LENGTH, Record, Store, is_listed
+from ._store import MAX_KEY_LENGTH, Record, RecordStore, is_listed
 from .changes import Ended, Granted, Holder, LockChange, LockSnapshot, Put, RecordChange, RecordSnapshot, Removed
 
 C = TypeVar("C")
@@ -21,13 +21,13 @@ _MAX_BYTES = 4 << 20
 _MAX_LISTED_HOLDERS = 100
 
 
-class Watched(abc.ABC, Generic[C]):
+class WatchTarget(abc.ABC, Generic[C]):
     of: str
-    longest: int
+    max_length: int
 
     def __init__(self, argument: str, name: object) -> None:
         self.is_prefix = argument == "prefix"
-        self.name = "" if self.is_prefix and name == "" else _arguments.text(argument, name, self.longest)
+        self.name = "" if self.is_prefix and name == "" else _arguments.text(argument, name, self.max_length)
         self.failed = f"cannot watch the {self.of} {self.name!r}"
 
     @abc.abstractmethod
@@ -38,18 +38,22 @@ class Watched(abc.ABC, Generic[C]):
         """Returns None for a change that the caller does not see."""
 
     @abc.abstractmethod
-    def read(self, store: Store, before: C | None) -> C:
+    def read(self, store: RecordStore, before: C | None) -> C:
         """Reads a snapshot from a server without watches."""
 
-    def _limited(self, entries: Iterable[T], most: int = _MAX_ENTRIES, remedy: str = "Use a longer prefix") -> list[T]:
-        first = list(itertools.islice(entries, most + 1))
-        if len(first) > most:
-            raise RejectedError(f"{self.failed}: it has more than {most} entries. {remedy}", code="snapshot_too_large")
+    def _limited(
+        self, entries: Iterable[T], maximum: int = _MAX_ENTRIES, remedy: str = "Use a longer prefix"
+    ) -> list[T]:
+        first = list(itertools.islice(entries, maximum + 1))
+        if len(first) > maximum:
+            raise RejectedError(
+                f"{self.failed}: it has more than {maximum} entries. {remedy}", code="snapshot_too_large"
+            )
         return first
 
 
-class WatchedRecords(Watched[RecordChange]):
-    of, longest = "records", MAX_KEY_LENGTH
+class WatchedRecords(WatchTarget[RecordChange]):
+    of, max_length = "records", MAX_KEY_LENGTH
 
     def snapshot(self, items: list[dict[str, Any]]) -> RecordChange:
         return RecordSnapshot(tuple(_record(item) for item in items if is_listed(item["key"], self.name)))
@@ -59,7 +63,7 @@ class WatchedRecords(Watched[RecordChange]):
             return None
         return Put(_record(item)) if item["type"] == "put" else Removed(item["key"], item["cause"] == "expired")
 
-    def read(self, store: Store, before: RecordChange | None) -> RecordChange:
+    def read(self, store: RecordStore, before: RecordChange | None) -> RecordChange:
         earlier = before.records if isinstance(before, RecordSnapshot) else ()
         known = {(each.key, each.version): each for each in earlier}
         listed = self._limited(store.versions(self.name, "")) if self.is_prefix else [(self.name, 0)]
@@ -67,8 +71,8 @@ class WatchedRecords(Watched[RecordChange]):
         return RecordSnapshot(tuple(filter(None, records)))
 
 
-class WatchedLocks(Watched[LockChange]):
-    of, longest = "locks", _arguments.MAX_NAME_LENGTH
+class WatchedLocks(WatchTarget[LockChange]):
+    of, max_length = "locks", _arguments.MAX_NAME_LENGTH
 
     def snapshot(self, items: list[dict[str, Any]]) -> LockChange:
         return LockSnapshot(tuple(map(_holder, items)))
@@ -80,7 +84,7 @@ class WatchedLocks(Watched[LockChange]):
             return None
         return Ended(_holder(item), item["cause"], item["held_seconds"], item.get("free", False))
 
-    def read(self, store: Store, before: LockChange | None) -> LockChange:
+    def read(self, store: RecordStore, before: LockChange | None) -> LockChange:
         names = sorted(set(self._limited(store.lock_names(self.name)))) if self.is_prefix else [self.name]
         return LockSnapshot(
             tuple(
@@ -91,14 +95,14 @@ class WatchedLocks(Watched[LockChange]):
         )
 
 
-class Growth:
+class SnapshotSizeTracker:
     """Follows the size that the next snapshot would have."""
 
     def __init__(self) -> None:
         self._sizes: dict[object, int] | None = {}
         self._total = 0
 
-    def passes_limit(self, change: object) -> bool:
+    def exceeds_limit(self, change: object) -> bool:
         """Notes a change. Returns True for the first one since a snapshot that makes the next one too large."""
         if isinstance(change, (RecordSnapshot, LockSnapshot)):
             self._sizes, self._total = {}, 0
