@@ -35,16 +35,16 @@ function due(job) {
   return job.expected_millis == null ? '' : (PERIODS.includes(job.schedule) ? 'by ' : 'next ') + when(job.expected_millis);
 }
 
-// ---------- Bars: the height is the duration, and both colour and shape tell the outcome
+// ---------- Bars: the height is the duration, and both colour and shape show the outcome
 
 const kind = run => run.state === 'abandoned' ? 'failed' : run.state === 'succeeded' && run.attempts > 1 ? 'retried' : run.state;
 
 function Bars({runs}) {
-  const longest = Math.max(1, ...runs.map(length));
+  const maxLength = Math.max(1, ...runs.map(length));
   const counts = Object.entries(BARS).map(([name, words]) => [runs.filter(run => kind(run) === name).length, words]);
   const label = counts.filter(([n]) => n).map(pair => pair.join(' ')).join(', ');
   return html`<span class="bars" role="img" aria-label=${label}>${runs.map(run => html`<i class=${'bar ' + kind(run)}
-    style=${{'--h': length(run) / longest}} title=${[when(run.started_millis), outcome(run), took(run)].filter(Boolean).join(', ')} />`)}</span>`;
+    style=${{'--h': length(run) / maxLength}} title=${[when(run.started_millis), outcome(run), took(run)].filter(Boolean).join(', ')} />`)}</span>`;
 }
 
 const Legend = () => html`<p class="legend">${Object.entries(BARS).map(([name, words]) => html`<span><i class=${'bar ' + name} />${words}</span>`)}
@@ -108,7 +108,7 @@ function Facts({job}) {
   return html`<dl class="facts">${facts.map(([term, value]) => value && html`<dt>${term}</dt><dd class="one">${value}</dd>`)}</dl>`;
 }
 
-function Why({job}) {
+function StatusLine({job}) {
   const {failure, idle_starts: idle} = job;
   return html`<p class="why"><span class=${alarm(job)}>This job ${job.state === 'failed' ? 'has' : 'is'} ${condition(job)}.</span>
     ${isMuted(job) && ' It is muted, so it raises no alert.'}
@@ -121,12 +121,12 @@ function Why({job}) {
 const isWord = text => !/^-|\0|\n$/.test(text);
 
 /** Spring's schedules have six fields, and other libraries record none. */
-const isOfCommandLine = schedule => PERIODS.includes(schedule) || schedule.split('; ').every(line => /^(@\w+|\S+( \S+){4})$/.test(line));
+const isCliSchedule = schedule => PERIODS.includes(schedule) || schedule.split('; ').every(line => /^(@\w+|\S+( \S+){4})$/.test(line));
 
 /** Returns a sentence, and a command that repeats the job. The record does not have the job's own command. */
-function repetition({name, schedule, zone, last_run: run}) {
+function rerunCommand({name, schedule, zone, last_run: run}) {
   if (![name, schedule ?? '', zone ?? '', run.key].every(isWord)) return [];
-  if (schedule != null && !isOfCommandLine(schedule)) {
+  if (schedule != null && !isCliSchedule(schedule)) {
     return run.attempts ? ['Let its program repeat the last run:', `claviger once forget${url()} ${quote(name)} ${quote(run.key)}`] : [];
   }
   const once = schedule == null ? `--once ${quote(run.key)}` : `--once-per ${quote(schedule)}`;
@@ -137,7 +137,7 @@ function repetition({name, schedule, zone, last_run: run}) {
 function Commands({job}) {
   const mute = time => command(`claviger once mute${url()} --for ${time}`, job.name);
   const commands = [
-    repetition(job),
+    rerunCommand(job),
     isMuted(job) ? ['End the mute:', mute('0')] : job.schedule == null ? [] : ['Mute it during a pause:', mute('2d')],
     ['Retire it, and delete its runs:', command(`claviger once forget${url()} --all`, job.name)],
   ];
@@ -153,7 +153,7 @@ export const job = {
     const found = state.data.jobs.find(each => each.name === name);
     const top = html`<a class="crumb" href="#/jobs">Jobs</a><div class="top"><h1 class="name">${shown(name)}</h1><${Incomplete} /></div>`;
     if (!found) return html`${top}<p class="why">No run is recorded under this name.</p>`;
-    return html`${top}<${Why} job=${found} />
+    return html`${top}<${StatusLine} job=${found} />
       <div class="split"><div><${Table} columns=${[[''], ['w1', '24%'], ['', 112], ['w1', '18%'], ['w1', 88], ['', 88]]}
           head=${[['', 'Started (UTC)'], ['w1', 'Key'], ['', 'State'], ['w1', 'Host'], ['num w1', 'Attempts'], ['num', 'Duration']]}>
         <tbody>${found.runs.map(run => html`<${RunRow} run=${run} />`)}</tbody><//></div>
@@ -165,14 +165,14 @@ export const job = {
 // ---------- In the overview
 
 export function TroubledJobs() {
-  const {answer} = state.extra;
-  if (!answer?.jobs.length) return null;
-  const {overdue, failed} = answer;
+  const {answer: response} = state.extra;
+  if (!response?.jobs.length) return null;
+  const {overdue, failed} = response;
   const hidden = overdue + failed - SHOWN_TROUBLED;
   const title = [overdue && many(overdue, 'job is', 'jobs are') + ' overdue', failed && many(failed, 'job has', 'jobs have') + ' failed'];
   return html`<section class="troubled"><h1 class="lead">${title.filter(Boolean).join(', and ')}</h1>
     <${Table} columns=${[[''], ['', 176], ['w1', 176]]} head=${[['', 'Job'], ['', 'State'], ['w1', 'Due (UTC)']]}>
-      <tbody>${answer.jobs.slice(0, SHOWN_TROUBLED).map(each => html`<tr key=${each.name} data-row><td><${JobLink} name=${each.name} /></td>
+      <tbody>${response.jobs.slice(0, SHOWN_TROUBLED).map(each => html`<tr key=${each.name} data-row><td><${JobLink} name=${each.name} /></td>
         <td class="bad">${condition(each)}</td><td class="dim w1">${due(each)}</td></tr>`)}</tbody><//>
     ${hidden > 0 && html`<a class="more" href="#/jobs">${many(hidden, 'more job')}</a>`}</section>`;
 }
