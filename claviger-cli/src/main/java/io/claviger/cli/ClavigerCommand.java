@@ -18,7 +18,7 @@ import io.claviger.cli.command.GroupCommand;
 import io.claviger.cli.doctor.DoctorCommand;
 import io.claviger.cli.kv.KvCommand;
 import io.claviger.cli.once.OnceCommand;
-import io.claviger.cli.options.ArgumentPreprocessor;
+import io.claviger.cli.options.ArgumentRules;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandSpecFactory;
@@ -145,14 +145,14 @@ final class ClavigerCommand extends GroupCommand {
     /** Returns the sub-commands that the arguments need. Reading the declarations of all would slow each start. */
     private static List<Map.Entry<String, Class<?>>> commandsFor(List<String> args) {
         String name =
-                args.isEmpty() ? "" : ArgumentPreprocessor.commandFirst(args).get(0);
+                args.isEmpty() ? "" : ArgumentRules.commandFirst(args).get(0);
         for (Map.Entry<String, Class<?>> command : COMMANDS) {
             if (command.getKey().equals(name) && !NEED_ALL.contains(name)) {
                 CommandSpecFactory.readAhead(command.getValue());
                 return List.of(command);
             }
         }
-        return args.size() == 1 && ArgumentPreprocessor.isVersion(name) ? List.of() : COMMANDS;
+        return args.size() == 1 && ArgumentRules.isVersion(name) ? List.of() : COMMANDS;
     }
 
     static CommandLine commandLine(CliContext context) {
@@ -162,7 +162,7 @@ final class ClavigerCommand extends GroupCommand {
     private static CommandLine commandLine(CliContext context, List<Map.Entry<String, Class<?>>> commands) {
         Function<Class<?>, Object> factory = type -> create(type, context);
         CommandSpec root = CommandSpecFactory.ofCommand(ClavigerCommand.class, factory)
-                .addOption(OptionSpec.builder(ArgumentPreprocessor.VERSION)
+                .addOption(OptionSpec.builder(ArgumentRules.VERSION)
                         .versionHelp(true)
                         .build());
         CommandLine claviger = new CommandLine(root);
@@ -175,7 +175,7 @@ final class ClavigerCommand extends GroupCommand {
         root.usageMessage().commandListHeading("");
         claviger.getHelpSectionMap()
                 .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, ClavigerCommand::commandsByCategory);
-        complete(root, new ArgumentPreprocessor());
+        complete(root, new ArgumentRules());
         OptionConverters.register(claviger);
         OptionConverters.registerFiles(claviger, context.environment());
         OptionSources sources = new OptionSources(context.environment(), context.folders());
@@ -227,7 +227,7 @@ final class ClavigerCommand extends GroupCommand {
     }
 
     /** Adds what all commands have in common. */
-    private static void complete(CommandSpec command, ArgumentPreprocessor rules) {
+    private static void complete(CommandSpec command, ArgumentRules rules) {
         command.preprocessor(rules);
         if (command.findOption("--help") == null) {
             command.addOption(OptionSpec.builder("-h", "--help", CommandHelp.ALL)

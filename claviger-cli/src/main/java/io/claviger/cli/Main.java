@@ -5,9 +5,9 @@ import io.claviger.cli.ldlm.LdlmLockCli;
 import io.claviger.cli.ldlm.LdlmServer;
 import io.claviger.cli.lynk.LynkCli;
 import io.claviger.cli.output.ProgramName;
-import io.claviger.cli.process.JvmExit;
+import io.claviger.cli.process.Exit;
 import io.claviger.cli.process.JvmNetworkProperties;
-import io.claviger.cli.process.SupervisorConnection;
+import io.claviger.cli.process.Supervisor;
 import io.claviger.cli.tcpnetlock.TcpnetlockClient;
 import io.claviger.cli.tcpnetlock.TcpnetlockDo;
 import io.claviger.cli.tcpnetlock.TcpnetlockServer;
@@ -24,7 +24,7 @@ public final class Main {
 
     /** Runs the selected program and ends the JVM with its exit status. */
     public static void main(String[] args) {
-        SupervisorConnection.connect(args);
+        Supervisor.connect(args);
         JvmNetworkProperties.apply();
         if (System.getProperty(PostgresClassPreloader.PROPERTY) != null) {
             PostgresClassPreloader.run();
@@ -43,9 +43,9 @@ public final class Main {
             case "tcpnetlock_server" -> System.exit(TcpnetlockServer.run(args, System.getenv()));
             case "lynk" -> {
                 DynamoLibrary.disableLogs();
-                JvmExit.with(LynkCli.run(args));
+                Exit.with(LynkCli.run(args));
             }
-            default -> JvmExit.with(ClavigerCommand.run(args));
+            default -> Exit.with(ClavigerCommand.run(args));
         }
     }
 

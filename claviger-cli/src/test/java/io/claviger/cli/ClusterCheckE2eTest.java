@@ -9,7 +9,7 @@ import io.claviger.cli.process.ToolProcess;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.StateComparison;
 import io.claviger.client.StateComparison.Verdict;
-import io.claviger.internal.ShellQuoter;
+import io.claviger.internal.ShellWords;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import io.claviger.server.cluster.raft.JournalDamage;
@@ -142,7 +142,7 @@ class ClusterCheckE2eTest {
         cluster.start(ALL);
         complete();
         String status = Program.command("claviger", "cluster", "status", "--url=" + cluster.uri(ALL)).stream()
-                .map(ShellQuoter::word)
+                .map(ShellWords::word)
                 .collect(Collectors.joining(" "));
         String version = Pattern.quote(Version.number()) + "( \\(\\w+\\))?";
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.Gson;
-import io.claviger.internal.ShellQuoter;
+import io.claviger.internal.ShellWords;
 import io.claviger.server.ClavigerServer;
 import java.io.File;
 import java.io.InputStream;
@@ -75,7 +75,7 @@ class CopiedCommandsTest {
 
     private static List<String> commands() {
         return NAMES.stream()
-                .map(name -> ShellQuoter.command("record", name).orElseThrow())
+                .map(name -> ShellWords.command("record", name).orElseThrow())
                 .toList();
     }
 
@@ -115,7 +115,7 @@ class CopiedCommandsTest {
 
     @Test
     void aNameWithNulHasNoCommand_becauseShellsWouldDropIt() {
-        assertThat(ShellQuoter.command("record", "a\0b")).isEmpty();
+        assertThat(ShellWords.command("record", "a\0b")).isEmpty();
     }
 
     @Test

@@ -7,7 +7,7 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
-import io.claviger.internal.ShellQuoter;
+import io.claviger.internal.ShellWords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -49,9 +49,9 @@ public final class WhyLockedCommand extends InspectLockCommand {
                 .ifPresent(lock -> out().println(waiters(lock)));
         queue.flatMap(LockFormatter::deadlock).ifPresent(out()::println);
         String unlock = "claviger unlock --all" + serverOption();
-        ShellQuoter.command(unlock, items.get(0).lock().name())
+        ShellWords.command(unlock, items.get(0).lock().name())
                 .ifPresent(command -> out().println("To take one item back: " + command));
-        ShellQuoter.command(unlock, name).ifPresent(command -> out().println("To take all back: " + command));
+        ShellWords.command(unlock, name).ifPresent(command -> out().println("To take all back: " + command));
     }
 
     /**
@@ -82,7 +82,7 @@ public final class WhyLockedCommand extends InspectLockCommand {
         if (holders.stream().anyMatch(Claim::revoked)) {
             lines.add("An administrator has revoked it. It is free when its holder confirms, or when its lease ends.");
         } else if (!holders.isEmpty()) {
-            lines.add(ShellQuoter.command("claviger unlock --all" + server, lock.name())
+            lines.add(ShellWords.command("claviger unlock --all" + server, lock.name())
                     .map(command -> "To take it back: " + command)
                     .orElse("No command can have this name as an argument. Revoke the lock in the console."));
         }

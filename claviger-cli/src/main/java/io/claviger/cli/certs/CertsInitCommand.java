@@ -8,7 +8,7 @@ import io.claviger.cli.options.ConfigFileReader;
 import io.claviger.cli.options.YamlFileLocator;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.serve.ServeCommand;
-import io.claviger.internal.ShellQuoter;
+import io.claviger.internal.ShellWords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -92,7 +92,7 @@ final class CertsInitCommand extends CertFilesCommand {
                 "url: " + ConfigFileReader.yaml(url()) + "\n" + CLIENT_LINES);
         String home = context.environment().getOrDefault("HOME", "") + "/";
         String config =
-                ShellQuoter.word(YamlFileLocator.in(folder, ServeCommand.FILE).toString());
+                ShellWords.word(YamlFileLocator.in(folder, ServeCommand.FILE).toString());
         out().println("To start the server: claviger serve --config "
                 + (config.startsWith(home) ? "~/" + config.substring(home.length()) : config));
         return 0;

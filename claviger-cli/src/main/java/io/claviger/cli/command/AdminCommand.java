@@ -2,7 +2,7 @@ package io.claviger.cli.command;
 
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.internal.ShellQuoter;
+import io.claviger.internal.ShellWords;
 
 /** Base class of the commands that inspect or administer a server or a database. */
 public abstract class AdminCommand extends CliCommand {
@@ -44,6 +44,6 @@ public abstract class AdminCommand extends CliCommand {
      */
     protected final String serverOption() {
         boolean given = spec.commandLine().getParseResult().hasMatchedOption("--url");
-        return given ? " --url " + ShellQuoter.word(backend().printedUrl()) : "";
+        return given ? " --url " + ShellWords.word(backend().printedUrl()) : "";
     }
 }

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Opens clients of tables. {@link AwsSdkClassLoader} may define it in another class loader than the rest of its package, so it uses
+ * Opens clients of tables. {@link TableLibraryLoader} may define it in another class loader than the rest of its package, so it uses
  * only public members.
  */
 public final class DynamoLibrary implements DynamoClientProvider {

@@ -51,7 +51,7 @@ final class TableBackend extends Backend {
     @Override
     LockClient open(ConnectionSettings connection, Consumer<String> refusals) {
         refuseOptionsOfServers(connection);
-        DynamoClientProvider tables = AwsSdkClassLoader.LIBRARY;
+        DynamoClientProvider tables = TableLibraryLoader.LIBRARY;
         Optional<Duration> inUrl;
         try {
             inUrl = tables.lease(url());

@@ -2,7 +2,7 @@ package io.claviger.cli.doctor;
 
 import io.claviger.cli.certs.SubjectAltNames;
 import io.claviger.cli.output.LockFormatter;
-import io.claviger.internal.ShellQuoter;
+import io.claviger.internal.ShellWords;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,7 +67,7 @@ final class CertificateCheck {
     private static String renew(X509Certificate certificate, Stream<String> hosts) {
         return certificate.getIssuerX500Principal().getName().equals("CN=Claviger authority")
                 ? "On the server: claviger certs renew"
-                        + hosts.map(host -> " " + ShellQuoter.word(host)).collect(Collectors.joining())
+                        + hosts.map(host -> " " + ShellWords.word(host)).collect(Collectors.joining())
                 : "Get a new one from the CA that signed it.";
     }
 }

@@ -4,7 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.ServerAddress;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.cli.process.JvmExit;
+import io.claviger.cli.process.Exit;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Grants;
@@ -86,7 +86,7 @@ public final class LdlmLockCli {
         int status = run(args, System.getenv(), out, err);
         out.flush();
         err.flush();
-        JvmExit.with(status);
+        Exit.with(status);
     }
 
     /** Runs the program and returns its exit status. */

@@ -94,7 +94,7 @@ public final class CommandSpecFactory {
                 .paramLabel(declared.label())
                 .description(declared.description())
                 .defaultValue(declared.defaultValue().isEmpty() ? null : declared.defaultValue())
-                // A flag has one value too. ArgumentPreprocessor adds it if the user leaves it out.
+                // A flag has one value too. ArgumentRules adds it if the user leaves it out.
                 .arity("1")
                 .userObject(binding.field())
                 .type(binding.field().getType())

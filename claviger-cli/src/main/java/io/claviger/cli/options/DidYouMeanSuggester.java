@@ -158,7 +158,7 @@ final class DidYouMeanSuggester {
             return ". To run a command under a lock: claviger run NAME -- COMMAND. To hold a lock: claviger hold NAME";
         }
         if (group.parent() == null && word.equals("version")) {
-            return didYouMean(ArgumentPreprocessor.VERSION);
+            return didYouMean(ArgumentRules.VERSION);
         }
         return Optional.of(word)
                 .filter(group.subcommands()::containsKey)

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** The first process of a {@link LockedCommand}: a child of the {@link SupervisorConnection}, or else of this JVM. */
+/** The first process of a {@link LockedCommand}: a child of the {@link Supervisor}, or else of this JVM. */
 interface CommandProcess {
     /** Returns the process; empty if it ended before it could be looked up. */
     Optional<ProcessHandle> handle();

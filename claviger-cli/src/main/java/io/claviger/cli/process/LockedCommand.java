@@ -47,7 +47,7 @@ public final class LockedCommand {
 
     /** Returns whether a command would get an argument of this program unchanged. */
     public static boolean canPass(String argument) {
-        return argument.indexOf(UNDECODED) < 0 || SupervisorConnection.current().isPresent();
+        return argument.indexOf(UNDECODED) < 0 || Supervisor.current().isPresent();
     }
 
     /**
@@ -82,7 +82,7 @@ public final class LockedCommand {
         String mark = ProcessTree.newMark();
         // If a locked command starts another one, the inner command carries both marks. So both tools can find it.
         environment.merge(ProcessTree.MARK_VARIABLE, mark, String::concat);
-        Optional<SupervisorConnection> supervisor = SupervisorConnection.current();
+        Optional<Supervisor> supervisor = Supervisor.current();
         return new LockedCommand(
                 supervisor.isPresent()
                         ? SupervisedProcess.start(supervisor.get(), spec, environment, mark)

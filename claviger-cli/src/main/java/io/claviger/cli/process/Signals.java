@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Handles and sends the signals that end a tool. Under a {@link SupervisorConnection}, they arrive as its messages. */
+/** Handles and sends the signals that end a tool. Under a {@link Supervisor}, they arrive as its messages. */
 public final class Signals {
     /** A signal with its POSIX number. */
     public enum Kind {
@@ -38,7 +38,7 @@ public final class Signals {
      * @throws IllegalStateException if this JVM cannot handle signals
      */
     public static void handle(Consumer<Kind> handler) {
-        Optional<SupervisorConnection> supervisor = SupervisorConnection.current();
+        Optional<Supervisor> supervisor = Supervisor.current();
         if (supervisor.isPresent()) {
             supervisor.get().onSignal(handler);
             return;

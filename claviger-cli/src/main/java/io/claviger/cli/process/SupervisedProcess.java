@@ -16,14 +16,14 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A command that the {@link SupervisorConnection} runs. It has the arguments, the environment and all other state of the caller. */
-final class SupervisedProcess implements CommandProcess, SupervisorConnection.MessageListener {
+/** A command that the {@link Supervisor} runs. It has the arguments, the environment and all other state of the caller. */
+final class SupervisedProcess implements CommandProcess, Supervisor.MessageListener {
     private static final int KILLED = 137;
 
     /** A deadline is sent only if it is this much later than the previous one. Smaller changes come from rounding. */
     private static final Duration DEADLINE_STEP = Duration.ofMillis(30);
 
-    private final SupervisorConnection supervisor;
+    private final Supervisor supervisor;
     private final String program;
     private final IntConsumer onEnd;
     private final CountDownLatch responded = new CountDownLatch(1);
@@ -39,7 +39,7 @@ final class SupervisedProcess implements CommandProcess, SupervisorConnection.Me
     private volatile boolean ended;
     private volatile boolean signalled;
 
-    private SupervisedProcess(SupervisorConnection supervisor, String program, IntConsumer onEnd) {
+    private SupervisedProcess(Supervisor supervisor, String program, IntConsumer onEnd) {
         this.supervisor = supervisor;
         this.program = program;
         this.onEnd = onEnd;
@@ -47,7 +47,7 @@ final class SupervisedProcess implements CommandProcess, SupervisorConnection.Me
 
     /** @param environment the command's environment, as far as this JVM can see it; only the changes are sent */
     static SupervisedProcess start(
-            SupervisorConnection supervisor,
+            Supervisor supervisor,
             LockedCommand.LaunchSpec spec,
             Map<String, String> environment,
             String mark)

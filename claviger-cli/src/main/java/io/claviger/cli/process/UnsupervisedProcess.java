@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A command that this JVM runs itself, on a system without the means for a {@link SupervisorConnection}. The command gets only
+ * A command that this JVM runs itself, on a system without the means for a {@link Supervisor}. The command gets only
  * the standard streams, and the limits and the signal mask of the JVM.
  */
 final class UnsupervisedProcess implements CommandProcess {

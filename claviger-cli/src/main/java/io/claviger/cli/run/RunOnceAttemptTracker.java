@@ -13,7 +13,7 @@ import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.internal.Durations;
-import io.claviger.internal.ShellQuoter;
+import io.claviger.internal.ShellWords;
 import io.claviger.once.Attempt;
 import io.claviger.once.JobRun;
 import io.claviger.once.Once;
@@ -196,11 +196,11 @@ final class RunOnceAttemptTracker implements AttemptTracker {
     private String forgetCommand() {
         // The query can select the layout of a table, so only a password is left out.
         String server = url.map(ConnectionUrls::withoutPassword)
-                .map(text -> " --url " + ShellQuoter.word(text))
+                .map(text -> " --url " + ShellWords.word(text))
                 .orElse("");
         String separator = plan.name().startsWith("-") || plan.key().startsWith("-") ? " -- " : " ";
-        return "claviger once forget" + server + separator + ShellQuoter.word(plan.name()) + " "
-                + ShellQuoter.word(plan.key());
+        return "claviger once forget" + server + separator + ShellWords.word(plan.name()) + " "
+                + ShellWords.word(plan.key());
     }
 
     private String job() {

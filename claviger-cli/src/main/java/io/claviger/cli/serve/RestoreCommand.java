@@ -5,7 +5,7 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.ShellQuoter;
+import io.claviger.internal.ShellWords;
 import io.claviger.server.durable.Backup;
 import io.claviger.server.log.WriteAheadLog;
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class RestoreCommand extends DataDirectoryCommand {
             Thread.sleep(wait.toMillis());
         }
         backup.restore(directory);
-        String option = dataDir.isPresent() ? " --data-dir " + ShellQuoter.word(directory.toString()) : "";
+        String option = dataDir.isPresent() ? " --data-dir " + ShellWords.word(directory.toString()) : "";
         out().println("restored " + LockFormatter.counted(backup.records(), "record") + " of " + backup.createdAt()
                 + " to " + TerminalText.of(directory.toString()) + ". Start the server with: claviger serve" + option);
         out().println("For a cluster, add --node and --cluster, and start the other nodes with empty data directories");

@@ -1,6 +1,6 @@
 package io.claviger.cli.tcpnetlock;
 
-import io.claviger.cli.process.JvmExit;
+import io.claviger.cli.process.Exit;
 import io.claviger.cli.process.Signals;
 import java.io.PrintStream;
 import java.util.Map;
@@ -55,6 +55,6 @@ interface TcpnetlockTool {
             System.err.println("ERROR: " + name + " failed: " + e);
             status = failureStatus;
         }
-        JvmExit.with(status);
+        Exit.with(status);
     }
 }

@@ -11,7 +11,7 @@ import static io.claviger.dynamodb.items.DynalockRecord.WRITTEN_PATH;
 
 import io.claviger.Capability;
 import io.claviger.LockOptions;
-import io.claviger.internal.ShellQuoter;
+import io.claviger.internal.ShellWords;
 import io.claviger.spi.TimeSource;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -124,7 +124,7 @@ public final class DynalockItemLayout implements LockItemLayout {
         return "the item '" + name
                 + "' of the table is a record that never ends, or none of the layout dynalock, so it is left alone; delete a"
                 + " record that is not wanted"
-                + ShellQuoter.commandInSentence("claviger kv delete", name)
+                + ShellWords.commandInSentence("claviger kv delete", name)
                         .map(command -> " (" + command + ")")
                         .orElse("")
                 + ", lock another name, or open another partition";

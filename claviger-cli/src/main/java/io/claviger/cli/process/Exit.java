@@ -7,18 +7,18 @@ package io.claviger.cli.process;
  * command. So the launcher lets clients halt, which runs no shutdown hooks. Clients need their hooks only after a
  * signal.
  */
-public final class JvmExit {
+public final class Exit {
     /** The launcher sets this property, unless the user has added an agent or a profiler. */
     private static final String HALTS = "claviger.halts";
 
-    private JvmExit() {}
+    private Exit() {}
 
     /** Ends the JVM with an exit status. Does not return. */
     public static void with(int status) {
         if (Boolean.getBoolean(HALTS)) {
             System.out.flush();
             System.err.flush();
-            SupervisorConnection.current().ifPresent(SupervisorConnection::stopReading);
+            Supervisor.current().ifPresent(Supervisor::stopReading);
             Runtime.getRuntime().halt(status);
         }
         System.exit(status);

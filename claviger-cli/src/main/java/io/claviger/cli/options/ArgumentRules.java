@@ -24,7 +24,7 @@ import picocli.CommandLine.Model.OptionSpec;
  *
  * <p>The rules change the arguments of a command before picocli reads them.
  */
-public final class ArgumentPreprocessor implements IParameterPreprocessor {
+public final class ArgumentRules implements IParameterPreprocessor {
     /** The long form of the request for the version. */
     public static final String VERSION = "--version";
 

@@ -37,14 +37,14 @@ import org.jspecify.annotations.Nullable;
  *   ended STATUS CAUSE  the command has ended; the cause is own or signal
  * </pre>
  */
-public final class SupervisorConnection {
+public final class Supervisor {
     /** The launcher names the descriptors of the pipes in this property, with commas: input, output, watchdog. */
     private static final String PROPERTY = "claviger.supervisor";
 
     private static final String DESCRIPTORS = "/proc/self/fd/";
     private static final int BUFFER_BYTES = 256;
 
-    private static @Nullable SupervisorConnection current;
+    private static @Nullable Supervisor current;
 
     /** Receives the messages about the command, in the thread of the connection. */
     interface MessageListener {
@@ -67,7 +67,7 @@ public final class SupervisorConnection {
     private @Nullable MessageListener listener;
     private boolean disconnected;
 
-    private SupervisorConnection(List<String> arguments, FileChannel in, OutputStream out, OutputStream watchdog) {
+    private Supervisor(List<String> arguments, FileChannel in, OutputStream out, OutputStream watchdog) {
         this.arguments = arguments;
         this.in = in;
         this.out = out;
@@ -82,7 +82,7 @@ public final class SupervisorConnection {
         }
         String[] descriptors = pipes.split(",", -1);
         try {
-            SupervisorConnection supervisor = new SupervisorConnection(
+            Supervisor supervisor = new Supervisor(
                     List.of(arguments),
                     new FileInputStream(DESCRIPTORS + descriptors[0]).getChannel(),
                     new FileOutputStream(DESCRIPTORS + descriptors[1]),
@@ -96,7 +96,7 @@ public final class SupervisorConnection {
         }
     }
 
-    static Optional<SupervisorConnection> current() {
+    static Optional<Supervisor> current() {
         return Optional.ofNullable(current);
     }
 

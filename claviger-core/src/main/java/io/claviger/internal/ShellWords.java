@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * <p>In fish, a backslash escapes even between apostrophes, and {@code $'…'} does not exist. So apostrophes and
  * backslashes stand outside the quotes, and {@code printf} writes the characters that cannot be shown.
  */
-public final class ShellQuoter {
+public final class ShellWords {
     /** Matches a word without special characters. zsh expands {@code =ls}, and fish expands {@code %self}. */
     private static final Pattern PLAIN = Pattern.compile("[\\w./:@+,-]+");
 
@@ -20,7 +20,7 @@ public final class ShellQuoter {
 
     private static final Pattern QUOTED_OR_ESCAPED = Pattern.compile("([^'\\\\]+)|['\\\\]");
 
-    private ShellQuoter() {}
+    private ShellWords() {}
 
     /** Returns a text as one word of a command. The text must not contain NUL or end with a line feed. */
     public static String word(String text) {

@@ -14,14 +14,14 @@ import java.net.URLClassLoader;
  * gives everyday commands the short class path of {@code claviger-commands.jar}, unless it sees the URL of a table. It can miss such
  * a URL, because it does not parse files of options. Then this class loader adds the SDK, and defines the classes that use it.
  */
-final class AwsSdkClassLoader extends URLClassLoader {
+final class TableLibraryLoader extends URLClassLoader {
     private static final String IMPLEMENTATION = "io.claviger.cli.command.DynamoLibrary";
     private static final String PART_OF_THE_SDK = "software.amazon.awssdk.core.SdkClient";
 
     /** Loaded at the first use of this class. */
     static final DynamoClientProvider LIBRARY = load();
 
-    private AwsSdkClassLoader(File jar) throws MalformedURLException {
+    private TableLibraryLoader(File jar) throws MalformedURLException {
         super(new URL[] {jar.toURI().toURL()}, DynamoClientProvider.class.getClassLoader());
     }
 
@@ -30,7 +30,7 @@ final class AwsSdkClassLoader extends URLClassLoader {
             ClassLoader loader = DynamoClientProvider.class.getClassLoader();
             if (!hasSdk(loader)) {
                 // The manifest of this jar names all others.
-                loader = new AwsSdkClassLoader(
+                loader = new TableLibraryLoader(
                         new File(InstallLocation.lib(), "claviger-cli-" + Version.number() + ".jar"));
                 Thread.currentThread().setContextClassLoader(loader);
             }
