@@ -33,7 +33,7 @@
       <artifactId>grpc-netty</artifactId>
     </dependency>
     <dependency>
-      <!-- GrpcChannels registers two of its providers if a fat jar has lost their service files. -->
+      <!-- GrpcChannelFactory registers two of its providers if a fat jar has lost their service files. -->
       <groupId>io.grpc</groupId>
       <artifactId>grpc-core</artifactId>
     </dependency>

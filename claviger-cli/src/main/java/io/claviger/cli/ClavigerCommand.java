@@ -144,8 +144,7 @@ final class ClavigerCommand extends GroupCommand {
 
     /** Returns the sub-commands that the arguments need. Reading the declarations of all would slow each start. */
     private static List<Map.Entry<String, Class<?>>> commandsFor(List<String> args) {
-        String name =
-                args.isEmpty() ? "" : ArgumentRules.commandFirst(args).get(0);
+        String name = args.isEmpty() ? "" : ArgumentRules.commandFirst(args).get(0);
         for (Map.Entry<String, Class<?>> command : COMMANDS) {
             if (command.getKey().equals(name) && !NEED_ALL.contains(name)) {
                 CommandSpecFactory.readAhead(command.getValue());

@@ -156,7 +156,7 @@ public sealed interface Command {
     enum Waiting {
         /** The request waits in the queue. */
         QUEUE,
-        /** The request ends with the reply {@link Event.NotGrantedMessage}. */
+        /** The request ends with the reply {@link Event.NotGranted}. */
         NEVER
     }
 

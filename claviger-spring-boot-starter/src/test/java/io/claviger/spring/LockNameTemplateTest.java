@@ -276,7 +276,7 @@ class LockNameTemplateTest {
                     }
                     assertThatThrownBy(() -> registry.obtain(List.of(new Account())))
                             .isInstanceOf(IllegalArgumentException.class)
-                            .hasMessageContaining("LockNameTest$Account " + NO_TEXT);
+                            .hasMessageContaining("LockNameTemplateTest$Account " + NO_TEXT);
                 });
     }
 }

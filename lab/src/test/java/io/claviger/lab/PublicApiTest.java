@@ -29,7 +29,8 @@ class PublicApiTest {
     @Test
     void apiPackagesHaveOnlyInternalClassesThatCannotMove() throws IOException {
         String needPackagePrivateMembers =
-                "once.(JobHistory|JobStart|JobSurvey|Outage|RunRecord|Timetable)|client.ConnectorClients";
+                "once.(JobStatusEvaluator|JobStartRecorder|JobRecordGrouper|OutageRetryPolicy|JobRunRecord"
+                        + "|CronTimetable)|client.ConnectorClientFactory";
         String namedElsewhere = ".*BackendProvider|postgresql.(HostAddressFactory|LibpqSslFactory)";
         String offeredByARelease = "client.(CommandExit|Connector)";
         assertThat(JavaApi.inPom(ROOT, "exclude"))

@@ -43,45 +43,45 @@ class ReferenceTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            requests that wait for one lock  | %,d                   | 1       | engine.Limits#MAX_WAITERS_PER_NAME
-            sessions;                        | %,d                   | 1       | engine.Limits#MAX_SESSIONS
-            grants and waiters               | %,d                   | 1       | engine.Limits#MAX_CLAIMS_PER_SESSION
-            [records]                        | %,d                   | 1       | engine.Limits#MAX_RECORDS
-            a record                         | %,d characters        | 1       | engine.Limits#MAX_RECORD_KEY_LENGTH
-            a record                         | %d KiB                | 1024    | engine.Limits#MAX_VALUE_BYTES
-            all connections                  | %,d                   | 1       | server.security.Places#DEFAULT_LIMIT
-            all connections                  | minus %d              | 1       | server.security.Places#OTHER_FILES
-            from one address                 | at least %d           | 1       | server.security.Places#ALWAYS
-            refused ones                     | %d,                   | 1       | server.security.Refusals#MAX_OPEN
-            refused ones                     | %d seconds            | 1       | server.security.Refusals#TIME
-            without the password             | %d seconds            | 1       | server.security.Places#PROOF_SECONDS
+            requests that wait for one lock  | %,d                   | 1       | engine.EngineLimits#MAX_WAITERS_PER_NAME
+            sessions;                        | %,d                   | 1       | engine.EngineLimits#MAX_SESSIONS
+            grants and waiters               | %,d                   | 1       | engine.EngineLimits#MAX_CLAIMS_PER_SESSION
+            [records]                        | %,d                   | 1       | engine.EngineLimits#MAX_RECORDS
+            a record                         | %,d characters        | 1       | engine.EngineLimits#MAX_RECORD_KEY_LENGTH
+            a record                         | %d KiB                | 1024    | engine.EngineLimits#MAX_VALUE_BYTES
+            all connections                  | %,d                   | 1       | server.limits.ConnectionLimiter#DEFAULT_LIMIT
+            all connections                  | minus %d              | 1       | server.limits.ConnectionLimiter#OTHER_FILES
+            from one address                 | at least %d           | 1       | server.limits.ConnectionLimiter#MIN_SLOTS_PER_ADDRESS
+            refused ones                     | %d,                   | 1       | server.limits.RefusedConnectionLimiter#MAX_OPEN
+            refused ones                     | %d seconds            | 1       | server.limits.RefusedConnectionLimiter#CLOSE_TIMEOUT
+            without the password             | %d seconds            | 1       | server.limits.ConnectionLimiter#AUTH_TIMEOUT_SECONDS
             waiting requests of one text     | %,d                   | 1       | server.text.TextLimits#MAX_WAITING
             one line of the text             | %d KiB                | 1024    | server.text.TextLimits#MAX_LINE
             a text client that does not read | %d seconds            | 1000    | server.text.TextLimits#MAX_UNREAD_MILLIS
-            a TLS handshake                  | %d seconds            | 1       | server.security.Guard#HANDSHAKE_LIMIT
+            a TLS handshake                  | %d seconds            | 1       | server.security.ConnectionSecurityGuard#HANDSHAKE_TIMEOUT
             body of a request                | %d KiB                | 1024    | server.http.route.HttpLimits#MAX_BODY_BYTES
             headers of a request             | %d,                   | 1       | server.http.route.HttpLimits#MAX_HEADERS
             headers of a request             | %d KiB                | 1024    | server.http.route.HttpLimits#MAX_HEADER_BYTES
-            arrival of a request             | %d seconds            | 1       | server.http.route.HttpLimits#ARRIVAL
-            an idle connection               | %d seconds            | 1       | server.http.route.HttpLimits#IDLE
+            arrival of a request             | %d seconds            | 1       | server.http.route.HttpLimits#ARRIVAL_TIMEOUT
+            an idle connection               | %d seconds            | 1       | server.http.route.HttpLimits#IDLE_TIMEOUT
             LDLM's sessions                  | %,d                   | 1       | server.http.route.HttpLimits#MAX_SESSIONS
-            records alone                    | %d MiB                | 1048576 | engine.Limits#MAX_RECORD_BYTES
-            connections:                     | %d KiB for native     | 1024    | server.security.Places#PLAIN_BYTES
+            records alone                    | %d MiB                | 1048576 | engine.EngineLimits#MAX_RECORD_BYTES
+            connections:                     | %d KiB for native     | 1024    | server.limits.ConnectionLimiter#PLAIN_BYTES
             connections:                     | %d KiB for HTTP       | 1024    | server.http.route.HttpLimits#CONNECTION_BYTES
             connections:                     | %d KiB for gRPC       | 1024    | server.grpc.GrpcLimits#CONNECTION_BYTES
-            connections:                     | %d KiB more with TLS  | 1024    | server.security.Guard#TLS_BYTES
-            HTTP calls that wait             | %d KiB                | 1024    | server.security.Places#WAITING_BYTES
-            HTTP calls that wait             | %,d calls             | 1       | server.security.Places#MAX_WAITING
-            responses that a native          | plus 1/%d             | 1       | engine.MemoryAdmission#PART_OF_FREE
-            unanswered commands              | %d MiB                | 1048576 | server.sequencer.CommandBytes#MAX_PER_CONNECTION
+            connections:                     | %d KiB more with TLS  | 1024    | server.security.ConnectionSecurityGuard#TLS_BYTES
+            HTTP calls that wait             | %d KiB                | 1024    | server.limits.ConnectionLimiter#WAITING_BYTES
+            HTTP calls that wait             | %,d calls             | 1       | server.limits.ConnectionLimiter#MAX_WAITING
+            responses that a native          | plus 1/%d             | 1       | engine.MemoryAdmission#FREE_DIVISOR
+            unanswered commands              | %d MiB                | 1048576 | server.sequencer.CommandMemoryEstimator#MAX_PER_CONNECTION
             HTTP requests in progress        | above %d KiB          | 1024    | server.http.route.HttpLimits#USUAL_BODY_BYTES
-            HTTP requests in progress        | %d seconds            | 1       | server.http.route.HttpLimits#ENGINE
-            ids of deleted                   | at most %,d           | 1       | server.requests.EndedRequests#MAX_ENTRIES
-            the order of                     | %d more               | 1       | engine.LazyOrder#SPARE_BYTES
-            a page of                        | %d MiB                | 1048576 | server.wire.Questions#ANSWER_BYTES
-            copies for searches              | above %d waiting      | 1       | server.admin.SharedCopy#MAX_WAITING
-            history                          | %,d releases          | 1       | server.history.EventStore#MAX_EVENTS
-            addresses with wrong passwords   | %,d                   | 1       | server.security.Throttle#MAX_ADDRESSES
+            HTTP requests in progress        | %d seconds            | 1       | server.http.route.HttpLimits#ENGINE_TIMEOUT
+            ids of deleted                   | at most %,d           | 1       | server.requests.DeletedRequestCache#MAX_ENTRIES
+            the order of                     | %d more               | 1       | engine.LazySortedIndex#SPARE_BYTES
+            a page of                        | %d MiB                | 1048576 | server.wire.QueryHandler#RESPONSE_BYTES
+            copies for searches              | above %d waiting      | 1       | server.admin.SharedStateCopy#MAX_WAITING
+            history                          | %,d releases          | 1       | server.history.HistoryEventBuffer#MAX_EVENTS
+            addresses with wrong passwords   | %,d                   | 1       | server.security.PasswordAttemptThrottle#MAX_ADDRESSES
             """)
     void aLimitIsThatOfItsConstant(String row, String format, long unit, String constant) throws Exception {
         assertLimit(row, format, value(constant) / unit);

@@ -47,10 +47,7 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
 
     /** @param environment the command's environment, as far as this JVM can see it; only the changes are sent */
     static SupervisedProcess start(
-            Supervisor supervisor,
-            LockedCommand.LaunchSpec spec,
-            Map<String, String> environment,
-            String mark)
+            Supervisor supervisor, LockedCommand.LaunchSpec spec, Map<String, String> environment, String mark)
             throws CannotRunException, InterruptedException {
         SupervisedProcess process =
                 new SupervisedProcess(supervisor, spec.words().get(0), spec.onEnd());

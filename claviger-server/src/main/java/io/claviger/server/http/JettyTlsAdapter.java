@@ -4,7 +4,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 
-/** Gives Jetty the TLS engines of the server's {@code Guard}, so that new connections use replaced certificates. */
+/** Gives Jetty the TLS engines of the server's {@code ConnectionSecurityGuard}, so that new connections use replaced certificates. */
 final class JettyTlsAdapter extends SslContextFactory.Server {
     private final Supplier<SSLEngine> engines;
 

@@ -53,7 +53,7 @@ public final class PeerRpcFactory implements RaftRpcFactory {
 
     @Override
     public RpcServer createRpcServer(Endpoint endpoint, ConfigHelper<RpcServer> helper) {
-        throw new UnsupportedOperationException("NodePort is the server");
+        throw new UnsupportedOperationException("PeerTransport is the server");
     }
 
     @Override
