@@ -15,6 +15,7 @@
   <description>The client of a Claviger server. It needs nothing but the JDK.</description>
 
   <properties>
+    <fixtures.excluded>none</fixtures.excluded>
     <module.name>io.claviger.client</module.name>
     <test.jvms>2</test.jvms>
   </properties>
@@ -61,29 +62,4 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-testCompile</id>
-            <!-- Shares two classes of the server's tests. A test jar would be missing with -Dmaven.test.skip. -->
-            <configuration>
-              <compileSourceRoots>
-                <root>${project.basedir}/src/test/java</root>
-                <root>${project.basedir}/../claviger-server/src/test/java</root>
-              </compileSourceRoots>
-              <testIncludes>
-                <include>io/claviger/client/*.java</include>
-                <include>io/claviger/server/LateAnswers.java</include>
-                <include>io/claviger/server/LateSequencer.java</include>
-              </testIncludes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

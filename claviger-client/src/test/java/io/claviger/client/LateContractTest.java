@@ -1,10 +1,10 @@
 package io.claviger.client;
 
-import io.claviger.server.LateAnswers;
+import io.claviger.fixtures.server.LateReplies;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Repeats the contract over real sockets with an engine that answers late. */
-@ExtendWith(LateAnswers.class)
+@ExtendWith(LateReplies.class)
 @Tag("full") // repeats the contract
 class LateContractTest extends TcpContractTest {}

@@ -6,9 +6,7 @@ import io.claviger.ServerAddress;
 import io.claviger.client.RemoteAdmin.Grants;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Urgency;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.LateAnswers;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -20,7 +18,7 @@ import java.util.function.Predicate;
 final class RunningServer implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(40);
 
-    private final ClavigerServer server;
+    private final TestServer server;
     private final RemoteConfig administrator;
 
     /** Starts a server without passwords or certificates. */
@@ -35,11 +33,7 @@ final class RunningServer implements AutoCloseable {
      * @param administrator how an administrator connects to it
      */
     RunningServer(Security security, RemoteConfig.Builder administrator) {
-        server = LateAnswers.start(ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
-                .security(security)
-                .build());
+        server = TestServer.builder().security(security).start();
         this.administrator = administrator
                 .servers(List.of(address(socket())))
                 .connectTimeout(PATIENCE)
@@ -47,7 +41,7 @@ final class RunningServer implements AutoCloseable {
     }
 
     InetSocketAddress socket() {
-        return server.fronts().get(0).address();
+        return server.text();
     }
 
     static ServerAddress address(InetSocketAddress socket) {

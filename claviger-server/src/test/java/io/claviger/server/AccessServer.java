@@ -2,6 +2,7 @@ package io.claviger.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.server.TestConnection;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.limits.MemoryPlan;

@@ -1,5 +1,6 @@
 package io.claviger.server;
 
+import io.claviger.fixtures.server.LateSequencer;
 import java.time.Duration;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;

@@ -2,8 +2,8 @@ package io.claviger.server.gate;
 
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordWriteGuard;
+import io.claviger.fixtures.server.TestConnection;
 import io.claviger.server.AccessServer;
-import io.claviger.server.TestConnection;
 import io.claviger.server.grpc.GrpcRows;
 import io.claviger.server.text.TextRows;
 import io.claviger.server.wire.NativeRows;

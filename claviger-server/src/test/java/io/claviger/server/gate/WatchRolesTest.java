@@ -4,8 +4,8 @@ import static io.claviger.server.AccessServer.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.WatchSelection;
+import io.claviger.fixtures.server.TestConnection;
 import io.claviger.server.AccessServer;
-import io.claviger.server.TestConnection;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.nio.file.Path;

@@ -6,11 +6,11 @@ import static io.claviger.server.gate.Commands.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.fixtures.server.TestConnection;
 import io.claviger.protocol.ldlm.LockRequest;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.server.AccessServer;
 import io.claviger.server.LdlmConfig;
-import io.claviger.server.TestConnection;
 import io.claviger.server.TestWait;
 import io.claviger.server.security.Security;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.claviger.server.grpc;
 
+import io.claviger.fixtures.server.TestConnection;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.LateAnswers;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.TestConnection;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.net.InetSocketAddress;

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
+import io.claviger.fixtures.pki.TestPki;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
-import io.claviger.server.security.TestPki;
 import io.claviger.testkit.internal.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;

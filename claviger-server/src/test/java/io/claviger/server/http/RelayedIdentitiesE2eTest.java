@@ -4,12 +4,12 @@ import static io.claviger.server.AccessServer.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
+import io.claviger.fixtures.pki.TestPki;
 import io.claviger.server.AccessServer;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.security.Security;
-import io.claviger.server.security.TestPki;
 import io.claviger.server.security.TrustedProxies;
 import io.claviger.testkit.internal.FreePorts;
 import java.io.IOException;

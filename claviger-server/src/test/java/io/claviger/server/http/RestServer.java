@@ -1,11 +1,11 @@
 package io.claviger.server.http;
 
 import io.claviger.engine.LockView;
+import io.claviger.fixtures.server.TestConnection;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
-import io.claviger.server.TestConnection;
 import io.claviger.server.TestWait;
 import io.claviger.wire.Response;
 import java.io.IOException;

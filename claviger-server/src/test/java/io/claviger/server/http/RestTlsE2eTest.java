@@ -3,9 +3,9 @@ package io.claviger.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.fixtures.pki.TestPki;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
-import io.claviger.server.security.TestPki;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.io.UncheckedIOException;

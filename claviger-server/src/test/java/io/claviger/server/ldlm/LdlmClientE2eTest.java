@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LossReason;
+import io.claviger.fixtures.pki.TestPki;
 import io.claviger.ldlm.InvalidLockKeyException;
 import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmClientBuilder;
@@ -18,7 +19,6 @@ import io.claviger.ldlm.LockSizeMismatchException;
 import io.claviger.server.ObservedServer;
 import io.claviger.server.TestWait;
 import io.claviger.server.security.Security;
-import io.claviger.server.security.TestPki;
 import io.claviger.testkit.FaultProxy;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Path;

@@ -3,6 +3,7 @@ package io.claviger.server.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.fixtures.pki.TestPki;
 import io.claviger.protocol.ldlm.LDLMGrpc;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.server.ClavigerServer;

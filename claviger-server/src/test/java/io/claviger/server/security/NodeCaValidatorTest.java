@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.fixtures.pki.TestPki;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;

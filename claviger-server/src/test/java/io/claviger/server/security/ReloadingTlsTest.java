@@ -3,6 +3,7 @@ package io.claviger.server.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.fixtures.pki.TestPki;
 import io.claviger.tls.BadSecurityFileException;
 import io.netty.pkitesting.CertificateBuilder.Algorithm;
 import io.netty.pkitesting.X509Bundle;

@@ -6,11 +6,11 @@ import static io.claviger.server.gate.Commands.revoke;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Event;
+import io.claviger.fixtures.pki.TestPki;
+import io.claviger.fixtures.server.TestConnection;
 import io.claviger.server.AccessServer;
-import io.claviger.server.TestConnection;
 import io.claviger.server.TestWait;
 import io.claviger.server.security.Security;
-import io.claviger.server.security.TestPki;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
