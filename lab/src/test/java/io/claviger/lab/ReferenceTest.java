@@ -38,7 +38,7 @@ class ReferenceTest {
                     List.of(" has ended, but keeps ", "kept(first, \"it\")", " for another ", " (--at-least)"),
             "TLS key file …", List.of("\"TLS key\"", "\" file \""),
             "client CA file …", List.of("\"client CA\"", "\" file \""),
-            "err,no storage", List.of("\"err,\" + Reasons.of(", "NO_STORAGE"),
+            "err,no storage", List.of("\"err,\" + TextRejectionFormatter.of(", "NO_STORAGE"),
             "too_many_attempts", List.of("TOO_MANY_ATTEMPTS(503)"));
 
     @ParameterizedTest

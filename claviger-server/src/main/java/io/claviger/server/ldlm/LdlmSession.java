@@ -486,7 +486,7 @@ public final class LdlmSession {
         if (!reply.toCompletableFuture().isDone()) {
             int bytes = CommandMemoryEstimator.of(command);
             pendingBytes += bytes;
-            reply.whenComplete((responder, failure) -> registry.loop().run(() -> pendingBytes -= bytes));
+            reply.whenComplete((result, failure) -> registry.loop().run(() -> pendingBytes -= bytes));
         }
     }
 
