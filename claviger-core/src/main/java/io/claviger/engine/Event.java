@@ -3,7 +3,7 @@ package io.claviger.engine;
 import java.util.List;
 
 /**
- * A result of a command. The first event of a step is the reply to the command ({@link RpcResponse}). The others are notifications
+ * A result of a command. The first event of a step is the reply to the command ({@link Reply}). The others are notifications
  * for sessions ({@link Notice}), in the order in which they happened.
  */
 public sealed interface Event {

@@ -7,7 +7,7 @@
  *   <li>Input and output: {@code Command}, {@code Event}, {@code Rejection}, {@code EngineLimits}. {@code CommandApplier} applies one
  *       command.
  *   <li>The state: {@code MachineState}, {@code LockState}, {@code Claim}, {@code SessionState}, {@code RecordStore}.
- *       {@code Queries} reads it, and {@code InvariantChecker} checks it.
+ *       {@code EngineStateQueries} reads it, and {@code InvariantChecker} checks it.
  *   <li>Expiry: {@code DeadlineHeap}. Retries: {@code RetryReplyWindow}. Deadlocks: {@code DeadlockSearch}.
  *   <li>Bytes: {@code CommandCodec}, {@code EventCodec}, {@code SnapshotWriter}, {@code SnapshotReader}.
  * </ul>
