@@ -1,5 +1,6 @@
 package io.claviger.client;
 
+import static io.claviger.client.ClientConfigs.localhost;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,6 +8,7 @@ import io.claviger.IndeterminateException;
 import io.claviger.ServerAddress;
 import io.claviger.client.RemoteAdmin.Grants;
 import io.claviger.client.RemoteAdmin.Urgency;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.testkit.FaultProxy;
 import io.claviger.testkit.FaultProxy.Direction;
 import io.claviger.testkit.FaultProxy.Ending;
@@ -26,12 +28,12 @@ class AdminFailoverE2eTest {
     /** More than the answer to a ping, and less than that together with a response. */
     private static final int BYTES_BEFORE_THE_CUT = 7;
 
-    private final RunningServer server = new RunningServer();
-    private final FaultProxy first = FaultProxy.to(server.socket());
-    private final FaultProxy second = FaultProxy.to(server.socket());
+    private final TestServer server = TestServer.start();
+    private final FaultProxy first = FaultProxy.to(server.text());
+    private final FaultProxy second = FaultProxy.to(server.text());
     private final RemoteConfig config = RemoteConfig.builder()
             .servers(List.of(address(first), address(second)))
-            .connectTimeout(RunningServer.PATIENCE)
+            .connectTimeout(ClientConfigs.CONNECT_TIMEOUT)
             .build();
 
     @AfterEach
@@ -42,7 +44,7 @@ class AdminFailoverE2eTest {
     }
 
     private static ServerAddress address(FaultProxy proxy) {
-        return RunningServer.address(proxy.address());
+        return localhost(proxy.address());
     }
 
     /** Returns an administrator whose server has answered the first ping. */

@@ -1,9 +1,11 @@
 package io.claviger.client;
 
+import static io.claviger.client.ClientConfigs.localhost;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.fixtures.server.TestServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 class BlockingCallbacksTest {
     private static final long PATIENCE_SECONDS = 20;
 
-    private final RunningServer server = new RunningServer();
+    private final TestServer server = TestServer.start();
 
     @AfterEach
     void close() {
@@ -31,7 +33,7 @@ class BlockingCallbacksTest {
     }
 
     private RemoteConfig.Builder config() {
-        return RemoteConfig.builder().servers(List.of(RunningServer.address(server.socket())));
+        return RemoteConfig.builder().servers(List.of(localhost(server.text())));
     }
 
     private void assertMayBlock(Function<Lease, CompletableFuture<?>> call) throws Exception {

@@ -1,11 +1,12 @@
 package io.claviger.client;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -16,49 +17,36 @@ class ClosedClientE2eTest {
 
     @Test
     void theBackgroundThreadLeavesItsSelector() throws Exception {
-        try (RunningServer server = new RunningServer()) {
+        try (TestServer server = TestServer.start()) {
             // A JVM of its own, because all clients of a JVM share the thread.
-            Process program = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            Program.class.getName(),
-                            "claviger://" + RunningServer.address(server.socket()))
-                    .redirectErrorStream(true)
-                    .start();
-            assertThat(new String(program.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-                    .containsSubsequence("first client: WAITING", "second client: WAITING");
+            Program.Result program =
+                    Program.java(TwoClients.class, server.url()).mergeErr().run();
+            assertThat(program.out()).containsSubsequence("first client: WAITING", "second client: WAITING");
         }
     }
 
     /** Uses two clients, one after the other. Prints the state of the background thread after each. */
-    static final class Program {
-        private Program() {}
+    static final class TwoClients {
+        private TwoClients() {}
 
         public static void main(String[] args) throws InterruptedException {
             try (LockClient client = LockClient.connect(args[0])) {
                 client.lock("blocking").acquire().release();
             }
-            System.out.println("first client: " + awaitParked());
+            System.out.println("first client: " + parkedState());
             try (LockClient client = LockClient.connect(args[0])) {
                 client.lock("asynchronous").acquireAsync().join();
             }
-            System.out.println("second client: " + awaitParked());
+            System.out.println("second client: " + parkedState());
         }
 
-        private static Thread.State awaitParked() throws InterruptedException {
+        private static Thread.State parkedState() {
             Thread background = Thread.getAllStackTraces().keySet().stream()
                     .filter(thread -> thread.getName().equals("claviger-client"))
                     .findAny()
                     .orElseThrow();
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-            Thread.State state = background.getState();
-            while (state != Thread.State.WAITING && System.nanoTime() - deadline < 0) {
-                Thread.sleep(10);
-                state = background.getState();
-            }
-            return state;
+            return await().atMost(Duration.ofSeconds(PATIENCE_SECONDS))
+                    .until(background::getState, Thread.State.WAITING::equals);
         }
     }
 }

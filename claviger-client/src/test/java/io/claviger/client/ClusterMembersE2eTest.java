@@ -7,26 +7,21 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.client.RemoteAdmin.Node;
+import io.claviger.fixtures.server.TestCluster;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ClusterConfig;
-import io.claviger.server.ServerConfig;
-import io.claviger.testkit.internal.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,19 +34,22 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterMembersE2eTest {
     private static final String SNAPSHOT_BYTES = "claviger.cluster.snapshot-bytes";
 
-    @TempDir
-    Path folder;
-
-    private final Map<String, ClavigerServer> running = new LinkedHashMap<>();
-    private final Map<String, ServerAddress> members = new LinkedHashMap<>();
-    private final Map<String, Integer> ports = new LinkedHashMap<>();
+    private final Path folder;
+    private final TestCluster cluster;
+    private final Map<String, ServerAddress> members;
     private final ExecutorService threads = Executors.newCachedThreadPool();
+
+    ClusterMembersE2eTest(@TempDir Path folder) {
+        this.folder = folder;
+        cluster = TestCluster.of(0, folder);
+        members = cluster.members();
+    }
 
     @AfterEach
     void end() {
         System.clearProperty(SNAPSHOT_BYTES);
         threads.shutdownNow();
-        running.values().forEach(ClavigerServer::close);
+        cluster.close();
     }
 
     private static ServerSocket listen() throws IOException {
@@ -59,40 +57,12 @@ class ClusterMembersE2eTest {
     }
 
     /** Gives the nodes new addresses, and starts them. */
-    private void startAnywhere(String... names) throws Exception {
-        for (String name : names) {
-            members.put(name, new ServerAddress("127.0.0.1", FreePorts.next()));
-            ports.put(name, FreePorts.next());
-        }
-        for (String name : names) {
-            start(name, name);
-        }
-    }
-
-    private void start(String name, String disk) throws Exception {
-        running.put(
-                name,
-                ClavigerServer.start(ServerConfig.builder()
-                        .textPort(Objects.requireNonNull(ports.get(name)))
-                        .grpcPort(ServerConfig.OFF)
-                        .dataDirectory(folder.resolve(disk))
-                        .cluster(new ClusterConfig(name, members, Optional.empty()))
-                        .build()));
-    }
-
-    private void stop(String... names) {
-        for (String name : names) {
-            Objects.requireNonNull(running.remove(name)).close();
-        }
-    }
-
-    private String uri() {
-        String hosts = ports.values().stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
-        return "claviger://" + hosts + "?connect-timeout=60s";
+    private void startAnywhere(String... names) {
+        cluster.move(names).start(names);
     }
 
     private RemoteAdmin administer() {
-        return RemoteConfig.parse(uri()).connectAdmin();
+        return RemoteConfig.parse(cluster.url()).connectAdmin();
     }
 
     private static List<String> followers(RemoteAdmin admin) {
@@ -107,7 +77,7 @@ class ClusterMembersE2eTest {
         startAnywhere("a", "b", "c", "d", "e");
         try (RemoteAdmin admin = administer()) {
             // The first node has founded the cluster, and leads it. The others were heard a moment ago.
-            stop("d", "e");
+            cluster.stop("d", "e");
             assertThatThrownBy(() -> admin.remove("b"))
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContainingAll("3 of 4 nodes", "node d does not answer, node e does not answer");
@@ -130,8 +100,8 @@ class ClusterMembersE2eTest {
 
             members.remove("h");
             members.put(lost, address);
-            stop("h", lost);
-            start(lost, "new");
+            cluster.stop("h", lost);
+            cluster.startIn(lost, folder.resolve("new"));
             assertThat(admin.letIn(lost, "")).extracting(Node::name).containsExactly("a", "b", "c", "d", "e", "f", "g");
         }
     }
@@ -139,20 +109,20 @@ class ClusterMembersE2eTest {
     @Test
     void theRunningLeaderIsNotReplaced() throws Exception {
         startAnywhere("a", "b", "c", "d");
+        TestServer leader = cluster.node("a");
         try (RemoteAdmin admin = administer()) {
             // The first node has founded the cluster, and leads it. A second node gets its name.
             ServerAddress address = Objects.requireNonNull(members.get("a"));
-            ServerAddress other = new ServerAddress("127.0.0.1", FreePorts.next());
-            running.put("leader", Objects.requireNonNull(running.remove("a")));
-            members.put("a", other);
-            ports.put("a", FreePorts.next());
-            start("a", "new");
+            String other = cluster.move("a").address("a");
+            cluster.startIn("a", folder.resolve("new"));
 
-            assertThatThrownBy(() -> admin.letIn("a", other.toString()))
+            assertThatThrownBy(() -> admin.letIn("a", other))
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("node 'a' leads the cluster");
             assertThatThrownBy(() -> admin.letIn("a", "")).hasMessageContaining("node 'a' is a member already");
             assertThat(admin.nodes()).hasSize(4).first().isEqualTo(new Node("a", address.toString(), "leads"));
+        } finally {
+            leader.close();
         }
     }
 
@@ -161,16 +131,16 @@ class ClusterMembersE2eTest {
         System.setProperty(SNAPSHOT_BYTES, "20000");
         startAnywhere("a", "b", "c");
         administer().close();
-        stop("c", "b", "a");
+        cluster.stop("c", "b", "a");
         startAnywhere("a", "b", "c");
-        try (LockClient client = LockClient.connect(uri());
+        try (LockClient client = LockClient.connect(cluster.url());
                 RemoteAdmin admin = administer()) {
             for (int i = 0; i < 80; i++) {
                 client.keyValues().put("release", Value.bytes(new byte[30_000]));
             }
             String lost = followers(admin).get(0);
-            stop(lost);
-            start(lost, "new");
+            cluster.stop(lost);
+            cluster.startIn(lost, folder.resolve("new"));
             assertThat(admin.letIn(lost, "")).hasSize(3);
             assertThat(folder.resolve("new/cluster/jraft/snapshot")).isNotEmptyDirectory();
         }

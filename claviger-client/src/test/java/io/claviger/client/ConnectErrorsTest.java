@@ -1,5 +1,8 @@
 package io.claviger.client;
 
+import static io.claviger.client.ClientConfigs.localhost;
+import static io.claviger.client.ClientConfigs.serverTls;
+import static io.claviger.client.ClientConfigs.trusting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -9,9 +12,9 @@ import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
 import io.claviger.client.RemoteConfig.TlsFiles;
+import io.claviger.fixtures.pki.TestPki;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.internal.ConnectFailure;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
 import io.claviger.testkit.internal.FreePorts;
 import java.io.IOException;
@@ -192,10 +195,10 @@ class ConnectErrorsTest {
     @Test
     void anAdministratorPassesOverAStrangerAmongSeveralServers() throws IOException {
         try (ServerSocket echo = answering(Optional.empty());
-                RunningServer server = new RunningServer()) {
+                TestServer server = TestServer.start()) {
             ServerAddress stranger = new ServerAddress("localhost", echo.getLocalPort());
             RemoteConfig.Builder config = RemoteConfig.builder().connectTimeout(TIMEOUT);
-            try (RemoteAdmin admin = config.servers(List.of(stranger, RunningServer.address(server.socket())))
+            try (RemoteAdmin admin = config.servers(List.of(stranger, localhost(server.text())))
                     .build()
                     .connectAdmin()) {
                 assertThat(admin.status().version()).isNotBlank();
@@ -219,12 +222,12 @@ class ConnectErrorsTest {
 
     @Test
     void aPortOnlyForLdlmsClients() throws Exception {
-        try (ClavigerServer server = ClavigerServer.start(ServerConfig.builder()
-                .textPort(ServerConfig.OFF)
-                .grpcPort(0)
-                .nativeProtocol(false)
-                .build())) {
-            int port = server.fronts().get(0).address().getPort();
+        try (TestServer server = TestServer.builder()
+                .withoutText()
+                .grpc()
+                .config(config -> config.nativeProtocol(false))
+                .start()) {
+            int port = server.grpc().getPort();
             assertThat(trouble(RemoteConfig.builder(), port))
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("localhost:" + port + " is a port for LDLM's clients");
@@ -233,11 +236,11 @@ class ConnectErrorsTest {
 
     @Test
     void tlsToPlain() {
-        TestCertificates certificates = new TestCertificates(folder);
-        try (RunningServer server = new RunningServer()) {
+        TestPki pki = new TestPki(folder);
+        try (TestServer server = TestServer.start()) {
             assertThat(trouble(
-                            RemoteConfig.builder().tls(certificates.trusting()),
-                            server.socket().getPort()))
+                            RemoteConfig.builder().tls(trusting(pki)),
+                            server.text().getPort()))
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("does not speak TLS")
                     .extracting(ConnectFailure::of)
@@ -247,22 +250,22 @@ class ConnectErrorsTest {
 
     @Test
     void plainToTls() {
-        TestCertificates certificates = new TestCertificates(folder);
-        try (RunningServer server = secured(certificates.server().build(), certificates.trusting())) {
-            assertThat(trouble(RemoteConfig.builder(), server.socket().getPort(), RETRYING))
-                    .hasMessageContaining("localhost:" + server.socket().getPort())
+        TestPki pki = new TestPki(folder);
+        try (TestServer server = secured(serverTls(pki).build())) {
+            assertThat(trouble(RemoteConfig.builder(), server.text().getPort(), RETRYING))
+                    .hasMessageContaining("localhost:" + server.text().getPort())
                     .hasMessageContaining("TLS");
         }
     }
 
     @Test
     void nobodyVouchesForTheServer() {
-        TestCertificates certificates = new TestCertificates(folder);
+        TestPki pki = new TestPki(folder);
         TlsFiles ofThisJava = new TlsFiles(Optional.empty(), Optional.empty(), Optional.empty());
-        try (RunningServer server = secured(certificates.server().build(), certificates.trusting())) {
+        try (TestServer server = secured(serverTls(pki).build())) {
             assertThat(trouble(
                             RemoteConfig.builder().tls(ofThisJava),
-                            server.socket().getPort()))
+                            server.text().getPort()))
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("not trusted. Pass its CA with --tls-ca FILE")
                     .extracting(ConnectFailure::of)
@@ -272,13 +275,12 @@ class ConnectErrorsTest {
 
     @Test
     void noCertificateWhereOneIsAskedFor() {
-        TestCertificates certificates = new TestCertificates(folder);
-        Security mutual =
-                certificates.server().clientCa(certificates.file("ca.pem")).build();
-        try (RunningServer server = secured(mutual, certificates.proven())) {
+        TestPki pki = new TestPki(folder);
+        Security mutual = serverTls(pki).clientCa(pki.authority()).build();
+        try (TestServer server = secured(mutual)) {
             assertThat(trouble(
-                            RemoteConfig.builder().tls(certificates.trusting()),
-                            server.socket().getPort()))
+                            RemoteConfig.builder().tls(trusting(pki)),
+                            server.text().getPort()))
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("certificate");
         }
@@ -287,9 +289,8 @@ class ConnectErrorsTest {
     @Test
     void wrongOrNoPassword() {
         Security security = Security.builder().password("right").build();
-        try (RunningServer server =
-                new RunningServer(security, RemoteConfig.builder().password("right"))) {
-            int port = server.socket().getPort();
+        try (TestServer server = secured(security)) {
+            int port = server.text().getPort();
             assertThat(trouble(RemoteConfig.builder().password("wrong"), port))
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("wrong password")
@@ -306,10 +307,8 @@ class ConnectErrorsTest {
     @Test
     void anAdministratorLearnsTheReasonToo() {
         RemoteConfig.Builder config = RemoteConfig.builder().connectTimeout(TIMEOUT);
-        try (RunningServer server = new RunningServer(
-                Security.builder().password("right").build(),
-                RemoteConfig.builder().password("right"))) {
-            config.servers(List.of(RunningServer.address(server.socket())));
+        try (TestServer server = secured(Security.builder().password("right").build())) {
+            config.servers(List.of(localhost(server.text())));
             assertThat(catchThrowable(config.build()::connectAdmin))
                     .isExactlyInstanceOf(RejectedException.class)
                     .hasNoCause()
@@ -318,8 +317,8 @@ class ConnectErrorsTest {
         }
     }
 
-    private static RunningServer secured(Security security, TlsFiles administrator) {
-        return new RunningServer(security, RemoteConfig.builder().tls(administrator));
+    private static TestServer secured(Security security) {
+        return TestServer.builder().security(security).start();
     }
 
     @Test

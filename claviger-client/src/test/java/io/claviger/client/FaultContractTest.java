@@ -1,5 +1,8 @@
 package io.claviger.client;
 
+import static io.claviger.client.ClientConfigs.localhost;
+
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.FaultPlan;
 import io.claviger.testkit.FaultProxy;
@@ -19,13 +22,13 @@ class FaultContractTest extends LockClientContract {
     private static final int FAULTS = 100_000;
     private static final Duration LONGEST = Duration.ofMillis(5);
 
-    private RunningServer server;
+    private TestServer server;
     private FaultProxy proxy;
 
     @BeforeAll
     void start() {
-        server = new RunningServer();
-        proxy = FaultProxy.to(server.socket());
+        server = TestServer.start();
+        proxy = FaultProxy.to(server.text());
         long seed = Long.getLong("claviger.seed", ThreadLocalRandom.current().nextLong(1L << 40));
         FaultPlan plan = FaultPlan.slow(seed, FAULTS, LONGEST);
         System.out.println("FaultContractTest: " + plan + "; replay: mvn -B test -Dtest=FaultContractTest"
@@ -41,7 +44,7 @@ class FaultContractTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new TcpSpace(
-                server, () -> RemoteConfig.builder().servers(List.of(RunningServer.address(proxy.address()))));
+        return new TcpContractBackend(
+                server, () -> RemoteConfig.builder().servers(List.of(localhost(proxy.address()))));
     }
 }

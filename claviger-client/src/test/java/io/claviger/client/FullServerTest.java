@@ -1,5 +1,6 @@
 package io.claviger.client;
 
+import static io.claviger.client.ClientConfigs.localhost;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -14,13 +15,10 @@ import io.claviger.backend.UserCallbacks;
 import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.engine.Command;
 import io.claviger.engine.Origin;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -187,18 +185,11 @@ class FullServerTest {
 
     @Test
     void theConnectionLimitOfARealServerIsNamed() throws Exception {
-        ServerConfig config = ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
-                .maxConnections(1)
-                .build();
-        try (ClavigerServer server = ClavigerServer.start(config)) {
-            InetSocketAddress address = server.fronts().get(0).address();
-            try (Socket only = new Socket(address.getAddress(), address.getPort())) {
-                only.getOutputStream().write(".session\n".getBytes(StandardCharsets.US_ASCII));
-                assertThat(only.getInputStream().read()).isEqualTo('s');
+        try (TestServer server = TestServer.builder().maxConnections(1).start()) {
+            try (RawSocket only = new RawSocket(server.text())) {
+                assertThat(only.send(".session\n").read()).isEqualTo('s');
                 RemoteConfig client = RemoteConfig.builder()
-                        .servers(List.of(RunningServer.address(address)))
+                        .servers(List.of(localhost(server.text())))
                         .connectTimeout(Duration.ofSeconds(1))
                         .build();
                 assertThatThrownBy(client::connectAdmin)

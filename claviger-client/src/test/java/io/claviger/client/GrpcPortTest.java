@@ -1,5 +1,8 @@
 package io.claviger.client;
 
+import static io.claviger.client.ClientConfigs.serverTls;
+import static io.claviger.client.ClientConfigs.trusting;
+import static io.claviger.client.ClientConfigs.withCertificate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,20 +10,18 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.pki.TestPki;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmLock;
 import io.claviger.ldlm.LdlmTls;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.ServerStartException;
 import io.claviger.server.security.Security;
 import io.claviger.wire.NativeProtocol;
-import java.io.IOException;
-import java.net.Socket;
+import java.io.UncheckedIOException;
 import java.net.SocketException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,35 +41,29 @@ class GrpcPortTest {
     @TempDir
     Path folder;
 
-    private static ClavigerServer start(ServerConfig.Builder config) throws ServerStartException {
-        return ClavigerServer.start(
-                config.textPort(ServerConfig.OFF).grpcPort(0).build());
+    private static TestServer.Builder onlyGrpc() {
+        return TestServer.builder().withoutText().grpc();
     }
 
-    private static int port(ClavigerServer server) {
-        return server.fronts().get(0).address().getPort();
+    private static int port(TestServer server) {
+        return server.grpc().getPort();
     }
 
-    private static RemoteConfig.Builder client(ClavigerServer server) {
+    private static RemoteConfig.Builder client(TestServer server) {
         return RemoteConfig.builder()
                 .servers(List.of(new ServerAddress("localhost", port(server))))
                 .connectTimeout(Duration.ofMillis(PATIENCE_MILLIS));
     }
 
-    private static Socket socket(ClavigerServer server) throws IOException {
-        Socket socket = new Socket("localhost", port(server));
-        socket.setSoTimeout(PATIENCE_MILLIS);
-        return socket;
-    }
-
     /** Sends bytes and ends the output. Returns the answer; empty if the server resets the connection. */
-    private static String answer(Socket socket, byte[] request) throws IOException {
+    private static String answer(RawSocket socket, byte[] request) {
         try {
-            socket.getOutputStream().write(request);
-            socket.shutdownOutput();
-            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        } catch (SocketException reset) {
-            return "";
+            return socket.send(request).halfClose().rest();
+        } catch (UncheckedIOException failed) {
+            if (failed.getCause() instanceof SocketException) {
+                return "";
+            }
+            throw failed;
         }
     }
 
@@ -84,7 +79,9 @@ class GrpcPortTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void nativeClientsAndThoseOfLdlmShareThePort(int eventLoops) throws Exception {
-        try (ClavigerServer server = start(ServerConfig.builder().eventLoops(eventLoops));
+        try (TestServer server = onlyGrpc()
+                        .config(config -> config.eventLoops(eventLoops))
+                        .start();
                 LockClient own = client(server).build().connect();
                 LdlmClient ldlm = LdlmClient.connect("localhost:" + port(server))) {
             assertTheyShareLocks(own, ldlm);
@@ -97,7 +94,7 @@ class GrpcPortTest {
     @Test
     void thePasswordIsChecked() throws Exception {
         Security security = Security.builder().password(PASSWORD).build();
-        try (ClavigerServer server = start(ServerConfig.builder().security(security));
+        try (TestServer server = onlyGrpc().security(security).start();
                 LockClient right = client(server).password(PASSWORD).build().connect()) {
             assertThat(right.lock("x").tryAcquire()).isPresent();
             assertThatThrownBy(client(server).build()::connect)
@@ -111,19 +108,19 @@ class GrpcPortTest {
 
     @Test
     void bothProtocolsWorkWithTlsAndAPassword() throws Exception {
-        TestCertificates certificates = new TestCertificates(folder);
-        Security security = certificates.server().password(PASSWORD).build();
-        try (ClavigerServer server = start(ServerConfig.builder().security(security));
+        TestPki pki = new TestPki(folder);
+        Security security = serverTls(pki).password(PASSWORD).build();
+        try (TestServer server = onlyGrpc().security(security).start();
                 LockClient own = client(server)
-                        .tls(certificates.trusting())
+                        .tls(trusting(pki))
                         .password(PASSWORD)
                         .build()
                         .connect();
                 LdlmClient ldlm = LdlmClient.builder("localhost:" + port(server))
-                        .tls(LdlmTls.SYSTEM.withCa(certificates.file("ca.pem")))
+                        .tls(LdlmTls.SYSTEM.withCa(pki.authority()))
                         .password(PASSWORD)
                         .connect();
-                Socket plain = socket(server)) {
+                RawSocket plain = new RawSocket(server.grpc())) {
             assertTheyShareLocks(own, ldlm);
             assertThat(answer(plain, WRONG_VERSION))
                     .as("the answer without TLS")
@@ -133,14 +130,13 @@ class GrpcPortTest {
 
     @Test
     void theCertificateOfAClientIsChecked() throws Exception {
-        TestCertificates certificates = new TestCertificates(folder);
-        Security security =
-                certificates.server().clientCa(certificates.file("ca.pem")).build();
-        try (ClavigerServer server = start(ServerConfig.builder().security(security));
+        TestPki pki = new TestPki(folder);
+        Security security = serverTls(pki).clientCa(pki.authority()).build();
+        try (TestServer server = onlyGrpc().security(security).start();
                 LockClient proven =
-                        client(server).tls(certificates.proven()).build().connect()) {
+                        client(server).tls(withCertificate(pki)).build().connect()) {
             assertThat(proven.lock("x").tryAcquire()).isPresent();
-            assertThatThrownBy(client(server).tls(certificates.trusting()).build()::connect)
+            assertThatThrownBy(client(server).tls(trusting(pki)).build()::connect)
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("client certificate");
         }
@@ -148,9 +144,9 @@ class GrpcPortTest {
 
     @Test
     void aNativeConnectionCountsForTheLimit() throws Exception {
-        try (ClavigerServer server = start(ServerConfig.builder().maxConnections(1));
+        try (TestServer server = onlyGrpc().maxConnections(1).start();
                 LockClient first = client(server).build().connect();
-                Socket second = socket(server)) {
+                RawSocket second = new RawSocket(server.grpc())) {
             assertThat(answer(second, WRONG_VERSION)).isEqualTo("err,too many connections\n");
             assertThat(first.lock("x").tryAcquire()).isPresent();
         }
@@ -158,8 +154,8 @@ class GrpcPortTest {
 
     @Test
     void aClientThatEndsItsOutputGetsTheAnswer() throws Exception {
-        try (ClavigerServer server = start(ServerConfig.builder());
-                Socket socket = socket(server)) {
+        try (TestServer server = onlyGrpc().start();
+                RawSocket socket = new RawSocket(server.grpc())) {
             assertThat(answer(socket, WRONG_VERSION)).contains("of the protocol, not 99");
         }
     }

@@ -12,9 +12,7 @@ import io.claviger.client.RemoteAdmin.Grants;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Session;
 import io.claviger.client.RemoteAdmin.Urgency;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.ServerStartException;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.testkit.internal.FreePorts;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,16 +31,15 @@ class RemoteAdminTest {
     private static final String REFUSED = " refuses connections. Is the server running? Start one with: claviger serve";
 
     @SuppressWarnings("NullAway.Init") // set before each test
-    private ClavigerServer server;
+    private TestServer server;
 
     @SuppressWarnings("NullAway.Init") // set before each test
     private String url;
 
     @BeforeEach
-    void start() throws ServerStartException {
-        server = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build());
-        url = "127.0.0.1:" + server.fronts().get(0).address().getPort();
+    void start() {
+        server = TestServer.start();
+        url = "127.0.0.1:" + server.text().getPort();
     }
 
     @AfterEach

@@ -1,10 +1,12 @@
 package io.claviger.client;
 
+import static io.claviger.client.ClientConfigs.localhost;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.testkit.FaultPlan;
 import io.claviger.testkit.FaultProxy;
 import io.claviger.testkit.HistoryChecker;
@@ -45,11 +47,11 @@ class RoughNetworkTest {
         System.out.println("RoughNetworkTest: replay: mvn -B test -Dtest=RoughNetworkTest"
                 + " -Dsurefire.failIfNoSpecifiedTests=false -Dclaviger.seed=" + seed);
         HistoryChecker history = new HistoryChecker();
-        try (RunningServer server = new RunningServer()) {
-            try (FaultProxy proxy = FaultProxy.to(server.socket())) {
+        try (TestServer server = TestServer.start()) {
+            try (FaultProxy proxy = FaultProxy.to(server.text())) {
                 run(proxy, seed, history);
             }
-            server.awaitNoLocks();
+            TcpContractBackend.assertNoLocksRemain(server, RemoteConfig.builder());
         }
         assertThat(history.size()).as("grants").isGreaterThan(ENOUGH_GRANTS);
         history.check();
@@ -62,7 +64,7 @@ class RoughNetworkTest {
         BooleanSupplier done = () -> faultsAreOver.get() && history.size() > ENOUGH_GRANTS;
         for (int i = 0; i < CLIENTS; i++) {
             RemoteBackend backend = RemoteConfig.builder()
-                    .servers(List.of(RunningServer.address(proxy.address())))
+                    .servers(List.of(localhost(proxy.address())))
                     .sessionTtl(TTL)
                     .build()
                     .connectBackend();

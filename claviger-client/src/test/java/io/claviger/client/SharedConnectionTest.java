@@ -1,5 +1,7 @@
 package io.claviger.client;
 
+import static io.claviger.client.ClientConfigs.localhost;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -8,6 +10,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.backend.UserCallbacks;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
 import io.claviger.local.SystemTimeSource;
 import java.nio.ByteBuffer;
@@ -41,7 +44,7 @@ class SharedConnectionTest {
     private static final int WAITING = 5_000;
     private static final long PATIENCE_SECONDS = 120;
 
-    private final RunningServer server = new RunningServer();
+    private final TestServer server = TestServer.start();
     private ExecutorService threads;
 
     @BeforeAll
@@ -57,8 +60,7 @@ class SharedConnectionTest {
 
     private LockClient connect() {
         // On a busy machine, a thousand clients need some time. No session expires within a test.
-        return LockClient.connect(
-                "claviger://" + RunningServer.address(server.socket()) + "?connect-timeout=2m&session-ttl=10m");
+        return LockClient.connect("claviger://" + localhost(server.text()) + "?connect-timeout=2m&session-ttl=10m");
     }
 
     private <T> CompletableFuture<T> inThread(Callable<T> task) {
@@ -143,7 +145,7 @@ class SharedConnectionTest {
     /** While the socket is left to a caller, the background thread looks at it only every few milliseconds. */
     @Test
     void anAsynchronousCallAfterBlockingOnesReturnsTheSocketToTheBackgroundThread() throws Exception {
-        RemoteConfig config = RemoteConfig.parse("claviger://" + RunningServer.address(server.socket()));
+        RemoteConfig config = RemoteConfig.parse("claviger://" + localhost(server.text()));
         SocketConnector connector = config.newConnector();
         RemoteBackend backend = new RemoteBackend(config.settings(), SystemTimeSource.INSTANCE, connector);
         backend.open().join();
@@ -175,11 +177,13 @@ class SharedConnectionTest {
         CompletableFuture<Thread> thread = new CompletableFuture<>();
         background.execute(() -> thread.complete(Thread.currentThread()));
         thread.get(PATIENCE_SECONDS, TimeUnit.SECONDS).interrupt();
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        while (thread.get().isInterrupted()) {
-            assertThat(System.nanoTime() - deadline).isNegative();
+        await().atMost(Duration.ofSeconds(PATIENCE_SECONDS)).until(() -> {
+            if (!thread.get().isInterrupted()) {
+                return true;
+            }
             connect().close();
-        }
+            return false;
+        });
     }
 
     @Test
@@ -223,7 +227,7 @@ class SharedConnectionTest {
                     }
                 }));
             }
-            server.awaitWaiters("pool", most);
+            await().until(() -> server.waiters("pool") == most);
             held.release();
             for (Future<String> done : waiting) {
                 assertThat(done.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isEqualTo("pool");
@@ -335,7 +339,7 @@ class SharedConnectionTest {
 
     @Test
     void anErrorWhileAFrameIsSentCostsOnlyTheConnection() throws Exception {
-        RemoteConfig config = RemoteConfig.parse("claviger://" + RunningServer.address(server.socket()));
+        RemoteConfig config = RemoteConfig.parse("claviger://" + localhost(server.text()));
         FailingConnector connector = new FailingConnector(config.newConnector());
         RemoteBackend backend = new RemoteBackend(config.settings(), SystemTimeSource.INSTANCE, connector);
         backend.open().join();

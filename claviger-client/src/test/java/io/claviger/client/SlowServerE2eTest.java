@@ -1,8 +1,10 @@
 package io.claviger.client;
 
+import static io.claviger.client.ClientConfigs.localhost;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.testkit.FaultProxy;
 import io.claviger.testkit.FaultProxy.Direction;
 import java.time.Duration;
@@ -22,11 +24,11 @@ class SlowServerE2eTest {
 
     @Test
     void isReached() throws InterruptedException {
-        try (RunningServer server = new RunningServer();
-                FaultProxy proxy = FaultProxy.to(server.socket())) {
+        try (TestServer server = TestServer.start();
+                FaultProxy proxy = FaultProxy.to(server.text())) {
             proxy.hold(Direction.TO_CLIENT);
             RemoteConfig config = RemoteConfig.builder()
-                    .servers(List.of(RunningServer.address(proxy.address())))
+                    .servers(List.of(localhost(proxy.address())))
                     .connectTimeout(CONNECT_TIMEOUT)
                     .build();
             CompletableFuture<LockClient> client = CompletableFuture.supplyAsync(config::connect);

@@ -1,5 +1,8 @@
 package io.claviger.client;
 
+import static io.claviger.client.ClientConfigs.localhost;
+
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 import java.util.List;
@@ -10,11 +13,11 @@ import org.junit.jupiter.api.TestInstance;
 /** Runs the contract over real sockets. {@link VirtualContractTest} runs the tests that need virtual time. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TcpContractTest extends LockClientContract {
-    private RunningServer server;
+    private TestServer server;
 
     @BeforeAll
     void start() {
-        server = new RunningServer();
+        server = TestServer.start();
     }
 
     @AfterAll
@@ -24,7 +27,6 @@ class TcpContractTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new TcpSpace(
-                server, () -> RemoteConfig.builder().servers(List.of(RunningServer.address(server.socket()))));
+        return new TcpContractBackend(server, () -> RemoteConfig.builder().servers(List.of(localhost(server.text()))));
     }
 }

@@ -1,5 +1,12 @@
 package io.claviger.client;
 
+import static io.claviger.client.ClientConfigs.localhost;
+import static io.claviger.client.ClientConfigs.serverTls;
+import static io.claviger.client.ClientConfigs.withCertificate;
+
+import io.claviger.client.RemoteConfig.TlsFiles;
+import io.claviger.fixtures.pki.TestPki;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
@@ -20,18 +27,16 @@ class TlsContractTest extends LockClientContract {
     @TempDir
     static Path folder;
 
-    private TestCertificates certificates;
-    private RunningServer server;
+    private TlsFiles clientFiles;
+    private TestServer server;
 
     @BeforeAll
     void start() {
-        certificates = new TestCertificates(folder);
-        Security security = certificates
-                .server()
-                .clientCa(certificates.file("ca.pem"))
-                .password(PASSWORD)
-                .build();
-        server = new RunningServer(security, client());
+        TestPki pki = new TestPki(folder);
+        clientFiles = withCertificate(pki);
+        Security security =
+                serverTls(pki).clientCa(pki.authority()).password(PASSWORD).build();
+        server = TestServer.builder().security(security).start();
     }
 
     @AfterAll
@@ -40,11 +45,11 @@ class TlsContractTest extends LockClientContract {
     }
 
     private RemoteConfig.Builder client() {
-        return RemoteConfig.builder().tls(certificates.proven()).password(PASSWORD);
+        return RemoteConfig.builder().tls(clientFiles).password(PASSWORD);
     }
 
     @Override
     protected ContractBackend openBackend() {
-        return new TcpSpace(server, () -> client().servers(List.of(RunningServer.address(server.socket()))));
+        return new TcpContractBackend(server, () -> client().servers(List.of(localhost(server.text()))));
     }
 }

@@ -1,12 +1,11 @@
 package io.claviger.ldlm;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LossReason;
-import io.claviger.server.ObservedServer;
-import io.claviger.server.TestWait;
-import io.claviger.server.security.Security;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.test.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,13 +27,14 @@ class LockTimeoutsTest {
     private static final LdlmOptions TIMED = LdlmOptions.DEFAULT.withLockTimeout(TIMEOUT);
 
     private final VirtualTime time = new VirtualTime();
-    private final ObservedServer server = new ObservedServer(Security.none(), time::nanoTime);
+    private final TestServer server =
+            TestServer.builder().withoutText().grpc().clock(time::nanoTime).start();
     private final List<LdlmClient> clients = new ArrayList<>();
     private final List<ServerLivenessProber> probes = new ArrayList<>();
     private final LdlmClient other = connect(builder());
 
     private LdlmClientBuilder builder() {
-        return LdlmClient.builder("localhost:" + server.address().getPort());
+        return LdlmClient.builder("localhost:" + server.grpc().getPort());
     }
 
     private LdlmClient connect(LdlmClientBuilder builder) {
@@ -52,26 +52,20 @@ class LockTimeoutsTest {
             time.advance(Duration.ofSeconds(1));
             server.locks();
             // The network takes real time, which must not look like silence of the server.
-            TestWait.until(() -> probes.stream().noneMatch(ServerLivenessProber::isPending));
+            await().until(() -> probes.stream().noneMatch(ServerLivenessProber::isPending));
         }
     }
 
-    private void awaitRenewal(LdlmLock... locks) {
-        TestWait.until(() -> {
-            // Runs a timer that another thread has set after the clock had reached its time.
-            time.advance(Duration.ZERO);
-            return Stream.of(locks).allMatch(lock -> lock.validity().compareTo(THIRD.multipliedBy(2)) > 0);
-        });
-    }
-
-    private void awaitWaiter() {
-        TestWait.until(() -> server.locks().get(0).waiting() == 1);
+    private boolean areRenewed(LdlmLock... locks) {
+        // Runs a timer that another thread has set after the clock had reached its time.
+        time.advance(Duration.ZERO);
+        return Stream.of(locks).allMatch(lock -> lock.validity().compareTo(THIRD.multipliedBy(2)) > 0);
     }
 
     @AfterEach
     void everythingIsGivenBack() {
         clients.forEach(LdlmClient::close);
-        server.awaitNoLocks();
+        await().until(() -> server.locks().isEmpty());
         server.close();
     }
 
@@ -84,7 +78,7 @@ class LockTimeoutsTest {
         released.unlock();
         for (int third = 0; third < 9; third++) {
             pass(THIRD);
-            awaitRenewal(lock, kept);
+            await().until(() -> areRenewed(lock, kept));
         }
         assertThat(other.tryLock("x").isLocked()).isFalse();
         assertThat(lock.isLocked()).isTrue();
@@ -101,7 +95,7 @@ class LockTimeoutsTest {
         LdlmLock lock = own.lock("x", TIMED);
         lock.onLost(told::complete);
         CompletableFuture<LdlmLock> next = other.lockAsync("x");
-        awaitWaiter();
+        await().until(() -> server.locks().get(0).waiting() == 1);
         pass(TIMEOUT.minusSeconds(1));
         assertThat(lock.isLocked()).isTrue();
         time.advance(Duration.ofMillis(900));
@@ -128,7 +122,7 @@ class LockTimeoutsTest {
     void aLockThatWasWaitedForIsKnownToBeHeld() throws Exception {
         LdlmLock held = other.lock("x");
         CompletableFuture<LdlmLock> waiting = connect(builder()).lockAsync("x", TIMED);
-        awaitWaiter();
+        await().until(() -> server.locks().get(0).waiting() == 1);
         pass(TIMEOUT.multipliedBy(2));
         held.unlock();
         LdlmLock lock = waiting.get();

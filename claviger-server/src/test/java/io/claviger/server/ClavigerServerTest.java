@@ -1,15 +1,16 @@
 package io.claviger.server;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.testkit.UnknownHost;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -42,7 +43,7 @@ class ClavigerServerTest {
                             failed -> assertThat(failed.reason()).isEqualTo(ServerStartException.Reason.ADDRESS_IN_USE))
                     .hasMessage("cannot open the text listener on 127.0.0.1:" + port + ": address already in use");
             // The thread of the failed server ends a little later.
-            TestWait.until(() -> serverThreads() <= threads);
+            await().until(() -> serverThreads() <= threads);
         }
     }
 
@@ -69,11 +70,11 @@ class ClavigerServerTest {
         for (int i = 0; i < 5; i++) {
             ClavigerServer server = ClavigerServer.start(config("127.0.0.1", port));
             port = server.fronts().get(0).address().getPort();
-            try (Socket open = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            try (RawSocket open = new RawSocket(port)) {
                 assertThat(ping("127.0.0.1", port)).isEqualTo("pong\n");
                 server.close();
                 server.close();
-                assertThat(open.getInputStream().read()).isEqualTo(-1);
+                assertThat(open.read()).isEqualTo(-1);
             }
             assertThat(server.terminated().toCompletableFuture()).isCompleted();
         }
@@ -147,21 +148,15 @@ class ClavigerServerTest {
 
     @Test
     void S2_severalEventLoopsShowTheSameLocks() throws Exception {
-        ServerConfig config = ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
-                .eventLoops(3)
-                .build();
-        try (ClavigerServer server = ClavigerServer.start(config)) {
-            InetSocketAddress address = server.fronts().get(0).address();
+        try (TestServer server =
+                TestServer.builder().config(config -> config.eventLoops(3)).start()) {
             for (int i = 0; i < 30; i++) {
-                try (Socket holder = new Socket(address.getAddress(), address.getPort())) {
-                    assertThat(ask(holder, "lock,name:n" + i + "\n", "ok\n".length()))
-                            .isEqualTo("ok\n");
-                    try (Socket other = new Socket(address.getAddress(), address.getPort())) {
-                        assertThat(ask(other, "lock,name:n" + i + "\n", 100)).isEqualTo("not-granted\n");
+                try (RawSocket holder = new RawSocket(server.text())) {
+                    assertThat(holder.ask("lock,name:n" + i)).isEqualTo("ok");
+                    try (RawSocket other = new RawSocket(server.text())) {
+                        assertThat(other.send("lock,name:n" + i + "\n").rest()).isEqualTo("not-granted\n");
                     }
-                    assertThat(ask(holder, ".keepalive\nrelease\n", 100)).isEqualTo("alive\nreleased\n");
+                    assertThat(holder.send(".keepalive\nrelease\n").rest()).isEqualTo("alive\nreleased\n");
                 }
             }
         }
@@ -192,14 +187,8 @@ class ClavigerServerTest {
     }
 
     private static String ping(String host, int port) throws IOException {
-        try (Socket socket = new Socket(InetAddress.getAllByName(host)[0], port)) {
-            return ask(socket, ".ping\n", 100);
+        try (RawSocket socket = new RawSocket(new InetSocketAddress(InetAddress.getAllByName(host)[0], port))) {
+            return socket.send(".ping\n").rest();
         }
-    }
-
-    private static String ask(Socket socket, String request, int maxBytes) throws IOException {
-        socket.setSoTimeout(10_000);
-        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-        return new String(socket.getInputStream().readNBytes(maxBytes), StandardCharsets.US_ASCII);
     }
 }

@@ -3,6 +3,7 @@ package io.claviger.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.LockMachine;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.sequencer.LeaderlessSequencer;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -23,15 +24,15 @@ class DeposedLeaderTest {
     /** For a moment, the listeners of a deposed leader are open while its sequencer refuses everything. */
     @Test
     void aCallThatTheEngineRefusesGets503() throws Exception {
-        ServerConfig config = ServerConfig.builder()
-                .textPort(ServerConfig.OFF)
-                .grpcPort(ServerConfig.OFF)
-                .httpPort(0)
-                .build();
-        try (ClavigerServer server = ClavigerServer.start(config, loop -> new LeaderlessSequencer(() -> "deposed"))) {
+
+        try (TestServer server = TestServer.builder()
+                .withoutText()
+                .http()
+                .sequencer(loop -> new LeaderlessSequencer(() -> "deposed"))
+                .start()) {
             HttpClient client = HttpClient.newHttpClient();
             for (String path : List.of("/metrics", "/health/ready", "/api/v1/locks", "/api/v1/record?key=k")) {
-                URI uri = URI.create("http://" + server.fronts().get(0).text() + path);
+                URI uri = server.httpUri().resolve(path);
                 assertThat(client.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.discarding())
                                 .statusCode())
                         .as(path)
@@ -42,22 +43,21 @@ class DeposedLeaderTest {
 
     @Test
     void L21_aCallThatStillWaitsWhenTheListenersCloseGets503() throws Exception {
-        ServerConfig config = ServerConfig.builder()
-                .textPort(ServerConfig.OFF)
-                .grpcPort(ServerConfig.OFF)
-                .httpPort(0)
-                .build();
+
         Semaphore queries = new Semaphore(0);
         Map<String, CompletableFuture<HttpResponse<String>>> calls = new TreeMap<>();
         HttpClient client = HttpClient.newHttpClient();
-        try (ClavigerServer server =
-                ClavigerServer.start(config, loop -> new ForwardingSequencer(new LeaderlessSequencer(() -> "deposed")) {
+        try (TestServer server = TestServer.builder()
+                .withoutText()
+                .http()
+                .sequencer(loop -> new ForwardingSequencer(new LeaderlessSequencer(() -> "deposed")) {
                     @Override
                     public <T> CompletionStage<T> query(Function<LockMachine, T> question) {
                         queries.release();
                         return new CompletableFuture<>();
                     }
-                })) {
+                })
+                .start()) {
             for (String call : List.of(
                     "GET /metrics",
                     "GET /health/ready",
@@ -71,8 +71,7 @@ class DeposedLeaderTest {
                     "POST /api/v1/requests/" + "2".repeat(32) + "/renew",
                     "DELETE /api/v1/requests/" + "3".repeat(32))) {
                 String[] parts = call.split(" ", 2);
-                HttpRequest request = HttpRequest.newBuilder(
-                                URI.create("http://" + server.fronts().get(0).text() + parts[1]))
+                HttpRequest request = HttpRequest.newBuilder(server.httpUri().resolve(parts[1]))
                         .method(parts[0], HttpRequest.BodyPublishers.noBody())
                         .build();
                 queries.drainPermits();

@@ -1,8 +1,9 @@
 package io.claviger.server;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -16,18 +17,12 @@ import org.junit.jupiter.api.io.TempDir;
 class SingleServerE2eTest {
     @Test
     void aSingleServerNeverLoadsJRaft(@TempDir Path folder) throws Exception {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-Xlog:class+load",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Main.class.getName(),
-                        folder.toString())
-                .redirectErrorStream(true)
-                .start();
-        List<String> lines = process.inputReader(UTF_8).lines().toList();
-        assertThat(process.waitFor()).isZero();
+        Program.Result server = Program.java(Main.class, folder.toString())
+                .jvmOptions("-XX:TieredStopAtLevel=1", "-Xlog:class+load")
+                .mergeErr()
+                .run();
+        List<String> lines = server.out().lines().toList();
+        assertThat(server.status()).isZero();
         assertThat(lines).anyMatch(line -> line.contains("io.claviger.server.log.WriteAheadLog "));
         assertThat(lines).filteredOn(line -> line.contains("com.alipay.")).isEmpty();
     }
@@ -36,11 +31,10 @@ class SingleServerE2eTest {
         private Main() {}
 
         public static void main(String[] arguments) throws Exception {
-            ClavigerServer.start(ServerConfig.builder()
-                            .textPort(0)
-                            .grpcPort(0)
-                            .dataDirectory(Path.of(arguments[0]))
-                            .build())
+            TestServer.builder()
+                    .grpc()
+                    .dataDirectory(Path.of(arguments[0]))
+                    .start()
                     .close();
             System.exit(0);
         }

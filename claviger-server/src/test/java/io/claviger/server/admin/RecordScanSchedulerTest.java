@@ -1,6 +1,6 @@
 package io.claviger.server.admin;
 
-import static io.claviger.server.AccessServer.identity;
+import static io.claviger.fixtures.server.Identities.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -1,5 +1,6 @@
 package io.claviger.server.cluster;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
@@ -24,11 +25,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 @Timeout(value = 150, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class NodeSurveyE2eTest {
+    /** The timeout of the class ends a wait. */
+    private static final ConditionFactory WAIT = await().forever().pollInterval(Duration.ofMillis(100));
+
     private final Map<String, ServerAddress> members = new TreeMap<>();
     private final List<Node> nodes = new ArrayList<>();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
@@ -108,20 +112,6 @@ class NodeSurveyE2eTest {
         assertThat(failures).isEmpty();
     }
 
-    private static void await(Callable<Boolean> condition) throws Exception {
-        while (!condition.call()) {
-            Thread.sleep(100);
-        }
-    }
-
-    private static String awaitMessage(Node node, String part) throws InterruptedException {
-        String message = node.server.healthMonitor().noLeaderAdvice();
-        for (; !message.contains(part); message = node.server.healthMonitor().noLeaderAdvice()) {
-            Thread.sleep(100);
-        }
-        return message;
-    }
-
     @Test
     void L11_L12_aNodeThatCannotServeOrConfirmOrVoteIsNamed_untilItIsRepaired(@TempDir Path folder) throws Exception {
         for (String name : List.of("a", "b", "c")) {
@@ -131,7 +121,7 @@ class NodeSurveyE2eTest {
         Node b = new Node(folder, "b");
         Node c = new Node(folder, "c");
         List<String> healthy = List.of("leads", "follows", "follows");
-        await(() -> a.states().equals(healthy));
+        WAIT.until(() -> a.states().equals(healthy));
         assertThat(b.control.notReadyReason()).isEmpty();
         assertThat(b.control.nodeMetrics(Map.of("server", Instant.ofEpochSecond(7))))
                 .contains(
@@ -140,7 +130,7 @@ class NodeSurveyE2eTest {
                         "timestamp_seconds{certificate=\"server\",node=\"b\"} 7.0");
 
         c.problem = Optional.of("cannot reach the leader");
-        await(() -> a.control
+        WAIT.until(() -> a.control
                 .refresh()
                 .thenApply(asked -> a.control.spareNodes() == 0)
                 .toCompletableFuture()
@@ -150,23 +140,29 @@ class NodeSurveyE2eTest {
 
         // No client writes, so only the leader's own entries show the fault and its end.
         b.disk.hang();
-        await(() -> a.states().equals(List.of("leads", "follows, disk hangs", "follows")));
+        WAIT.until(() -> a.states().equals(List.of("leads", "follows, disk hangs", "follows")));
         assertThat(a.control.spareNodes()).isZero();
         assertThat(b.control.notReadyReason()).contains("node b is not ready: disk hangs");
         assertThat(a.ask(Request.ManageNodes.lead(1, "b")).problem()).contains("cannot lead", "disk hangs");
         b.disk.repair();
-        await(() -> a.states().equals(healthy));
+        WAIT.until(() -> a.states().equals(healthy));
 
         b.disk.hang();
         // Without the transfer of the leadership that a clean stop makes.
         a.server.log().close();
-        assertThat(awaitMessage(b, "The disk of this node hangs")).doesNotContain("can reach this one");
-        assertThat(awaitMessage(c, "The disk of node b hangs")).contains("node a at ", "Repair the disk");
+        assertThat(WAIT.until(
+                        () -> b.server.healthMonitor().noLeaderAdvice(),
+                        advice -> advice.contains("The disk of this node hangs")))
+                .doesNotContain("can reach this one");
+        assertThat(WAIT.until(
+                        () -> c.server.healthMonitor().noLeaderAdvice(),
+                        advice -> advice.contains("The disk of node b hangs")))
+                .contains("node a at ", "Repair the disk");
 
         assertThat(c.control.nodeMetrics(Map.of()))
                 .contains("role=\"none\"} 1.0", "claviger_node_ready{node=\"c\"} 0.0");
         b.disk.repair();
-        await(() -> c.control.notReadyReason().isEmpty());
+        WAIT.until(() -> c.control.notReadyReason().isEmpty());
     }
 
     @Test
@@ -177,7 +173,7 @@ class NodeSurveyE2eTest {
         Node a = new Node(folder, "a");
         Node b = new Node(folder, "b");
         Node c = new Node(folder, "c");
-        await(() -> a.states().equals(List.of("leads", "follows", "follows")));
+        WAIT.until(() -> a.states().equals(List.of("leads", "follows", "follows")));
         CompletableFuture<Void> paused = new CompletableFuture<>();
         CompletableFuture<Void> resumed = new CompletableFuture<>();
         List<String> followed = new CopyOnWriteArrayList<>();
@@ -195,18 +191,18 @@ class NodeSurveyE2eTest {
             b.ports = "new";
             lead(b, a);
             lead(a, b);
-            await(() -> c.server.log().leaderTerm().equals(b.server.log().leaderTerm()));
+            WAIT.until(() -> c.server.log().leaderTerm().equals(b.server.log().leaderTerm()));
             assertThat(c.control.notReadyReason()).isPresent();
         } finally {
             resumed.complete(null);
         }
 
-        await(() -> c.control.notReadyReason().isEmpty());
+        WAIT.until(() -> c.control.notReadyReason().isEmpty());
         assertThat(followed).endsWith("new");
     }
 
     private static void lead(Node from, Node to) throws Exception {
-        await(() ->
+        WAIT.until(() ->
                 from.server.log().transferLeadershipTo(to.server.log().port().self())
                         && to.server.log().leads());
     }

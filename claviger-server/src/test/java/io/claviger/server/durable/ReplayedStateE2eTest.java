@@ -8,10 +8,10 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
+import io.claviger.fixtures.Program;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -35,19 +35,12 @@ class ReplayedStateE2eTest {
         try (OutputStream out = Files.newOutputStream(snapshot)) {
             ReplayedState.writeSnapshot(machineWith(records), out);
         }
-        Process copier = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx32m",
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Copier.class.getName(),
-                        snapshot.toString())
-                .redirectErrorStream(true)
-                .start();
-        assertThat(new String(copier.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-                .contains(outcome);
-        assertThat(copier.waitFor()).isZero();
+        Program.Result copier = Program.java(Copier.class, snapshot.toString())
+                .jvmOptions("-Xmx32m", "-XX:+ExitOnOutOfMemoryError")
+                .mergeErr()
+                .run();
+        assertThat(copier.out()).contains(outcome);
+        assertThat(copier.status()).isZero();
     }
 
     private static LockMachine machineWith(int records) {

@@ -1,5 +1,6 @@
 package io.claviger.server.durable;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Bytes;
@@ -59,9 +60,7 @@ class SnapshotTaskE2eTest {
                         .join();
             }
             SnapshotTask.start(log, 0, ReplayedState::new);
-            while (snapshots() == 0) {
-                Thread.sleep(20);
-            }
+            await().until(() -> snapshots() > 0);
             before = snapshot(sequencer);
         }
         try (WriteAheadLog log = WriteAheadLog.open(folder)) {

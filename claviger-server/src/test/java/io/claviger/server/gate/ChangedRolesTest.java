@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
-import static io.claviger.server.AccessServer.identity;
-import static io.claviger.server.AccessServer.password;
+import static io.claviger.fixtures.server.Identities.identity;
+import static io.claviger.fixtures.server.Identities.password;
 import static io.claviger.server.gate.Commands.LONG_NANOS;
 import static io.claviger.server.gate.Commands.acquire;
 import static io.claviger.server.gate.Commands.key;
@@ -15,11 +15,8 @@ import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.fixtures.server.TestConnection;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.server.AccessServer;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.security.Security;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.io.EOFException;
@@ -40,20 +37,20 @@ class ChangedRolesTest {
     @TempDir
     Path directory;
 
-    private AccessServer start(boolean durable) {
-        return new AccessServer(
-                directory,
-                Security.builder(),
-                config -> durable ? config.dataDirectory(directory.resolve("data")) : config,
-                identity("team", "t/*=lock,write"),
-                OPS);
+    private TestServer start(boolean durable) {
+        TestServer.Builder server = TestServer.builder();
+        if (durable) {
+            server.dataDirectory(directory.resolve("data"));
+        }
+        return server.identities(directory, identity("team", "t/*=lock,write"), OPS)
+                .start();
     }
 
-    private static TestConnection timed(AccessServer server) {
+    private static TestConnection timed(TestServer server) {
         return TestConnection.open(server.text(), new Request.Open(password("team"), LONG_NANOS, ""));
     }
 
-    private static TestConnection attach(AccessServer server, Request.Attach attach) {
+    private static TestConnection attach(TestServer server, Request.Attach attach) {
         TestConnection next = new TestConnection(server.text());
         next.send(attach);
         assertThat(next.next()).isInstanceOf(Response.Accepted.class);
@@ -63,12 +60,12 @@ class ChangedRolesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void A4_aHolderWithoutItsRoleRenews_recordsItsJob_andReleases(boolean durable) {
-        try (AccessServer server = start(durable);
+        try (TestServer server = start(durable);
                 TestConnection team = server.open("team")) {
             OwnerKey key = key();
             Optional<RecordWriteGuard> guard =
                     Optional.of(new RecordWriteGuard("t/1", ((Event.Granted) team.apply(acquire("t/1", key))).token()));
-            server.change(REDUCED, OPS);
+            server.changeIdentities(REDUCED, OPS);
             assertThat(team.apply(renew(key))).isInstanceOf(Event.Renewed.class);
             assertThat(team.apply(put(JobAndPoolNames.onceRecord("t/1", "v"), "done", guard)))
                     .isInstanceOf(Event.RecordPut.class);
@@ -83,10 +80,10 @@ class ChangedRolesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void K4_aWriteThatTookEffectIsNotRefusedWhenItIsRepeatedWithoutTheRole(boolean durable) {
-        try (AccessServer server = start(durable);
+        try (TestServer server = start(durable);
                 TestConnection team = timed(server)) {
             Event written = team.apply(put("t/1", "x"));
-            server.change(REDUCED, OPS);
+            server.changeIdentities(REDUCED, OPS);
             try (TestConnection next = attach(server, team.attachment(password("team")))) {
                 assertThat(next.apply(put("t/1", "x")))
                         .isInstanceOf(Event.RecordPut.class)
@@ -100,14 +97,14 @@ class ChangedRolesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void A3_aWaiterWithoutItsRoleIsDismissed_andItsRepetitionIsRefused(boolean durable) {
-        try (AccessServer server = start(durable);
+        try (TestServer server = start(durable);
                 TestConnection ops = server.open("ops");
                 TestConnection admin = server.administer("ops");
                 TestConnection team = timed(server)) {
             ops.apply(acquire("t/1"));
             OwnerKey key = key();
             assertThat(team.apply(acquire("t/1", key))).isInstanceOf(Event.Queued.class);
-            server.change(REDUCED, OPS);
+            server.changeIdentities(REDUCED, OPS);
             assertThat(((Event.Dismissed) ((Response.EngineEvent) team.next()).event()).key())
                     .isEqualTo(key);
             assertThat(((Response.Closed) team.next()).refused()).isFalse();
@@ -121,7 +118,7 @@ class ChangedRolesTest {
 
     @Test
     void A3_aWaiterThatLostItsRoleWithoutAConnectionIsDismissedOnTheNextOne() {
-        try (AccessServer server = start(false);
+        try (TestServer server = start(false);
                 TestConnection ops = server.open("ops")) {
             ops.apply(acquire("t/1"));
             Request.Attach attach;
@@ -132,7 +129,7 @@ class ChangedRolesTest {
                 team.send(attach);
                 assertThat(team.next()).isInstanceOf(Response.Closed.class);
             }
-            server.change(REDUCED, OPS);
+            server.changeIdentities(REDUCED, OPS);
             try (TestConnection next = attach(server, attach)) {
                 assertThat(((Response.EngineEvent) next.next()).event()).isInstanceOf(Event.Dismissed.class);
             }
@@ -146,12 +143,12 @@ class ChangedRolesTest {
                 "team:\n  passwords: ['sha256:0000000000000000000000000000000000000000000000000000000000000000']\n"
             })
     void A3_aRemovedIdentityOrPasswordLosesItsConnections(String entry) {
-        try (AccessServer server = start(false);
+        try (TestServer server = start(false);
                 TestConnection team = timed(server);
                 TestConnection teamAdmin = server.administer("team");
                 TestConnection ops = server.administer("ops")) {
             team.apply(acquire("t/1"));
-            server.change(entry, OPS);
+            server.changeIdentities(entry, OPS);
             assertThatThrownBy(team::next).hasCauseInstanceOf(EOFException.class);
             assertThatThrownBy(teamAdmin::next).hasCauseInstanceOf(EOFException.class);
             // The holder may work until its validity ends (S7).
@@ -167,26 +164,22 @@ class ChangedRolesTest {
     void A2_aSessionKeepsItsIdentityOverARestart_andOneFromBeforeTheFileContinues() throws Exception {
         Request.Attach old;
         OwnerKey key = key();
-        ServerConfig withoutFile = ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
-                .dataDirectory(directory.resolve("data"))
-                .build();
-        try (ClavigerServer server = ClavigerServer.start(withoutFile);
-                TestConnection client =
-                        TestConnection.open(server.fronts().get(0).address(), LONG_NANOS)) {
+        try (TestServer server = TestServer.builder()
+                        .dataDirectory(directory.resolve("data"))
+                        .start();
+                TestConnection client = TestConnection.open(server.text(), LONG_NANOS)) {
             client.apply(acquire("old", key));
             old = client.attachment(password("team"));
         }
         TestConnection first;
-        try (AccessServer server = start(true);
+        try (TestServer server = start(true);
                 TestConnection continued = attach(server, old);
                 TestConnection team = timed(server)) {
             continued.send(new Request.Apply(2, renew(key)));
             assertThat(((Response.EngineEvent) continued.next()).event()).isInstanceOf(Event.Renewed.class);
             first = team;
         }
-        try (AccessServer server = start(true);
+        try (TestServer server = start(true);
                 TestConnection other = new TestConnection(server.text())) {
             other.send(first.attachment(password("ops")));
             assertThat(other.next()).asString().contains("ops may not use the session of another identity");

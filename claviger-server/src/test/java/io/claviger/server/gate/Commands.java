@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Commands with ordinary values, for a {@link io.claviger.server.TestConnection}. */
+/** Commands with ordinary values, for a {@link TestConnection}. */
 public final class Commands {
     /** A time that does not pass during a test. */
     public static final long LONG_NANOS = 300_000_000_000L;

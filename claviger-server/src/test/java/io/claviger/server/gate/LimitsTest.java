@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
-import static io.claviger.server.AccessServer.identity;
-import static io.claviger.server.AccessServer.password;
+import static io.claviger.fixtures.server.Identities.identity;
+import static io.claviger.fixtures.server.Identities.password;
 import static io.claviger.server.gate.Commands.acquire;
 import static io.claviger.server.gate.Commands.adopt;
 import static io.claviger.server.gate.Commands.delete;
@@ -18,9 +18,8 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.fixtures.server.TestConnection;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.server.AccessServer;
-import io.claviger.server.security.Security;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.nio.file.Path;
@@ -39,13 +38,16 @@ class LimitsTest {
     @TempDir
     Path directory;
 
-    private AccessServer start(boolean durable, String limits) {
-        return new AccessServer(
-                directory,
-                Security.builder(),
-                config -> durable ? config.dataDirectory(directory.resolve("data")) : config,
-                identity("team", "t/*=lock,write") + "  limits: {" + limits + "}\n",
-                identity("ops", "*=admin"));
+    private TestServer start(boolean durable, String limits) {
+        TestServer.Builder server = TestServer.builder();
+        if (durable) {
+            server.dataDirectory(directory.resolve("data"));
+        }
+        return server.identities(
+                        directory,
+                        identity("team", "t/*=lock,write") + "  limits: {" + limits + "}\n",
+                        identity("ops", "*=admin"))
+                .start();
     }
 
     private static boolean isAtLimit(Event reply) {
@@ -65,7 +67,7 @@ class LimitsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void A5_claimsOfAllSessionsCount_andRenewalsAndReleasesWork(boolean durable) {
-        try (AccessServer server = start(durable, "claims: 2");
+        try (TestServer server = start(durable, "claims: 2");
                 TestConnection one = server.open("team");
                 TestConnection two = server.open("team");
                 TestConnection ops = server.open("ops")) {
@@ -86,7 +88,7 @@ class LimitsTest {
 
     @Test
     void A5_aHandOffDoesNotEscapeTheLimit_andCanBeAdoptedAtIt() {
-        try (AccessServer server = start(false, "claims: 1");
+        try (TestServer server = start(false, "claims: 1");
                 TestConnection team = server.open("team")) {
             OwnerKey key = key();
             OwnerKey ticket = key();
@@ -100,7 +102,7 @@ class LimitsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void A5_aSessionOpensOnlyBelowTheLimit(boolean durable) {
-        try (AccessServer server = start(durable, "sessions: 1");
+        try (TestServer server = start(durable, "sessions: 1");
                 TestConnection first = server.open("team");
                 TestConnection second = new TestConnection(server.text())) {
             second.send(new Request.Open(password("team"), 0, ""));
@@ -114,7 +116,7 @@ class LimitsTest {
     @ValueSource(booleans = {false, true})
     void A5_recordsGrowOnlyBelowTheLimit_andCanShrinkOrBeDeleted(boolean durable) {
         String large = "x".repeat(4_000);
-        try (AccessServer server = start(durable, "record-bytes: 10KiB");
+        try (TestServer server = start(durable, "record-bytes: 10KiB");
                 TestConnection team = server.open("team");
                 TestConnection ops = server.open("ops")) {
             ops.apply(put("other", large));
@@ -132,7 +134,7 @@ class LimitsTest {
 
     @Test
     void A5_aJobThatHasBegunRecordsItsEndAtTheLimit() {
-        try (AccessServer server = start(false, "record-bytes: 1KiB");
+        try (TestServer server = start(false, "record-bytes: 1KiB");
                 TestConnection team = server.open("team")) {
             Optional<RecordWriteGuard> guard =
                     Optional.of(new RecordWriteGuard("t/1", ((Event.Granted) team.apply(acquire("t/1"))).token()));

@@ -2,8 +2,9 @@ package io.claviger.server.gate;
 
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordWriteGuard;
+import io.claviger.fixtures.server.Identities;
 import io.claviger.fixtures.server.TestConnection;
-import io.claviger.server.AccessServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.grpc.GrpcRows;
 import io.claviger.server.text.TextRows;
 import io.claviger.server.wire.NativeRows;
@@ -93,12 +94,12 @@ public final class PermissionTable {
      * @param key the key of its grant
      */
     public record Scene(
-            AccessServer server, String identity, String name, TestConnection owner, OwnerKey key, long token) {
+            TestServer server, String identity, String name, TestConnection owner, OwnerKey key, long token) {
         /** An administrator of all names. */
         public static final String OWNER = "owner";
 
         public String password() {
-            return AccessServer.password(identity);
+            return Identities.password(identity);
         }
 
         /** Returns a name with the same permissions that is not in use. */

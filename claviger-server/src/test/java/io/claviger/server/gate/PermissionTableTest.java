@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockView;
 import io.claviger.engine.OwnerKey;
+import io.claviger.fixtures.server.Identities;
 import io.claviger.fixtures.server.TestConnection;
-import io.claviger.server.AccessServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.gate.PermissionTable.Row;
 import io.claviger.server.gate.PermissionTable.Scene;
 import io.claviger.wire.Request;
@@ -24,18 +25,21 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tries each cell of the {@link PermissionTable} on a running server. */
 @Tag("full")
 class PermissionTableTest {
-    private AccessServer server;
+    private TestServer server;
     private TestConnection observer;
     private int scenes;
 
     @BeforeEach
     void start(@TempDir Path directory) {
-        server = new AccessServer(
-                directory,
-                Stream.concat(PermissionTable.IDENTITIES.stream(), Stream.of(Scene.OWNER + " *=admin"))
-                        .map(column -> column.split(" ", 2))
-                        .map(words -> AccessServer.identity(words[0], words[1]))
-                        .toArray(String[]::new));
+        server = TestServer.builder()
+                .allPorts()
+                .identities(
+                        directory,
+                        Stream.concat(PermissionTable.IDENTITIES.stream(), Stream.of(Scene.OWNER + " *=admin"))
+                                .map(column -> column.split(" ", 2))
+                                .map(words -> Identities.identity(words[0], words[1]))
+                                .toArray(String[]::new))
+                .start();
         observer = server.administer(Scene.OWNER);
     }
 
@@ -56,7 +60,7 @@ class PermissionTableTest {
     private void check(Row row) throws Exception {
         for (String column : PermissionTable.IDENTITIES) {
             String identity = column.split(" ", 2)[0];
-            Request.Open open = new Request.Open(AccessServer.password(Scene.OWNER), Commands.LONG_NANOS, "");
+            Request.Open open = new Request.Open(Identities.password(Scene.OWNER), Commands.LONG_NANOS, "");
             try (TestConnection owner = TestConnection.open(server.text(), open)) {
                 Scene scene = scene(identity, owner);
                 List<?> before = state(scene);

@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
-import static io.claviger.server.AccessServer.identity;
-import static io.claviger.server.AccessServer.password;
+import static io.claviger.fixtures.server.Identities.identity;
+import static io.claviger.fixtures.server.Identities.password;
 import static io.claviger.server.gate.Commands.acquire;
 import static io.claviger.server.gate.Commands.adopt;
 import static io.claviger.server.gate.Commands.delete;
@@ -20,8 +20,8 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.fixtures.server.TestConnection;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.server.AccessServer;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -44,21 +44,23 @@ class SecrecyTest {
     @TempDir
     Path directory;
 
-    private AccessServer start() {
-        return new AccessServer(
-                directory,
-                identity(SECRET, "*=admin"),
-                identity("bridge", "*=lock"),
-                identity("guest", "a*=admin", "z*=admin"));
+    private TestServer start() {
+        return TestServer.builder()
+                .identities(
+                        directory,
+                        identity(SECRET, "*=admin"),
+                        identity("bridge", "*=lock"),
+                        identity("guest", "a*=admin", "z*=admin"))
+                .start();
     }
 
-    private static TestConnection secretSession(AccessServer server) {
+    private static TestConnection secretSession(TestServer server) {
         return TestConnection.open(server.text(), new Request.Open(password(SECRET), 0, "secret-label"));
     }
 
     @Test
     void S14_listingsAndTheirPagesShowNothingOfHiddenNames() {
-        try (AccessServer server = start();
+        try (TestServer server = start();
                 TestConnection secret = secretSession(server);
                 TestConnection secretAdmin = server.administer(SECRET);
                 TestConnection guest = server.open("guest");
@@ -123,7 +125,7 @@ class SecrecyTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void S14_aDeadlockShowsOnlyTheWaitsForVisibleNames(boolean actors) {
-        try (AccessServer server = start();
+        try (TestServer server = start();
                 TestConnection guest = server.open("guest");
                 TestConnection first = server.open("bridge");
                 TestConnection secret = secretSession(server);
@@ -150,7 +152,7 @@ class SecrecyTest {
 
     @Test
     void A1_aRefusalIsTheSameWhetherTheNameExistsOrNot() {
-        try (AccessServer server = start();
+        try (TestServer server = start();
                 TestConnection secret = secretSession(server)) {
             List<String> absent = refusals(server);
             secret.apply(acquire("hr"));
@@ -159,7 +161,7 @@ class SecrecyTest {
         }
     }
 
-    private static List<String> refusals(AccessServer server) {
+    private static List<String> refusals(TestServer server) {
         try (TestConnection guest = server.open("guest");
                 TestConnection admin = server.administer("guest")) {
             List<String> denials = new ArrayList<>();

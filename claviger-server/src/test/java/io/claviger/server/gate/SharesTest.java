@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
-import static io.claviger.server.AccessServer.identity;
-import static io.claviger.server.AccessServer.password;
+import static io.claviger.fixtures.server.Identities.identity;
+import static io.claviger.fixtures.server.Identities.password;
 import static io.claviger.server.gate.Commands.acquire;
 import static io.claviger.server.gate.Commands.handOff;
 import static io.claviger.server.gate.Commands.key;
@@ -13,18 +13,15 @@ import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordWriteGuard;
+import io.claviger.fixtures.RawSocket;
 import io.claviger.fixtures.server.TestConnection;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.server.AccessServer;
-import io.claviger.server.ServerConfig;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.RefusedConnectionLimiter;
-import io.claviger.server.security.Security;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.io.IOException;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,17 +39,18 @@ class SharesTest {
     @TempDir
     Path directory;
 
-    private AccessServer start(boolean durable) {
-        return new AccessServer(
-                directory,
-                new MemoryPlan(4 << 20),
-                Security.builder(),
-                config -> (durable ? config.dataDirectory(directory.resolve("data")) : config)
-                        .httpPort(ServerConfig.OFF)
-                        .maxConnections(40),
-                identity("billing", "billing/*=lock,write"),
-                identity("hr", "hr/*=lock,write"),
-                identity("ops", "*=admin"));
+    private TestServer start(boolean durable) {
+        TestServer.Builder server =
+                TestServer.builder().memory(new MemoryPlan(4 << 20)).maxConnections(40);
+        if (durable) {
+            server.dataDirectory(directory.resolve("data"));
+        }
+        return server.identities(
+                        directory,
+                        identity("billing", "billing/*=lock,write"),
+                        identity("hr", "hr/*=lock,write"),
+                        identity("ops", "*=admin"))
+                .start();
     }
 
     private static Command lasting(String name, OwnerKey key) {
@@ -70,7 +68,7 @@ class SharesTest {
     }
 
     /** Repeats a step, each time in a new session, and returns its first refusal. */
-    private static String fill(AccessServer server, Function<TestConnection, Event> step) {
+    private static String fill(TestServer server, Function<TestConnection, Event> step) {
         while (true) {
             try (TestConnection billing = server.open("billing")) {
                 Event reply = step.apply(billing);
@@ -82,7 +80,7 @@ class SharesTest {
         }
     }
 
-    private static String fillRecords(AccessServer server, String prefix) {
+    private static String fillRecords(TestServer server, String prefix) {
         String denial = "";
         for (int size : List.of(30_000, 2_000, 0)) {
             denial = fill(server, billing -> billing.apply(put(prefix + key().low(), "x".repeat(size))));
@@ -90,7 +88,7 @@ class SharesTest {
         return denial;
     }
 
-    private static void assertRunsAJob(AccessServer server, String identity) {
+    private static void assertRunsAJob(TestServer server, String identity) {
         try (TestConnection client = server.open(identity)) {
             OwnerKey key = key();
             String job = identity + "/" + key.low() + "j".repeat(200);
@@ -107,7 +105,7 @@ class SharesTest {
     @ParameterizedTest
     @ValueSource(strings = {"billing/", JobAndPoolNames.ONCE_PREFIX + "billing/job/"})
     void A6_recordsLeaveAReserve_alsoAfterARestart(String prefix) {
-        try (AccessServer server = start(true)) {
+        try (TestServer server = start(true)) {
             assertThat(fillRecords(server, prefix))
                     .startsWith("billing has used up its share of the server's memory for records");
             try (TestConnection ops = server.administer("ops")) {
@@ -115,7 +113,7 @@ class SharesTest {
             }
             assertRunsAJob(server, "hr");
         }
-        try (AccessServer server = start(true);
+        try (TestServer server = start(true);
                 TestConnection ops = server.open("ops")) {
             fillRecords(server, prefix);
             assertRunsAJob(server, "hr");
@@ -126,7 +124,7 @@ class SharesTest {
 
     @Test
     void A6_anIdentityWithMoreRecordsStillRunsItsJobs() {
-        try (AccessServer server = start(false);
+        try (TestServer server = start(false);
                 TestConnection hr = server.open("hr")) {
             for (int i = 0; i < 20; i++) {
                 assertThat(hr.apply(put("hr/" + i, "x".repeat(30_000)))).isInstanceOf(Event.RecordPut.class);
@@ -146,7 +144,7 @@ class SharesTest {
 
     @Test
     void A6_locksAndRecordsTogetherLeaveAReserve() {
-        try (AccessServer server = start(false);
+        try (TestServer server = start(false);
                 TestConnection billing = server.open("billing")) {
             fillLocks(billing);
             for (int i = 0; i < 150; i++) {
@@ -159,7 +157,7 @@ class SharesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void A6_grantsWithoutASessionLeaveRoomForThoseOfOthers(boolean parked) {
-        try (AccessServer server = start(false);
+        try (TestServer server = start(false);
                 TestConnection more = server.open("billing")) {
             for (int length : List.of(5_000, 100)) {
                 String denial = fill(server, billing -> {
@@ -179,7 +177,7 @@ class SharesTest {
     @Test
     void A6_anIdentityWithTooManyConnectionsIsToldSo() throws IOException {
         List<TestConnection> leaked = new ArrayList<>();
-        try (AccessServer server = start(false)) {
+        try (TestServer server = start(false)) {
             Response response;
             do {
                 TestConnection next = new TestConnection(server.text());
@@ -188,11 +186,9 @@ class SharesTest {
                 response = next.next();
             } while (response instanceof Response.Opened);
             assertThat(response).isEqualTo(new Response.Closed(false, RefusedConnectionLimiter.IDENTITY_MESSAGE));
-            try (Socket text =
-                    new Socket(server.text().getAddress(), server.text().getPort())) {
-                text.getOutputStream()
-                        .write((".auth,password:" + password("billing") + "\n").getBytes(StandardCharsets.UTF_8));
-                assertThat(text.getInputStream()).hasContent(RefusedConnectionLimiter.LINE + "\n");
+            try (RawSocket text = new RawSocket(server.text())) {
+                text.send(".auth,password:" + password("billing") + "\n");
+                assertThat(text.socket().getInputStream()).hasContent(RefusedConnectionLimiter.LINE + "\n");
             }
             assertRunsAJob(server, "hr");
         } finally {
@@ -202,7 +198,7 @@ class SharesTest {
 
     @Test
     void A8_equalActorsOfTwoIdentitiesAreNoDeadlock() {
-        try (AccessServer server = start(false);
+        try (TestServer server = start(false);
                 TestConnection billing = server.open("billing");
                 TestConnection ops = server.administer("ops");
                 TestConnection hr = server.open("hr")) {

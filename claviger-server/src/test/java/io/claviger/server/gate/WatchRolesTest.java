@@ -1,11 +1,11 @@
 package io.claviger.server.gate;
 
-import static io.claviger.server.AccessServer.identity;
+import static io.claviger.fixtures.server.Identities.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.WatchSelection;
 import io.claviger.fixtures.server.TestConnection;
-import io.claviger.server.AccessServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.nio.file.Path;
@@ -48,8 +48,10 @@ class WatchRolesTest {
 
     @Test
     void W6_aPrefixIsJudgedByTheRolesAlone_atTheStartAndLater(@TempDir Path directory) {
-        try (AccessServer server = new AccessServer(
-                        directory, identity("team", "jobs/*=lock", "pool=lock", "config/*=write", "flag=read"));
+        try (TestServer server = TestServer.builder()
+                        .identities(
+                                directory, identity("team", "jobs/*=lock", "pool=lock", "config/*=write", "flag=read"))
+                        .start();
                 TestConnection team = server.open("team")) {
             CASES.lines().map(line -> line.split(" +", -1)).forEach(row -> {
                 Response response = watch(team, row[0].equals("locks"), row[1].replace("*", ""));
@@ -60,7 +62,7 @@ class WatchRolesTest {
             });
 
             Response.Changes first = (Response.Changes) watch(team, false, "config/");
-            server.change(identity("team", "jobs/*=lock"));
+            server.changeIdentities(identity("team", "jobs/*=lock"));
             team.send(new Request.Watch(
                     1, new WatchSelection(false, "config/", true), first.batch().position(), first.view()));
             assertThat(team.next())

@@ -3,6 +3,8 @@ package io.claviger.server.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
@@ -13,8 +15,6 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.stub.StreamObserver;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -29,7 +29,7 @@ class GrpcFrontE2eTest {
 
     @Test
     void healthAndReflectionAnswer() throws Exception {
-        try (GrpcServer server = new GrpcServer(ServerConfig.builder())) {
+        try (TestServer server = TestServer.builder().grpc().start()) {
             var health = HealthGrpc.newBlockingStub(server.channel()).withDeadlineAfter(20, TimeUnit.SECONDS);
             for (String service : List.of("", "ldlm.LDLM")) {
                 assertThat(health.check(HealthCheckRequest.newBuilder()
@@ -44,8 +44,8 @@ class GrpcFrontE2eTest {
 
     @Test
     void aTakenAddressIsSaidInOneLine() {
-        try (GrpcServer first = new GrpcServer(ServerConfig.builder())) {
-            int port = first.address().getPort();
+        try (TestServer first = TestServer.builder().grpc().start()) {
+            int port = first.grpc().getPort();
             ServerConfig config =
                     ServerConfig.builder().textPort(0).grpcPort(port).build();
             assertThatThrownBy(() -> ClavigerServer.start(config))
@@ -56,16 +56,12 @@ class GrpcFrontE2eTest {
 
     @Test
     void aPeerThatSpeaksSomethingElseIsNoStackTraceInTheLog() throws Exception {
-        try (GrpcServer server = new GrpcServer(ServerConfig.builder());
+        try (TestServer server = TestServer.builder().grpc().start();
                 Log log = new Log()) {
             for (String noise : List.of(
                     ".ping\n", "GET / HTTP/1.1\r\nHost: a\r\n\r\n", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\nrubbish!!!")) {
-                try (Socket socket = new Socket(
-                        server.address().getAddress(), server.address().getPort())) {
-                    socket.setSoTimeout(20_000);
-                    socket.getOutputStream().write(noise.getBytes(StandardCharsets.US_ASCII));
-                    socket.shutdownOutput();
-                    socket.getInputStream().readAllBytes();
+                try (RawSocket socket = new RawSocket(server.grpc())) {
+                    socket.send(noise).halfClose().rest();
                 }
             }
             rubbishMessage(server, "ldlm.LDLM/TryLock");
@@ -77,7 +73,7 @@ class GrpcFrontE2eTest {
     }
 
     /** Sends a message whose first field is incomplete. */
-    private static void rubbishMessage(GrpcServer server, String name) {
+    private static void rubbishMessage(TestServer server, String name) {
         var bytes = new io.grpc.MethodDescriptor.Marshaller<byte[]>() {
             @Override
             public java.io.InputStream stream(byte[] value) {
@@ -98,7 +94,7 @@ class GrpcFrontE2eTest {
                 .hasMessage("INVALID_ARGUMENT: the message is not what " + name + " takes: it cannot be read");
     }
 
-    private static List<String> services(GrpcServer server) throws Exception {
+    private static List<String> services(TestServer server) throws Exception {
         CompletableFuture<ServerReflectionResponse> found = new CompletableFuture<>();
         StreamObserver<ServerReflectionRequest> ask = ServerReflectionGrpc.newStub(server.channel())
                 .serverReflectionInfo(new StreamObserver<>() {

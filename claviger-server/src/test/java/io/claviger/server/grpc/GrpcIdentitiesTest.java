@@ -1,18 +1,17 @@
 package io.claviger.server.grpc;
 
-import static io.claviger.server.AccessServer.identity;
-import static io.claviger.server.AccessServer.password;
+import static io.claviger.fixtures.Await.await;
+import static io.claviger.fixtures.server.Identities.identity;
+import static io.claviger.fixtures.server.Identities.password;
 import static io.claviger.server.gate.Commands.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.fixtures.server.TestConnection;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.protocol.ldlm.LockRequest;
 import io.claviger.protocol.ldlm.LockResponse;
-import io.claviger.server.AccessServer;
 import io.claviger.server.LdlmConfig;
-import io.claviger.server.TestWait;
-import io.claviger.server.security.Security;
 import java.nio.file.Path;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -30,13 +29,16 @@ class GrpcIdentitiesTest {
     @TempDir
     Path directory;
 
-    private static LdlmClient connect(AccessServer server) {
+    private static LdlmClient connect(TestServer server) {
         return LdlmClient.connect(server.grpc()).with(password("team"));
     }
 
     @Test
     void A2_aConnectionBelongsToItsFirstIdentity() {
-        try (AccessServer server = new AccessServer(directory, TEAM, OPS);
+        try (TestServer server = TestServer.builder()
+                        .grpc()
+                        .identities(directory, TEAM, OPS)
+                        .start();
                 LdlmClient team = connect(server)) {
             String key = team.tryLock("t/1").getKey();
             assertThatThrownBy(() -> team.with(password("ops")).tryLock("t/2"))
@@ -48,7 +50,10 @@ class GrpcIdentitiesTest {
 
     @Test
     void A4_withoutTheRole_aHolderGoesOn_andAWaiterIsRefused() {
-        try (AccessServer server = new AccessServer(directory, TEAM, OPS);
+        try (TestServer server = TestServer.builder()
+                        .grpc()
+                        .identities(directory, TEAM, OPS)
+                        .start();
                 TestConnection admin = server.administer("ops");
                 LdlmClient team = connect(server)) {
             String key = team.lock(LockRequest.newBuilder().setName("t/1").setLockTimeoutSeconds(300))
@@ -56,8 +61,8 @@ class GrpcIdentitiesTest {
             assertThat(admin.lock("t/1").orElseThrow().holders().get(0).label()).startsWith("team: LDLM client");
             Future<LockResponse> waiter =
                     team.lockLater(LockRequest.newBuilder().setName("t/1"));
-            TestWait.until(() -> admin.waiting("t/1") == 1);
-            server.change(identity("team", "other=lock"), OPS);
+            await().until(() -> admin.waiting("t/1") == 1);
+            server.changeIdentities(identity("team", "other=lock"), OPS);
             assertThatThrownBy(() -> waiter.get(20, TimeUnit.SECONDS))
                     .hasMessageContaining("PERMISSION_DENIED: team may not lock 't/1'");
             assertThat(team.renew("t/1", key, 300).getLocked()).isTrue();
@@ -67,18 +72,24 @@ class GrpcIdentitiesTest {
 
     @Test
     void A3_aRemovedIdentityLosesItsConnection() {
-        try (AccessServer server = new AccessServer(directory, TEAM, OPS);
+        try (TestServer server = TestServer.builder()
+                        .grpc()
+                        .identities(directory, TEAM, OPS)
+                        .start();
                 TestConnection admin = server.administer("ops");
                 LdlmClient team = connect(server)) {
             assertThat(team.tryLock("t/1").getLocked()).isTrue();
-            server.change(OPS);
-            TestWait.until(() -> admin.lock("t/1").isEmpty());
+            server.changeIdentities(OPS);
+            await().until(() -> admin.lock("t/1").isEmpty());
         }
     }
 
     @Test
     void A3_aRemovedIdentityLosesItsConnection_alsoWithAnUnfinishedCall() {
-        try (AccessServer server = new AccessServer(directory, TEAM, OPS);
+        try (TestServer server = TestServer.builder()
+                        .grpc()
+                        .identities(directory, TEAM, OPS)
+                        .start();
                 TestConnection admin = server.administer("ops");
                 LdlmClient team = connect(server)) {
             assertThat(team.tryLock("t/1").getLocked()).isTrue();
@@ -86,21 +97,21 @@ class GrpcIdentitiesTest {
             team.beginCall();
             Future<LockResponse> waiter =
                     team.lockLater(LockRequest.newBuilder().setName("t/1"));
-            TestWait.until(() -> admin.waiting("t/1") == 1);
-            server.change(OPS);
+            await().until(() -> admin.waiting("t/1") == 1);
+            server.changeIdentities(OPS);
             assertThatThrownBy(() -> waiter.get(20, TimeUnit.SECONDS)).hasMessageContaining("PERMISSION_DENIED");
-            TestWait.until(() -> admin.lock("t/1").isEmpty());
+            await().until(() -> admin.lock("t/1").isEmpty());
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"claims", "sessions"})
     void A5_atALimit_anotherConnectionCanStillUnlock(String limit) {
-        try (AccessServer server = new AccessServer(
-                        directory,
-                        Security.builder(),
-                        config -> config.ldlm(LdlmConfig.DEFAULT.withKeepOnDisconnect(true)),
-                        TEAM + "  limits: {" + limit + ": 1}\n");
+        try (TestServer server = TestServer.builder()
+                        .grpc()
+                        .ldlm(LdlmConfig.DEFAULT.withKeepOnDisconnect(true))
+                        .identities(directory, TEAM + "  limits: {" + limit + ": 1}\n")
+                        .start();
                 LdlmClient first = connect(server);
                 LdlmClient second = connect(server)) {
             String key = first.tryLock("t/1").getKey();

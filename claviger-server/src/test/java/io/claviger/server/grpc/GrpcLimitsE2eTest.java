@@ -1,16 +1,15 @@
 package io.claviger.server.grpc;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.claviger.server.ServerConfig;
-import io.claviger.server.TestWait;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class GrpcLimitsE2eTest {
     @Test
     void L9_aClientOverTheLimitLearnsTheCause_andItsChannelRecovers() {
-        try (GrpcServer server = new GrpcServer(ServerConfig.builder().maxConnections(1))) {
+        try (TestServer server = TestServer.builder().grpc().maxConnections(1).start()) {
             LdlmClient first = new LdlmClient(server.channel());
             LdlmClient second = new LdlmClient(server.channel());
             assertThat(first.tryLock("a").getLocked()).isTrue();
@@ -30,7 +29,7 @@ class GrpcLimitsE2eTest {
                     });
 
             first.close();
-            TestWait.until(() -> isGranted(second, "b"));
+            await().until(() -> isGranted(second, "b"));
         }
     }
 
@@ -45,16 +44,15 @@ class GrpcLimitsE2eTest {
     @Test
     @Tag("full")
     void aSilentClientOverTheLimitIsClosed() throws IOException {
-        try (GrpcServer server = new GrpcServer(ServerConfig.builder().maxConnections(1))) {
+        try (TestServer server = TestServer.builder().grpc().maxConnections(1).start()) {
             assertThat(new LdlmClient(server.channel()).tryLock("a").getLocked())
                     .isTrue();
-            try (Socket silent =
-                    new Socket(server.address().getAddress(), server.address().getPort())) {
-                silent.setSoTimeout(30_000);
+            try (RawSocket silent = new RawSocket(server.grpc())) {
+                silent.socket().setSoTimeout(30_000);
                 // The preface and empty settings complete the handshake, which has its own time limit.
-                silent.getOutputStream().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-                silent.getOutputStream().write(new byte[] {0, 0, 0, 4, 0, 0, 0, 0, 0});
-                assertThat(silent.getInputStream().readAllBytes()).isNotEmpty();
+                silent.send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+                silent.send(new byte[] {0, 0, 0, 4, 0, 0, 0, 0, 0});
+                assertThat(silent.rest()).isNotEmpty();
             }
         }
     }

@@ -1,17 +1,17 @@
 package io.claviger.server.grpc;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import io.claviger.engine.SessionView;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.protocol.ldlm.LDLMGrpc;
 import io.claviger.protocol.ldlm.LockRequest;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.server.LdlmConfig;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.TestWait;
 import io.claviger.testkit.Effort;
 import io.grpc.ManagedChannel;
 import java.util.ArrayList;
@@ -33,14 +33,14 @@ class LdlmSessionsE2eTest {
 
     @Test
     void L3_aConnectionThatEndsUnlocksAndPassesOn() throws Exception {
-        try (GrpcServer server = server(false)) {
+        try (TestServer server = server(false)) {
             LdlmClient first = new LdlmClient(server.channel());
             LdlmClient second = new LdlmClient(server.channel());
             long token = first.tryLock("a").getFencingToken();
             second.tryLock("other");
             ListenableFuture<LockResponse> waiter =
                     second.lockLater(LockRequest.newBuilder().setName("a"));
-            waitFor(server, "a", 1);
+            await().until(() -> server.waiters("a") == 1);
             first.close();
             LockResponse next = waiter.get(20, TimeUnit.SECONDS);
             assertThat(next.getLocked()).isTrue();
@@ -51,14 +51,14 @@ class LdlmSessionsE2eTest {
 
     @Test
     void S9_aWaiterThatIsGoneIsNeverGranted() {
-        try (GrpcServer server = server(false)) {
+        try (TestServer server = server(false)) {
             LdlmClient holder = new LdlmClient(server.channel());
             LdlmClient waiter = new LdlmClient(server.channel());
             String key = holder.tryLock("a").getKey();
             waiter.lockLater(LockRequest.newBuilder().setName("a"));
-            waitFor(server, "a", 1);
+            await().until(() -> server.waiters("a") == 1);
             waiter.close();
-            waitFor(server, "a", 0);
+            await().until(() -> server.waiters("a") == 0);
             assertThat(holder.unlock("a", key).getUnlocked()).isTrue();
             assertThat(holder.tryLock("a").getLocked()).isTrue();
         }
@@ -66,14 +66,14 @@ class LdlmSessionsE2eTest {
 
     @Test
     void S9_anUnlockWithdrawsTheWaiterWithItsKey() throws Exception {
-        try (GrpcServer server = server(true)) {
+        try (TestServer server = server(true)) {
             LdlmClient holder = new LdlmClient(server.channel());
             String held = holder.tryLock("a").getKey();
             LockRequest.Builder request = LockRequest.newBuilder()
                     .setName("a")
                     .setKey(UUID.randomUUID().toString());
             var waiting = new LdlmClient(server.channel()).lockLater(request);
-            waitFor(server, "a", 1);
+            await().until(() -> server.waiters("a") == 1);
 
             new LdlmClient(server.channel()).unlock("a", request.getKey());
             assertThat(waiting.get(20, TimeUnit.SECONDS).getLocked()).isFalse();
@@ -86,13 +86,13 @@ class LdlmSessionsE2eTest {
 
     @Test
     void twoClientsOfOneProcessAreTwoSessions() {
-        try (GrpcServer server = server(false)) {
+        try (TestServer server = server(false)) {
             LdlmClient one = new LdlmClient(server.channel());
             LdlmClient two = new LdlmClient(server.channel());
             one.tryLock("one");
             two.tryLock("two");
             one.close();
-            TestWait.until(() -> holders(server) == 1);
+            await().until(() -> holders(server) == 1);
             assertThat(two.tryLock("two").getLocked()).isFalse();
             assertThat(sessions(server)).singleElement().asString().startsWith("LDLM client 127.0.0.1:");
         }
@@ -100,14 +100,14 @@ class LdlmSessionsE2eTest {
 
     @Test
     void aConnectionThatAsksForNoLockIsNoSession() {
-        try (GrpcServer server = server(false)) {
+        try (TestServer server = server(false)) {
             assertThat(sessions(server)).isEmpty();
         }
     }
 
     @Test
     void locksThatAreKeptStayVisibleRenewableAndReleasable() {
-        try (GrpcServer server = server(true)) {
+        try (TestServer server = server(true)) {
             LdlmClient first = new LdlmClient(server.channel());
             LdlmClient second = new LdlmClient(server.channel());
             String kept = first.tryLock("kept").getKey();
@@ -116,26 +116,26 @@ class LdlmSessionsE2eTest {
                     .getKey();
             String waited = second.tryLock("waited").getKey();
             first.lockLater(LockRequest.newBuilder().setName("waited"));
-            waitFor(server, "waited", 1);
+            await().until(() -> server.waiters("waited") == 1);
             first.close();
-            waitFor(server, "waited", 0);
+            await().until(() -> server.waiters("waited") == 0);
             assertThat(second.tryLock("kept").getLocked()).isFalse();
             assertThat(second.renew("leased", leased, 60).getLocked()).isTrue();
             assertThat(second.unlock("leased", leased).getUnlocked()).isTrue();
             assertThat(second.unlock("kept", kept).getUnlocked()).isTrue();
             assertThat(second.unlock("waited", waited).getUnlocked()).isTrue();
             assertThat(holders(server)).isZero();
-            TestWait.until(() -> sessions(server).size() == 1);
+            await().until(() -> sessions(server).size() == 1);
         }
     }
 
     @Test
     void aKeptLockEndsWithItsTimeout() {
-        try (GrpcServer server = server(true)) {
+        try (TestServer server = server(true)) {
             LdlmClient first = new LdlmClient(server.channel());
             first.tryLock(TryLockRequest.newBuilder().setName("leased").setLockTimeoutSeconds(1));
             first.close();
-            TestWait.until(() -> holders(server) == 0);
+            await().until(() -> holders(server) == 0);
         }
     }
 
@@ -147,7 +147,10 @@ class LdlmSessionsE2eTest {
         long seed = Long.getLong("claviger.seed", System.nanoTime());
         System.out.println("replay with -Dclaviger.seed=" + seed);
         SplittableRandom random = new SplittableRandom(seed);
-        try (GrpcServer server = new GrpcServer(ServerConfig.builder().eventLoops(eventLoops))) {
+        try (TestServer server = TestServer.builder()
+                .grpc()
+                .config(config -> config.eventLoops(eventLoops))
+                .start()) {
             for (int round = 0; round < DISCONNECTS / CLIENTS; round++) {
                 List<ManagedChannel> channels = new ArrayList<>();
                 for (int i = 0; i < CLIENTS; i++) {
@@ -164,8 +167,8 @@ class LdlmSessionsE2eTest {
                     assertThat(channel.awaitTermination(20, TimeUnit.SECONDS)).isTrue();
                 }
             }
-            TestWait.until(() -> holders(server) == 0 && server.admin().status().waiters() == 0);
-            TestWait.until(() -> sessions(server).isEmpty());
+            await().until(() -> holders(server) == 0 && server.admin().status().waiters() == 0);
+            await().until(() -> sessions(server).isEmpty());
             assertThat(new LdlmClient(server.channel()).tryLock("n0").getLocked())
                     .isTrue();
         }
@@ -193,19 +196,18 @@ class LdlmSessionsE2eTest {
         }
     }
 
-    private static GrpcServer server(boolean keeping) {
-        return new GrpcServer(ServerConfig.builder().ldlm(LdlmConfig.DEFAULT.withKeepOnDisconnect(keeping)));
+    private static TestServer server(boolean keeping) {
+        return TestServer.builder()
+                .grpc()
+                .ldlm(LdlmConfig.DEFAULT.withKeepOnDisconnect(keeping))
+                .start();
     }
 
-    private static int holders(GrpcServer server) {
+    private static int holders(TestServer server) {
         return server.admin().status().holders();
     }
 
-    private static List<String> sessions(GrpcServer server) {
+    private static List<String> sessions(TestServer server) {
         return server.admin().sessions().stream().map(SessionView::label).toList();
-    }
-
-    private static void waitFor(GrpcServer server, String name, int waiting) {
-        TestWait.until(() -> server.admin().waiting(name) == waiting);
     }
 }

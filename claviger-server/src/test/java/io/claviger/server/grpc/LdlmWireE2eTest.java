@@ -1,5 +1,6 @@
 package io.claviger.server.grpc;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +11,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.fixtures.server.TestConnection;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.protocol.ldlm.Error;
 import io.claviger.protocol.ldlm.ErrorCode;
 import io.claviger.protocol.ldlm.LDLMGrpc;
@@ -17,9 +19,6 @@ import io.claviger.protocol.ldlm.LockRequest;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
-import io.claviger.server.ClockedServer;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.TestWait;
 import io.claviger.spi.AcquireRequest;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -36,7 +35,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests LDLM's protocol completely: the order of the checks, codes and texts, waiting, unlocking, renewing, expiry. */
 class LdlmWireE2eTest {
-    private final GrpcServer server = new GrpcServer(ServerConfig.builder().eventLoops(2));
+    private final TestServer server =
+            TestServer.builder().grpc().config(config -> config.eventLoops(2)).start();
     private final LdlmClient client = new LdlmClient(server.channel());
     private final LdlmClient other = new LdlmClient(server.channel());
 
@@ -61,7 +61,7 @@ class LdlmWireE2eTest {
     @Test
     void S15_aLockThatOnlyItsMinimumTimeKeepsTakenIsNotUnlocked() {
         OwnerKey key = new OwnerKey(5, 6);
-        TestConnection holder = TestConnection.open(server.nativeAddress(), 0);
+        TestConnection holder = TestConnection.open(server.text(), 0);
         AcquireRequest anHour =
                 new AcquireRequest("a", 1, 1, LockOptions.DEFAULT.withAtLeast(Duration.ofHours(1)), Optional.empty());
         assertThat(holder.apply(anHour.toCommand(Origin.NONE, key))).isInstanceOf(Event.Granted.class);
@@ -234,19 +234,17 @@ class LdlmWireE2eTest {
 
     @Test
     void S6_aLockThatIsRenewedInTimeOutlivesItsTimeout() throws Exception {
-        ClockedServer engine =
-                new ClockedServer(ServerConfig.builder().textPort(0).grpcPort(0).build());
-        try (GrpcServer clocked = new GrpcServer(engine.server())) {
+        try (TestServer clocked = TestServer.builder().grpc().manualClock().start()) {
             LdlmClient holder = new LdlmClient(clocked.channel());
             LdlmClient rival = new LdlmClient(clocked.channel());
             String key =
                     holder.tryLock(tryRequest("a").setLockTimeoutSeconds(1)).getKey();
             for (int i = 0; i < 5; i++) {
-                engine.advance(Duration.ofMillis(900));
+                clocked.advance(Duration.ofMillis(900));
                 assertLocked(holder.renew("a", key, 1), "a");
             }
             assertNotLocked(rival.tryLock("a"), "a");
-            engine.advance(Duration.ofMillis(1_100));
+            clocked.advance(Duration.ofMillis(1_100));
             assertLocked(rival.tryLock("a"), "a");
         }
     }
@@ -275,12 +273,12 @@ class LdlmWireE2eTest {
             LdlmClient from = i % 2 == 0 ? client : other;
             waiters.add(from.lockLater(request("a")));
             int expected = i + 1;
-            TestWait.until(() -> waiting("a") == expected);
+            await().until(() -> waiting("a") == expected);
         }
         for (int i = 0; i < 100; i += 3) {
             waiters.get(i).cancel(true);
         }
-        TestWait.until(() -> waiting("a") == 66);
+        await().until(() -> waiting("a") == 66);
         assertNotLocked(client.tryLock("a"), "a");
         List<Long> tokens = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
@@ -307,7 +305,7 @@ class LdlmWireE2eTest {
                 .isInstanceOfSatisfying(
                         StatusRuntimeException.class,
                         late -> assertThat(late.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED));
-        TestWait.until(() -> waiting("a") == 0);
+        await().until(() -> waiting("a") == 0);
     }
 
     @Test
@@ -335,7 +333,7 @@ class LdlmWireE2eTest {
     void waitersAreToldAtOnceThatTheServerCloses() {
         client.tryLock("a");
         ListenableFuture<LockResponse> waiter = other.lockLater(request("a"));
-        TestWait.until(() -> waiting("a") == 1);
+        await().until(() -> waiting("a") == 1);
         server.stop();
         assertThatThrownBy(() -> waiter.get(20, TimeUnit.SECONDS))
                 .cause()

@@ -1,10 +1,9 @@
 package io.claviger.server.grpc;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.LateAnswers;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.TestWait;
+import io.claviger.fixtures.server.TestServer;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import org.junit.jupiter.api.Test;
@@ -20,8 +19,8 @@ class UnknownLdlmOutcomesE2eTest {
      */
     @Test
     void S9_aLockOfWhichItsClientDoesNotKnowIsFreedWhileTheClientLives() {
-        try (GrpcServer server = new GrpcServer(
-                LateAnswers.start(ServerConfig.builder().textPort(0).grpcPort(0).build(), FAILURES_PER_MILLE))) {
+        try (TestServer server =
+                TestServer.builder().grpc().lateReplies(FAILURES_PER_MILLE).start()) {
             int held = 0;
             int unknown = 0;
             for (int i = 0; i < CLIENTS; i++) {
@@ -35,7 +34,7 @@ class UnknownLdlmOutcomesE2eTest {
             }
             assertThat(unknown).as("requests without an answer").isPositive();
             int known = held;
-            TestWait.until(() -> server.admin().status().holders() == known);
+            await().until(() -> server.admin().status().holders() == known);
         }
     }
 }

@@ -9,8 +9,9 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Command.Waiting;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.fixtures.RawSocket;
 import io.claviger.fixtures.server.TestConnection;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import io.claviger.wire.Request;
 import java.net.URLEncoder;
@@ -35,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the admin API, the files of the console, metrics and health of a real server. */
 class AdminApiE2eTest {
     private final List<AutoCloseable> open = new ArrayList<>();
-    private RestServer server = RestServer.withConsole(ServerConfig.builder());
+    private TestServer server = TestServer.builder().allPorts().start();
 
     @AfterEach
     void close() throws Exception {
@@ -46,8 +47,7 @@ class AdminApiE2eTest {
     }
 
     private TestConnection connect(String label) {
-        TestConnection client =
-                new TestConnection(server.server().fronts().get(0).address());
+        TestConnection client = new TestConnection(server.text());
         client.send(new Request.Open("", 0, label));
         client.next();
         open.add(client);
@@ -59,7 +59,7 @@ class AdminApiE2eTest {
     }
 
     private HttpResponse<String> send(String method, String path) {
-        return server.client().send(method, path, "");
+        return new RestClient(server.httpUri()).send(method, path, "");
     }
 
     private JsonObject get(String path) {
@@ -284,7 +284,7 @@ class AdminApiE2eTest {
                 .contains("claviger_lock_holders 1.0\n")
                 .contains("jvm_memory_used_bytes{")
                 .doesNotContain("secret-name");
-        HttpResponse<String> open = server.client()
+        HttpResponse<String> open = new RestClient(server.httpUri())
                 .send("GET", "/metrics", "", "Accept", "application/openmetrics-text;version=1.0.0;q=0.5,*/*;q=0.1");
         assertThat(open.headers().firstValue("Content-Type").orElseThrow()).startsWith("application/openmetrics-text");
         assertThat(open.body()).endsWith("# EOF\n");
@@ -293,8 +293,10 @@ class AdminApiE2eTest {
     @Test
     void healthNeedsNoPasswordButTheStateDoes() {
         server.close();
-        server = RestServer.withConsole(ServerConfig.builder()
-                .security(Security.builder().password("right").build()));
+        server = TestServer.builder()
+                .allPorts()
+                .security(Security.builder().password("right").build())
+                .start();
         assertThat(send("GET", "/health/live").statusCode()).isEqualTo(200);
         assertThat(send("GET", "/health/serving").statusCode()).isEqualTo(200);
         assertThat(send("GET", "/health/ready").body()).contains("ready");
@@ -305,7 +307,7 @@ class AdminApiE2eTest {
         assertThat(refused.statusCode()).isEqualTo(401);
         assertThat(refused.headers().firstValue("WWW-Authenticate"))
                 .hasValue("Basic realm=\"Restricted\", charset=\"UTF-8\"");
-        assertThat(server.client()
+        assertThat(new RestClient(server.httpUri())
                         .send("GET", "/api/v1/locks", "", "X-Requested-With", "claviger-console")
                         .headers()
                         .allValues("WWW-Authenticate"))
@@ -320,7 +322,7 @@ class AdminApiE2eTest {
 
     private HttpResponse<String> withPassword(String password) {
         String pair = Base64.getEncoder().encodeToString((":" + password).getBytes(StandardCharsets.UTF_8));
-        return server.client().authorization("Basic " + pair).send("GET", "/api/v1/events", "");
+        return new RestClient(server.httpUri()).authorization("Basic " + pair).send("GET", "/api/v1/events", "");
     }
 
     @ParameterizedTest
@@ -332,10 +334,10 @@ class AdminApiE2eTest {
         "GET /api/v1/locks, localhost, '', 200",
     })
     void pagesOfOthersLearnAndChangeNothing(String request, String host, String origin, int status) {
-        try (RawHttp raw = server.raw()) {
+        try (RawSocket raw = new RawSocket(server.http())) {
             String originLine = origin.isEmpty() ? "" : "Origin: " + origin + "\r\n";
             raw.send(request + " HTTP/1.1\r\nHost: " + host + "\r\n" + originLine + "Content-Length: 0\r\n\r\n");
-            assertThat(raw.reply().status()).isEqualTo(status);
+            assertThat(raw.response().status()).isEqualTo(status);
         }
     }
 
@@ -343,7 +345,7 @@ class AdminApiE2eTest {
     void theIdOfASessionHas16Digits_andIsFoundWithoutItsLeadingZerosToo() {
         // The id of a session follows from the id of its request.
         for (int i = 10; i < 58; i++) {
-            new ApiClient(server.uri())
+            new ApiClient(server.httpUri())
                     .put("requests/request-of-the-app-" + i, "{'name':'a','capacity':99,'ttl_seconds':900}");
         }
         List<String> ids = sessionIds("");
@@ -390,7 +392,7 @@ class AdminApiE2eTest {
     @Test
     void aServerWithoutTheConsoleHasNoneOfThis() {
         server.close();
-        server = new RestServer();
+        server = TestServer.builder().allPorts().withoutConsole().start();
         for (String path : List.of("/", "/metrics", "/health/live", "/api/v1/locks")) {
             assertThat(send("GET", path).statusCode()).as(path).isEqualTo(401);
         }

@@ -3,7 +3,8 @@ package io.claviger.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.EngineLimits;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import java.net.Authenticator;
 import java.net.PasswordAuthentication;
@@ -21,18 +22,18 @@ class ChallengeTest {
     void H9_theChallengeFollowsTheWholeBody_unlessTheClientWaitsOrSendsTooMuch() {
         Security security = Security.builder().password(PASSWORD).build();
         String head = "PUT /api/v1/record?key=a HTTP/1.1\r\nHost: a\r\nContent-Length: ";
-        try (RestServer server = RestServer.withConsole(ServerConfig.builder().security(security));
-                RawHttp slow = server.raw()) {
+        try (TestServer server = TestServer.builder().http().security(security).start();
+                RawSocket slow = new RawSocket(server.http())) {
             slow.send(head + "300001\r\n\r\nx");
             for (String withoutBody : List.of("5\r\nExpect: 100-continue", "9999999")) {
-                try (RawHttp client = server.raw()) {
+                try (RawSocket client = new RawSocket(server.http())) {
                     assertThat(client.send(head + withoutBody + "\r\n\r\n")
-                                    .reply()
+                                    .response()
                                     .status())
                             .isEqualTo(401);
                 }
             }
-            assertThat(slow.send("x".repeat(300_000)).reply().head())
+            assertThat(slow.send("x".repeat(300_000)).response().head())
                     .contains("WWW-Authenticate")
                     .doesNotContain("Connection: close");
         }
@@ -53,11 +54,11 @@ class ChallengeTest {
             {"GET", "/metrics", ""}
         };
         Security security = Security.builder().password(PASSWORD).build();
-        try (RestServer server = RestServer.withConsole(ServerConfig.builder().security(security))) {
+        try (TestServer server = TestServer.builder().http().security(security).start()) {
             for (String[] call : calls) {
                 HttpClient fresh =
                         HttpClient.newBuilder().authenticator(passwords).build();
-                HttpRequest request = HttpRequest.newBuilder(server.uri().resolve(call[1]))
+                HttpRequest request = HttpRequest.newBuilder(server.httpUri().resolve(call[1]))
                         .method(call[0], HttpRequest.BodyPublishers.ofString(call[2]))
                         .build();
                 assertThat(fresh.send(request, HttpResponse.BodyHandlers.discarding())

@@ -2,7 +2,8 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -13,19 +14,19 @@ class CloseOnUnreadBodyHandlerTest {
 
     @Test
     void anAnswerSaysWhetherItsConnectionTakesAnotherCall() {
-        try (RestServer server = RestServer.withConsole(ServerConfig.builder());
-                RawHttp kept = server.raw()) {
+        try (TestServer server = TestServer.builder().http().start();
+                RawSocket kept = new RawSocket(server.http())) {
             for (String call : CALLS) {
                 String head = call + " HTTP/1.1\r\nHost: localhost\r\n";
                 for (String late : List.of("Content-Length: 2\r\n\r\n{", "Transfer-Encoding: chunked\r\n\r\n")) {
-                    try (RawHttp client = server.raw()) {
-                        assertThat(client.send(head + late).reply().head())
+                    try (RawSocket client = new RawSocket(server.http())) {
+                        assertThat(client.send(head + late).response().head())
                                 .as(call)
                                 .containsOnlyOnce("Connection: close");
                     }
                 }
                 assertThat(kept.send(head + "Content-Length: 2\r\n\r\n{}")
-                                .reply()
+                                .response()
                                 .head())
                         .as(call)
                         .doesNotContain("Connection: close");

@@ -2,8 +2,7 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.net.InetAddress;
-import java.net.Socket;
+import io.claviger.fixtures.RawSocket;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +37,7 @@ class ClosedConnectionHandlerTest {
         jetty.addConnector(listener);
         jetty.setHandler(handler);
         jetty.start();
-        try (RawHttp client = new RawHttp(new Socket(InetAddress.getLoopbackAddress(), listener.getLocalPort()))) {
+        try (RawSocket client = new RawSocket(listener.getLocalPort())) {
             client.post("/", "", "");
             assertThat(failure.get(20, TimeUnit.SECONDS)).isInstanceOf(EofException.class);
         } finally {

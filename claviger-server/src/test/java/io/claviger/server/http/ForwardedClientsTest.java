@@ -1,8 +1,10 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.security.Security;
 import io.claviger.server.security.TrustedProxies;
@@ -19,29 +21,37 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ForwardedClientsTest {
     private static final String FOR = "X-Forwarded-For";
 
-    private static RestServer trusting(String proxies, Security.Builder security) {
-        return RestServer.withConsole(ServerConfig.builder()
-                .security(security.trustedProxies(TrustedProxies.parse(proxies)).build()));
+    private static TestServer trusting(String proxies, Security.Builder security) {
+        return TestServer.builder()
+                .http()
+                .security(security.trustedProxies(TrustedProxies.parse(proxies)).build())
+                .start();
     }
 
-    private static int status(RawHttp connection, String request, String... headers) {
+    private static int status(RawSocket connection, String request, String... headers) {
         return connection
                 .send(request + " HTTP/1.1\r\n" + String.join("\r\n", headers) + "\r\nContent-Length: 0\r\n\r\n")
-                .reply()
+                .response()
                 .status();
     }
 
     @ParameterizedTest
     @CsvSource({"'', 127.0.0.1", "10.0.0.0/8, 127.0.0.1", "localhost, 192.0.2.7"})
     void H8_theHistoryHasTheAddressThatATrustedProxyNames(String proxies, String shown) {
-        try (RestServer server = trusting(proxies, Security.builder())) {
+        try (TestServer server = trusting(proxies, Security.builder())) {
             ApiClient api = new ApiClient(
-                    server.uri(), FOR, "192.0.2.1, 192.0.2.7", "Forwarded", "for=192.0.2.2", "X-Real-IP", "192.0.2.3");
+                    server.httpUri(),
+                    FOR,
+                    "192.0.2.1, 192.0.2.7",
+                    "Forwarded",
+                    "for=192.0.2.2",
+                    "X-Real-IP",
+                    "192.0.2.3");
             String request = ApiClient.newRequest();
             long token = api.put(request, "{'name':'a'}").token();
             api.call("POST", "unlock?name=a&token=" + token, "");
             api.delete(request);
-            RestServer.await(() -> api.get("events").http().body().contains("the console at "), "the revocation");
+            await("the revocation").until(() -> api.get("events").http().body().contains("the console at "));
             assertThat(api.get("events").http().body()).contains("HTTP client at " + shown, "the console at " + shown);
         }
     }
@@ -49,9 +59,9 @@ class ForwardedClientsTest {
     @Test
     @Tag("full")
     void H8_wrongPasswordsCountForTheirClient_alsoOnTheConnectionOfAnother() {
-        try (RestServer server = trusting("localhost", Security.builder().password("right"));
-                RawHttp shared = server.raw()) {
-            ApiClient typo = new ApiClient(server.uri(), FOR, "192.0.2.1", "Authorization", "Bearer wrong");
+        try (TestServer server = trusting("localhost", Security.builder().password("right"));
+                RawSocket shared = new RawSocket(server.http())) {
+            ApiClient typo = new ApiClient(server.httpUri(), FOR, "192.0.2.1", "Authorization", "Bearer wrong");
             ToIntFunction<String> rightFrom = client -> status(
                     shared, "GET /api/v1/identity", "Host: a", "Authorization: Bearer right", FOR + ": " + client);
             for (int i = 0; i < 3; i++) {
@@ -61,7 +71,7 @@ class ForwardedClientsTest {
             long sent = System.nanoTime();
             assertThat(rightFrom.applyAsInt("192.0.2.1")).isEqualTo(200);
             assertThat(Duration.ofNanos(System.nanoTime() - sent)).isGreaterThanOrEqualTo(Duration.ofMillis(400));
-            ApiClient admin = new ApiClient(server.uri(), "Authorization", "Bearer right");
+            ApiClient admin = new ApiClient(server.httpUri(), "Authorization", "Bearer right");
             assertThat(admin.get("events").http().body()).contains("192.0.2.1").doesNotContain("127.0.0.1");
         }
     }
@@ -71,11 +81,14 @@ class ForwardedClientsTest {
         Security security = Security.builder()
                 .trustedProxies(TrustedProxies.parse("localhost"))
                 .build();
-        List<RawHttp> open = new ArrayList<>();
-        try (RestServer server =
-                RestServer.withConsole(ServerConfig.builder().security(security).maxConnections(100))) {
+        List<RawSocket> open = new ArrayList<>();
+        try (TestServer server = TestServer.builder()
+                .http()
+                .security(security)
+                .maxConnections(100)
+                .start()) {
             ToIntFunction<String> connect = client -> {
-                open.add(0, server.raw());
+                open.add(0, new RawSocket(server.http()));
                 return status(open.get(0), "GET /api/v1/identity", "Host: localhost", FOR + ": " + client);
             };
             for (int i = 0; i < ConnectionLimiter.MIN_SLOTS_PER_ADDRESS; i++) {
@@ -83,7 +96,7 @@ class ForwardedClientsTest {
             }
             assertThat(connect.applyAsInt("192.0.2.1")).isEqualTo(503);
             assertThat(connect.applyAsInt("192.0.2.2")).isEqualTo(200);
-            open.forEach(RawHttp::close);
+            open.forEach(RawSocket::close);
         }
     }
 
@@ -93,8 +106,8 @@ class ForwardedClientsTest {
         String named = "Origin: http://locks.example";
         String local = "Origin: http://localhost:8080";
         String client = FOR + ": 192.0.2.7";
-        try (RestServer server = trusting("localhost", Security.builder());
-                RawHttp proxy = server.raw()) {
+        try (TestServer server = trusting("localhost", Security.builder());
+                RawSocket proxy = new RawSocket(server.http())) {
             ToIntFunction<List<String>> unlock = headers -> status(
                     proxy, "POST /api/v1/unlock?name=a&token=1", "Host: 127.0.0.1:1", String.join("\r\n", headers));
             assertThat(List.of(

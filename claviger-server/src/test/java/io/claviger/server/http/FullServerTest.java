@@ -9,22 +9,18 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.Rejection;
+import io.claviger.fixtures.RawSocket;
 import io.claviger.fixtures.server.TestConnection;
-import io.claviger.server.FullServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.LdlmConfig;
-import io.claviger.server.ServerStartException;
 import io.claviger.wire.ResourceShortage;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -45,11 +41,15 @@ class FullServerTest {
     @TempDir
     Path data;
 
-    private FullServer server;
+    private TestServer server;
 
     @BeforeEach
-    void start() throws ServerStartException {
-        server = new FullServer(data, LdlmConfig.DEFAULT.withKeepOnDisconnect(true));
+    void start() {
+        server = TestServer.builder()
+                .http()
+                .ldlm(LdlmConfig.DEFAULT.withKeepOnDisconnect(true))
+                .sequencer(Shortages.durable(data))
+                .start();
     }
 
     @AfterEach
@@ -58,7 +58,7 @@ class FullServerTest {
     }
 
     private RestClient http() {
-        return new RestClient(URI.create("http://127.0.0.1:" + server.http().getPort()));
+        return new RestClient(server.httpUri());
     }
 
     private HttpResponse<String> get(String path) {
@@ -70,7 +70,7 @@ class FullServerTest {
     void statusHealthAndMetricsNameWhatIsFull(ResourceShortage resource) {
         String metric = "claviger_full{resource=\"" + resource.word() + "\"} ";
         try (TestConnection admin = TestConnection.administer(server.text(), "")) {
-            server.fill(resource);
+            Shortages.fill(server, resource);
             assertThat(admin.status().full()).containsExactly(resource.word());
             HttpResponse<String> ready = get("/health/ready");
             assertThat(ready.statusCode()).isEqualTo(503);
@@ -79,7 +79,7 @@ class FullServerTest {
             assertThat(http().send("HEAD", "/health/ready", "").statusCode()).isEqualTo(503);
             assertThat(get("/metrics").body()).contains(metric + "1");
 
-            server.free();
+            Shortages.free(server);
             assertThat(admin.status().full()).isEmpty();
             assertThat(get("/health/ready").statusCode()).isEqualTo(200);
             assertThat(get("/metrics").body()).contains(metric + "0");
@@ -88,9 +88,9 @@ class FullServerTest {
 
     @Test
     void oneHostThatUsesUpItsShareIsReported_andTheServerStaysReady() throws IOException {
-        server.limit(EngineLimits.MAX_RECORD_BYTES, 20_000);
+        Shortages.limit(server, EngineLimits.MAX_RECORD_BYTES, 20_000);
         try (TestConnection admin = TestConnection.administer(server.text(), "");
-                Text client = new Text()) {
+                RawSocket client = new RawSocket(server.text())) {
             assertThat(admin.status().full()).isEmpty();
             client.ask(".session");
             String response = "ok";
@@ -115,7 +115,7 @@ class FullServerTest {
                             .statusCode())
                     .isEqualTo(204);
         }
-        server.fill(ResourceShortage.DISK);
+        Shortages.fill(server, ResourceShortage.DISK);
 
         for (HttpRequest.Builder call : List.of(
                 record("plain"),
@@ -150,7 +150,7 @@ class FullServerTest {
     @Test
     void aWriteIsRefusedForLackOfMemory_notForTheNumberOfRecords() {
         try (TestConnection client = TestConnection.open(server.text(), 0)) {
-            server.fill(ResourceShortage.MEMORY);
+            Shortages.fill(server, ResourceShortage.MEMORY);
             Event response = client.apply(
                     new Command.PutRecord(Origin.NONE, "k", Bytes.EMPTY, 0, Command.ANY_VERSION, Optional.empty()));
             assertThat(((Event.Rejected) response).reason()).isEqualTo(Rejection.NO_MEMORY);
@@ -164,7 +164,7 @@ class FullServerTest {
         Matcher probe = Pattern.compile("(?s)readinessProbe:.*?path: \\{\\{ ternary \"(\\S+)\" \"(\\S+)\"")
                 .matcher(Files.readString(chart));
         assertThat(probe.find()).isTrue();
-        server.fill(resource);
+        Shortages.fill(server, resource);
         assertThat(get(probe.group(1)).statusCode()).as("the probe of a node").isEqualTo(200);
         HttpResponse<String> response = get(probe.group(2));
         assertThat(response.statusCode()).isEqualTo(200);
@@ -175,14 +175,14 @@ class FullServerTest {
     @CsvSource({"DISK, no storage", "MEMORY, no memory"})
     void L9_aTextClientLearnsTheCause_andItsConnectionRecovers(ResourceShortage resource, String cause)
             throws IOException {
-        server.fill(resource);
-        try (Text single = new Text();
-                Text session = new Text()) {
+        Shortages.fill(server, resource);
+        try (RawSocket single = new RawSocket(server.text());
+                RawSocket session = new RawSocket(server.text())) {
             assertThat(single.ask("lock,name:a")).isEqualTo("err," + cause);
             assertThat(session.ask(".session")).isEqualTo("session");
             assertThat(session.ask("lock,name:a,id:1\nlock,name:b,id:2")).isEqualTo("err," + cause + ",id:1");
-            assertThat(session.in.readLine()).isEqualTo("err," + cause + ",id:2");
-            server.free();
+            assertThat(session.line()).isEqualTo("err," + cause + ",id:2");
+            Shortages.free(server);
             assertThat(session.ask("lock,name:a,id:3")).startsWith("ok,id:3");
         }
     }
@@ -190,12 +190,12 @@ class FullServerTest {
     @ParameterizedTest
     @CsvSource({"DISK, disk is full", "MEMORY, memory"})
     void L9_anLdlmClientLearnsTheCause_andItsSessionRecovers(ResourceShortage resource, String cause) {
-        server.fill(resource);
+        Shortages.fill(server, resource);
         RestClient client = http();
         client.open();
         assertThat(RestClient.errorMessage(client.ask("/v1/lock", "{\"name\":\"a\"}")))
                 .contains(cause);
-        server.free();
+        Shortages.free(server);
         assertThat(client.lock("a")).isNotEmpty();
     }
 
@@ -208,7 +208,7 @@ class FullServerTest {
                 .get("key")
                 .getAsString();
         first.send("DELETE", "/session", "");
-        server.fill(resource);
+        Shortages.fill(server, resource);
 
         RestClient next = http();
         next.open();
@@ -216,27 +216,5 @@ class FullServerTest {
                 next.ask("/v1/renew", "{\"name\":\"a\",\"key\":\"" + key + "\",\"lock_timeout_seconds\":600}");
         assertThat(renewed.get("locked").getAsBoolean()).as("%s", renewed).isTrue();
         assertThat(next.unlock("a", key).get("unlocked").getAsBoolean()).isTrue();
-    }
-
-    /** A connection of the text protocol. */
-    private final class Text implements AutoCloseable {
-        final Socket socket =
-                new Socket(server.text().getAddress(), server.text().getPort());
-        final BufferedReader in =
-                new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-
-        Text() throws IOException {
-            socket.setSoTimeout(20_000);
-        }
-
-        String ask(String line) throws IOException {
-            socket.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
-            return in.readLine();
-        }
-
-        @Override
-        public void close() throws IOException {
-            socket.close();
-        }
     }
 }

@@ -11,7 +11,7 @@ import io.claviger.LossReason;
 import io.claviger.RejectedException;
 import io.claviger.engine.EngineLimits;
 import io.claviger.engine.LockView;
-import io.claviger.server.ClockedServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.http.ApiClient.Reply;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.BackendLease;
@@ -46,7 +46,7 @@ final class HttpBackend implements LockBackend {
 
     private static final double NANOS_PER_SECOND = 1e9;
 
-    private final ClockedServer server;
+    private final TestServer server;
     private final ApiClient api;
     private final TimeSource time;
     private final Executor executor;
@@ -57,9 +57,9 @@ final class HttpBackend implements LockBackend {
     private final AtomicLong ended = new AtomicLong();
     private volatile boolean closed;
 
-    HttpBackend(ClockedServer server, TimeSource time, Executor executor) {
+    HttpBackend(TestServer server, TimeSource time, Executor executor) {
         this.server = server;
-        this.api = new ApiClient(server.uri());
+        this.api = new ApiClient(server.httpUri());
         this.time = time;
         this.executor = executor;
         this.records = new HttpRecords(this, server);

@@ -1,13 +1,13 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Capability;
 import io.claviger.LockClient;
 import io.claviger.engine.Command;
 import io.claviger.engine.Command.Urgency;
-import io.claviger.server.ClockedServer;
-import io.claviger.server.ServerStartException;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.test.VirtualTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.CountingExecutor;
@@ -31,11 +31,11 @@ class HttpContractTest extends LockClientContract {
 
     private static final Duration STEP = LEASE.dividedBy(20);
 
-    private ClockedServer server;
+    private TestServer server;
 
     @BeforeAll
-    void start() throws ServerStartException {
-        server = new ClockedServer();
+    void start() {
+        server = TestServer.builder().withoutText().http().manualClock().start();
     }
 
     @AfterAll
@@ -80,7 +80,7 @@ class HttpContractTest extends LockClientContract {
             for (Duration left = by; !left.isZero() && !left.isNegative(); left = left.minus(STEP)) {
                 Duration step = left.compareTo(STEP) < 0 ? left : STEP;
                 time.advance(step);
-                RestServer.await(executor::isIdle, "the listeners");
+                await("the listeners").until(executor::isIdle);
                 server.advance(step);
                 settle();
             }
@@ -94,15 +94,13 @@ class HttpContractTest extends LockClientContract {
         /** Waits for a round in which all clients agree with the server, and none has begun or ended a call. */
         @Override
         public void settle() {
-            RestServer.await(
-                    () -> {
-                        long before = activity();
-                        return executor.isIdle()
-                                && clients.stream().allMatch(HttpBackend::isSettled)
-                                && executor.isIdle()
-                                && activity() == before;
-                    },
-                    "the clients to agree with the server");
+            await("the clients to agree with the server").until(() -> {
+                long before = activity();
+                return executor.isIdle()
+                        && clients.stream().allMatch(HttpBackend::isSettled)
+                        && executor.isIdle()
+                        && activity() == before;
+            });
         }
 
         private long activity() {

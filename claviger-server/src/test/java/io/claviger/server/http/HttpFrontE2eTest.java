@@ -1,22 +1,21 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.alipay.sofa.jraft.entity.Task;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.ServerStartException.Reason;
-import io.claviger.server.TestWait;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.spi.TimeSource;
 import io.claviger.test.VirtualTime;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,54 +46,48 @@ class HttpFrontE2eTest {
 
     @Test
     void anAddressInUseIsSaid() throws Exception {
-        try (RestServer server = new RestServer()) {
-            int port = server.address().getPort();
+        try (TestServer server = TestServer.builder().http().withoutConsole().start()) {
+            int port = server.http().getPort();
             assertThatThrownBy(() -> ClavigerServer.start(httpOnly(port).build()))
                     .isInstanceOfSatisfying(
                             ServerStartException.class,
                             refused -> assertThat(refused.reason()).isEqualTo(Reason.ADDRESS_IN_USE))
                     .hasMessage("cannot open the HTTP listener on 127.0.0.1:" + port + ": address already in use");
-            assertThat(server.session().lock("a")).isNotEmpty();
+            assertThat(RestClient.session(server).lock("a")).isNotEmpty();
         }
     }
 
     @Test
     void aPortIsFreeAgainAfterTheClose() throws Exception {
-        ClavigerServer first = ClavigerServer.start(httpOnly(0).build());
-        int port = first.fronts().get(0).address().getPort();
-        assertThat(first.fronts().get(0).front()).isEqualTo("HTTP");
+        TestServer first = TestServer.start(httpOnly(0).build());
+        int port = first.http().getPort();
+        assertThat(first.server().fronts().get(0).front()).isEqualTo("HTTP");
         first.close();
         first.close();
-        ClavigerServer.start(httpOnly(port).build()).close();
+        TestServer.start(httpOnly(port).build()).close();
     }
 
     @Test
     void aServerClosesWithoutWaitingForIdleConnections() throws Exception {
-        ClavigerServer server = ClavigerServer.start(httpOnly(0).build());
-        List<RawHttp> idle = new ArrayList<>();
+        TestServer server = TestServer.start(httpOnly(0).build());
+        List<RawSocket> idle = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            idle.add(connect(server.fronts().get(0).address()));
-            assertThat(idle.get(i).post("/v1/lock", "", "").reply().status()).isEqualTo(401);
+            idle.add(new RawSocket(server.http()));
+            assertThat(idle.get(i).post("/v1/lock", "", "").response().status()).isEqualTo(401);
         }
         long begin = System.nanoTime();
         server.close();
         assertThat(Duration.ofNanos(System.nanoTime() - begin))
                 .as("the connections have not reached their idle timeout")
                 .isLessThan(HttpLimits.IDLE_TIMEOUT.dividedBy(2));
-        assertThat(idle).allMatch(RawHttp::isEnd);
-        TestWait.until(() -> threads() == 0);
+        assertThat(idle).allMatch(RawSocket::isEnd);
+        await().until(() -> threads() == 0);
     }
 
     private static long threads() {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().startsWith("claviger-http"))
                 .count();
-    }
-
-    private static RawHttp connect(InetSocketAddress address) throws Exception {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), address.getPort());
-        socket.setSoTimeout(20_000);
-        return new RawHttp(socket);
     }
 
     @Test
@@ -122,25 +115,25 @@ class HttpFrontE2eTest {
         jetty.addConnector(listener);
         jetty.setHandler(new Repeater());
         jetty.start();
-        InetSocketAddress address = new InetSocketAddress(listener.getLocalPort());
-        try (RawHttp mute = connect(address);
-                RawHttp header = connect(address);
-                RawHttp body = connect(address);
-                RawHttp served = connect(address)) {
+        int port = listener.getLocalPort();
+        try (RawSocket mute = new RawSocket(port);
+                RawSocket header = new RawSocket(port);
+                RawSocket body = new RawSocket(port);
+                RawSocket served = new RawSocket(port)) {
             header.send("GET / HTTP/1.1\r\nX: ");
             body.send("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n");
-            TestWait.until(() -> time.pending() == 4, "a timer for each connection");
+            await("a timer for each connection").until(() -> time.pending() == 4);
             for (int i = 0; i < 20; i++) {
                 header.trySend("x");
                 body.trySend("x");
-                assertThat(served.post("/", "", "abc").reply().body()).isEqualTo("abc");
+                assertThat(served.post("/", "", "abc").response().body()).isEqualTo("abc");
                 time.advance(ARRIVAL.dividedBy(20));
             }
             assertThat(mute.isEnd()).isTrue();
             assertThat(header.isEnd()).isTrue();
             assertThat(body.isEnd()).isTrue();
             time.advance(ARRIVAL.multipliedBy(2));
-            assertThat(served.post("/", "", "abc").reply().body()).isEqualTo("abc");
+            assertThat(served.post("/", "", "abc").response().body()).isEqualTo("abc");
         } finally {
             jetty.stop();
         }
@@ -159,24 +152,24 @@ class HttpFrontE2eTest {
 
     @Test
     void L3_whateverClientsDoTheirSessionsFreeAll() throws Exception {
-        try (RestServer server = new RestServer()) {
+        try (TestServer server = TestServer.builder().http().withoutConsole().start()) {
             for (int round = 0; round < 10; round++) {
-                RestClient client = server.session();
-                List<RawHttp> all = new ArrayList<>();
+                RestClient client = RestClient.session(server);
+                List<RawSocket> all = new ArrayList<>();
                 for (int i = 0; i < 50; i++) {
-                    RawHttp raw = server.raw();
+                    RawSocket raw = new RawSocket(server.http());
                     all.add(raw.post("/v1/lock", client.cookie(), "{\"name\":\"n" + i % 5 + "\"}"));
                     if ((i + round) % 3 == 0) {
                         raw.reset();
                     }
                 }
-                all.forEach(RawHttp::close);
+                all.forEach(RawSocket::close);
                 assertThat(client.send("DELETE", "/session", "").statusCode()).isEqualTo(200);
                 for (int i = 0; i < 5; i++) {
                     assertThat(server.lock("n" + i)).isEmpty();
                 }
             }
-            assertThat(server.session().lock("alive")).isNotEmpty();
+            assertThat(RestClient.session(server).lock("alive")).isNotEmpty();
         }
     }
 }

@@ -2,17 +2,16 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.RawSocket;
 import io.claviger.server.sequencer.InMemorySequencer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.SocketOption;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -27,12 +26,9 @@ class HttpListenerTest {
     void aFailureToAccept_isNotMetAgainAtOnce_andTheClientIsServedAfterwards() throws Exception {
         FullListener listener = new FullListener();
         listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 10);
-        try (LoneFront front = new LoneFront(InMemorySequencer::new, false).open(listener);
-                Socket client = new Socket()) {
-            client.connect(front.address());
-            client.getOutputStream().write("GET / no\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-            assertThat(new String(client.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
-                    .startsWith("HTTP/1.1 ");
+        try (StandaloneHttpFront front = new StandaloneHttpFront(InMemorySequencer::new, false).open(listener);
+                RawSocket client = new RawSocket(front.address())) {
+            assertThat(client.send("GET / no\r\n\r\n").rest()).startsWith("HTTP/1.1 ");
         }
         assertThat(listener.attempts.get(1) - listener.attempts.get(0))
                 .isGreaterThanOrEqualTo(TimeUnit.MILLISECONDS.toNanos(900));

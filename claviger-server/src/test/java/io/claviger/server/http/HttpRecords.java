@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.RecordView;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.Page;
 import io.claviger.kv.ReadConsistency;
 import io.claviger.kv.Value;
-import io.claviger.server.ClockedServer;
 import io.claviger.spi.DeleteRequest;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.PutRequest;
@@ -27,7 +27,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** The records of a {@link HttpBackend}. Listings come from the engine, since the API has none. */
-record HttpRecords(HttpBackend backend, ClockedServer server) implements KeyValueBackend {
+record HttpRecords(HttpBackend backend, TestServer server) implements KeyValueBackend {
 
     @Override
     public CompletableFuture<Optional<Entry>> put(PutRequest put) {
@@ -103,7 +103,7 @@ record HttpRecords(HttpBackend backend, ClockedServer server) implements KeyValu
 
     private HttpRequest.Builder request(String key, String more) {
         return HttpRequest.newBuilder(
-                server.uri().resolve("/api/v1/record?key=" + URLEncoder.encode(key, UTF_8) + more));
+                server.httpUri().resolve("/api/v1/record?key=" + URLEncoder.encode(key, UTF_8) + more));
     }
 
     private static HttpResponse<byte[]> send(HttpRequest.Builder request) {

@@ -2,7 +2,7 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.AccessServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.admin.AdminConsoleService;
@@ -50,7 +50,8 @@ class HttpRolesTest {
     @Tag("full")
     void S14_eachRequestNeedsItsRole(@TempDir Path directory) {
         SoftAssertions rows = new SoftAssertions();
-        try (AccessServer server = new AccessServer(directory, RouteRow.FILE)) {
+        try (TestServer server =
+                TestServer.builder().http().identities(directory, RouteRow.FILE).start()) {
             for (RouteRow row : RouteRow.all()) {
                 rows.assertThat(row.send(server, RouteRow.STRANGER, "team/a").statusCode())
                         .as("%s without a password", row)

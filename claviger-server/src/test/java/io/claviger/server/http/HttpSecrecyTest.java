@@ -1,6 +1,6 @@
 package io.claviger.server.http;
 
-import static io.claviger.server.AccessServer.identity;
+import static io.claviger.fixtures.server.Identities.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
@@ -9,9 +9,10 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Command.Waiting;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.fixtures.server.Identities;
 import io.claviger.fixtures.server.TestConnection;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.server.AccessServer;
 import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.wire.Request;
 import java.net.http.HttpResponse;
@@ -56,16 +57,19 @@ class HttpSecrecyTest {
             "overview");
 
     private final List<TestConnection> connections = new ArrayList<>();
-    private AccessServer server;
+    private TestServer server;
     private long keys;
 
     @BeforeEach
     void start(@TempDir Path directory) {
-        server = new AccessServer(
-                directory,
-                identity(OWNER, SECRET + "*=admin"),
-                identity(TEAM, "team/*=admin"),
-                identity("both", "*=admin"));
+        server = TestServer.builder()
+                .http()
+                .identities(
+                        directory,
+                        identity(OWNER, SECRET + "*=admin"),
+                        identity(TEAM, "team/*=admin"),
+                        identity("both", "*=admin"))
+                .start();
     }
 
     @AfterEach
@@ -77,7 +81,7 @@ class HttpSecrecyTest {
     private TestConnection connect(String identity, String label) {
         TestConnection client = new TestConnection(server.text());
         connections.add(client);
-        client.send(new Request.Open(AccessServer.password(identity), 0, label));
+        client.send(new Request.Open(Identities.password(identity), 0, label));
         client.next();
         return client;
     }
@@ -104,7 +108,7 @@ class HttpSecrecyTest {
             }
         }
         // Only a revoked grant is an event however short it was.
-        TestConnection administrator = TestConnection.administer(server.text(), AccessServer.password(identity));
+        TestConnection administrator = TestConnection.administer(server.text(), Identities.password(identity));
         connections.add(administrator);
         for (int i = 0; i < count; i++) {
             acquire(holder, prefix + "revoked");

@@ -1,15 +1,13 @@
 package io.claviger.server.http;
 
-import static io.claviger.server.AccessServer.identity;
-import static io.claviger.server.AccessServer.password;
+import static io.claviger.fixtures.server.Identities.identity;
+import static io.claviger.fixtures.server.Identities.password;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.AccessServer;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.security.Security;
 import java.io.IOException;
-import java.net.Socket;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,16 +20,15 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests what an identity that reaches a limit of a small server over HTTP leaves to itself and to others. */
 @Tag("full")
 class HttpSharesTest {
-    private final AccessServer server;
+    private final TestServer server;
 
     HttpSharesTest(@TempDir Path folder) {
-        server = new AccessServer(
-                folder,
-                new MemoryPlan(1 << 20),
-                Security.builder(),
-                config -> config.maxConnections(40),
-                identity("billing", "billing/*=lock,write"),
-                identity("hr", "hr/*=lock,write"));
+        server = TestServer.builder()
+                .http()
+                .memory(new MemoryPlan(1 << 20))
+                .maxConnections(40)
+                .identities(folder, identity("billing", "billing/*=lock,write"), identity("hr", "hr/*=lock,write"))
+                .start();
     }
 
     @AfterEach
@@ -40,10 +37,7 @@ class HttpSharesTest {
     }
 
     private ApiClient as(String identity) {
-        return new ApiClient(
-                URI.create("http://127.0.0.1:" + server.http().getPort()),
-                "Authorization",
-                "Bearer " + password(identity));
+        return new ApiClient(server.httpUri(), "Authorization", "Bearer " + password(identity));
     }
 
     private String lock(String identity) {
@@ -78,21 +72,20 @@ class HttpSharesTest {
 
     @Test
     void A6_leakedConnectionsLeaveRoomForAnotherIdentityAtTheAddress() throws IOException {
-        List<RawHttp> leaked = new ArrayList<>();
+        List<RawSocket> leaked = new ArrayList<>();
         try {
             int refused = 0;
             for (int i = 0; i < 50 && refused < 2; i++) {
-                RawHttp next = new RawHttp(
-                        new Socket(server.http().getAddress(), server.http().getPort()));
+                RawSocket next = new RawSocket(server.http());
                 leaked.add(next);
                 next.send("GET /api/v1/record?key=billing/a HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer "
                         + password("billing") + "\r\n\r\n");
-                refused += next.reply().status() == 503 && next.isEnd() ? 1 : 0;
+                refused += next.response().status() == 503 && next.isEnd() ? 1 : 0;
             }
             assertThat(refused).isEqualTo(2);
             assertThat(lock("hr")).isEqualTo("200 held");
         } finally {
-            leaked.forEach(RawHttp::close);
+            leaked.forEach(RawSocket::close);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonArray;
@@ -7,15 +8,14 @@ import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Origin;
 import io.claviger.fixtures.server.TestConnection;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.internal.JobAndPoolNames;
-import io.claviger.server.ServerConfig;
 import io.claviger.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -24,24 +24,23 @@ class JobStatesE2eTest {
     private static final long DAY = Duration.ofDays(1).toMillis();
     private static final long TODAY = System.currentTimeMillis() - DAY / 4;
 
-    private final RestServer server = RestServer.withConsole(ServerConfig.builder());
+    private final TestServer server = TestServer.builder().http().start();
 
     @AfterEach
     void close() {
         server.close();
     }
 
-    static void putRun(RestServer server, String name, String state, int daysAgo) {
+    static void putRun(TestServer server, String name, String state, int daysAgo) {
         putRuns(server, List.of(name), state, daysAgo);
     }
 
-    private static void putRuns(RestServer server, List<String> names, String state, int daysAgo) {
+    private static void putRuns(TestServer server, List<String> names, String state, int daysAgo) {
         long start = TODAY - daysAgo * DAY;
         String run = "format=1&attempts=1&host=web1&token=7&duration_ms=1500&schedule=0+3+*+*+*&zone=UTC&state=" + state
                 + "&started_ms=" + start + "&scheduled_ms=" + start + "&next_ms=" + (start + DAY) + "&due_ms="
                 + (start + DAY + 300_000);
-        try (TestConnection client =
-                new TestConnection(server.server().fronts().get(0).address())) {
+        try (TestConnection client = new TestConnection(server.text())) {
             client.send(new Request.Open("", 0, "writer"));
             client.next();
             for (String name : names) {
@@ -57,15 +56,16 @@ class JobStatesE2eTest {
     }
 
     /** Returns the first page of metrics that has the result of a scan. */
-    static String metrics(RestServer server) {
-        return Stream.generate(() -> server.client().send("GET", "/metrics", "").body())
-                .filter(page -> !page.contains("claviger_jobs_omitted NaN"))
-                .findFirst()
-                .orElseThrow();
+    static String metrics(TestServer server) {
+        return await().until(
+                        () -> new RestClient(server.httpUri())
+                                .send("GET", "/metrics", "")
+                                .body(),
+                        page -> !page.contains("claviger_jobs_omitted NaN"));
     }
 
     private JsonArray jobs(String query) {
-        return RestClient.json(server.client().send("GET", "/api/v1/job-states?" + query, ""))
+        return RestClient.json(new RestClient(server.httpUri()).send("GET", "/api/v1/job-states?" + query, ""))
                 .getAsJsonArray("jobs");
     }
 

@@ -1,10 +1,11 @@
 package io.claviger.server.http;
 
 import static io.claviger.server.http.ApiClient.newRequest;
+import static io.claviger.server.text.TextClients.tryByText;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.http.ApiClient.Reply;
 import io.claviger.server.http.route.HttpLimits;
 import java.nio.file.Path;
@@ -20,13 +21,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the requests for locks on a real server. Each test has its own names. */
 class LockApiE2eTest {
-    private static RestServer server;
+    private static TestServer server;
     private static ApiClient api;
 
     @BeforeAll
     static void start() {
-        server = RestServer.withConsole(ServerConfig.builder());
-        api = new ApiClient(server.uri());
+        server = TestServer.builder().http().start();
+        api = new ApiClient(server.httpUri());
     }
 
     @AfterAll
@@ -60,7 +61,7 @@ class LockApiE2eTest {
                 .isEqualTo("{\"state\":\"held\",\"name\":\"shared\",\"token\":" + held.token()
                         + ",\"valid_seconds\":1764}\n");
         assertThat(held.header("Cache-Control")).isEqualTo("no-store");
-        assertThat(server.tryByText("shared")).isNotEqualTo("ok");
+        assertThat(tryByText(server, "shared")).isNotEqualTo("ok");
         assertThat(server.lock("shared").orElseThrow().holders())
                 .singleElement()
                 .satisfies(holder -> {
@@ -69,7 +70,7 @@ class LockApiE2eTest {
                 });
 
         assertThat(api.delete(request).summary()).isEqualTo("204");
-        assertThat(server.tryByText("shared")).isEqualTo("ok");
+        assertThat(tryByText(server, "shared")).isEqualTo("ok");
     }
 
     @Test
@@ -144,14 +145,14 @@ class LockApiE2eTest {
     void H5_grantsAndPlacesSurviveARestart(@TempDir Path data) {
         List<String> requests = List.of(newRequest(), newRequest(), newRequest());
         long token;
-        try (RestServer before = RestServer.withConsole(ServerConfig.builder().dataDirectory(data))) {
-            ApiClient client = new ApiClient(before.uri());
+        try (TestServer before = TestServer.builder().http().dataDirectory(data).start()) {
+            ApiClient client = new ApiClient(before.httpUri());
             token = client.put(requests.get(0), lock("a", 0)).token();
             client.put(requests.get(1), lock("a", 0.001));
             client.put(requests.get(2), lock("a", 0.001));
         }
-        try (RestServer after = RestServer.withConsole(ServerConfig.builder().dataDirectory(data))) {
-            ApiClient client = new ApiClient(after.uri());
+        try (TestServer after = TestServer.builder().http().dataDirectory(data).start()) {
+            ApiClient client = new ApiClient(after.httpUri());
             assertThat(client.renew(requests.get(0)).token()).isEqualTo(token);
             assertThat(client.put(requests.get(0), lock("b", 0)).summary()).isEqualTo("409 other_fields");
             assertThat(client.delete(requests.get(0)).status()).isEqualTo(204);

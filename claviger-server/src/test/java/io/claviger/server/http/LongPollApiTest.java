@@ -1,6 +1,6 @@
 package io.claviger.server.http;
 
-import static io.claviger.server.AccessServer.identity;
+import static io.claviger.fixtures.server.Identities.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
@@ -11,10 +11,9 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.WatchSelection;
 import io.claviger.engine.WatchedChange;
 import io.claviger.fixtures.server.TestConnection;
-import io.claviger.server.AccessServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.gate.Commands;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.security.Security;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.net.http.HttpResponse;
@@ -36,12 +35,15 @@ class LongPollApiTest {
 
     private static final String LONG_PREFIX = "a/" + "x".repeat(10_000);
 
-    private AccessServer server;
+    private TestServer server;
     private TestConnection ops;
 
     @BeforeEach
     void start(@TempDir Path directory) {
-        server = new AccessServer(directory, OPS, identity("team", "a/*=read"));
+        server = TestServer.builder()
+                .http()
+                .identities(directory, OPS, identity("team", "a/*=read"))
+                .start();
         ops = server.open("ops");
     }
 
@@ -131,7 +133,7 @@ class LongPollApiTest {
         JsonObject before = get(200, "of=records&prefix=");
         try (TestConnection prefix = waitingFor(new WatchSelection(false, "", true));
                 TestConnection name = waitingFor(new WatchSelection(false, "a/1", false))) {
-            server.change(OPS, identity("team", "b/*=read"));
+            server.changeIdentities(OPS, identity("team", "b/*=read"));
 
             ChangeBatch batch = ((Response.Changes) nextEvent(prefix, new WatchSelection(false, "", true))).batch();
             assertThat(batch.isSnapshot()).isTrue();
@@ -181,20 +183,18 @@ class LongPollApiTest {
         CompletableFuture<JsonObject> waiting = CompletableFuture.supplyAsync(() -> get(
                 403,
                 "of=records&prefix=a/&wait=25&after=" + first.get("position").getAsString()));
-        server.change(OPS, identity("team", "b/*=read"));
+        server.changeIdentities(OPS, identity("team", "b/*=read"));
         assertThat(waiting.join().get("message").getAsString()).contains("any record that begins with 'a/'");
     }
 
     @Test
     void W6_anIdentityLeavesWatchesToTheOthers(@TempDir Path directory) {
         stop();
-        server = new AccessServer(
-                directory,
-                new MemoryPlan(96L << 20),
-                Security.builder(),
-                config -> config,
-                OPS,
-                identity("team", "a/*=read"));
+        server = TestServer.builder()
+                .http()
+                .memory(new MemoryPlan(96L << 20))
+                .identities(directory, OPS, identity("team", "a/*=read"))
+                .start();
         ops = server.open("ops");
         try (TestConnection team = server.open("team")) {
             assertThat(openWatches(team)).isEqualTo(91);

@@ -1,23 +1,22 @@
 package io.claviger.server.http;
 
-import static io.claviger.server.AccessServer.identity;
+import static io.claviger.fixtures.server.Identities.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import io.claviger.engine.EngineLimits;
 import io.claviger.engine.WatchSelection;
 import io.claviger.engine.WatchedChange;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.Identities;
 import io.claviger.fixtures.server.TestConnection;
-import io.claviger.server.AccessServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.gate.Commands;
 import io.claviger.server.limits.MemoryPlan;
-import io.claviger.server.security.Security;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.io.IOException;
-import java.net.Socket;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,17 +33,16 @@ class ManyWatchersTest {
     private static final int VALUES = 9;
     private static final int CLIENTS = 12;
 
-    private AccessServer server;
+    private TestServer server;
     private TestConnection ops;
 
     @BeforeEach
     void start(@TempDir Path directory) {
-        server = new AccessServer(
-                directory,
-                new MemoryPlan(128L << 20),
-                Security.builder(),
-                config -> config,
-                identity("ops", "*=admin"));
+        server = TestServer.builder()
+                .http()
+                .memory(new MemoryPlan(128L << 20))
+                .identities(directory, identity("ops", "*=admin"))
+                .start();
         ops = server.open("ops");
     }
 
@@ -110,13 +108,12 @@ class ManyWatchersTest {
     void W7_aPollEndsWhenItsClientLeaves_andItsConnectionServesFurtherCallsOtherwise() throws IOException {
         String position = get("of=records&name=a").get("position").getAsString();
         String call = "GET /api/v1/changes?of=records&name=a&after=" + position + "&wait=%s HTTP/1.0\r\n"
-                + "Authorization: Bearer " + AccessServer.password("ops") + "\r\nPrefer: return=minimal\r\n\r\n";
-        try (Socket socket =
-                new Socket(server.http().getAddress(), server.http().getPort())) {
-            socket.setSoTimeout(25_000);
-            RawHttp client = new RawHttp(socket).send(call.formatted(30));
+                + "Authorization: Bearer " + Identities.password("ops") + "\r\nPrefer: return=minimal\r\n\r\n";
+        try (RawSocket client = new RawSocket(server.http())) {
+            client.socket().setSoTimeout(25_000);
+            client.send(call.formatted(30));
             client.halfClose();
-            assertThat(client.reply().status()).isEqualTo(200);
+            assertThat(client.response().status()).isEqualTo(200);
         }
         RestClient kept = RouteRow.client(server, "ops");
         for (int i = 0; i < 3; i++) {
@@ -125,12 +122,9 @@ class ManyWatchersTest {
                     .contains("\"changes\":[]");
         }
         ops.apply(Commands.put("a", "text"));
-        try (Socket socket =
-                new Socket(server.http().getAddress(), server.http().getPort())) {
-            new RawHttp(socket).send(call.formatted(0));
-            assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-                    .contains("\"value_base64\":\"dGV4dA==\"")
-                    .doesNotContain("\"value\"");
+        try (RawSocket client = new RawSocket(server.http())) {
+            client.send(call.formatted(0));
+            assertThat(client.rest()).contains("\"value_base64\":\"dGV4dA==\"").doesNotContain("\"value\"");
         }
     }
 }

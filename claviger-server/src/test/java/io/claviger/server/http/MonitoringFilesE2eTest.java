@@ -1,17 +1,16 @@
 package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import io.claviger.fixtures.Program;
 import io.claviger.fixtures.pki.TestPki;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.NodeMetrics;
 import io.claviger.server.security.Security;
-import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +24,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,7 +43,7 @@ class MonitoringFilesE2eTest {
     }
 
     private static Set<String> exported() {
-        try (RestServer server = RestServer.withConsole(ServerConfig.builder())) {
+        try (TestServer server = TestServer.builder().allPorts().start()) {
             JobStatesE2eTest.putRun(server, "backup", "succeeded", 0);
             ClusterControl.LocalNodeStats node = new ClusterControl.LocalNodeStats("a", true, true, 1, 1, 0, 0, false);
             return metrics(JobStatesE2eTest.metrics(server)
@@ -97,9 +95,10 @@ class MonitoringFilesE2eTest {
         String login =
                 setting(scrape, "username") + ":" + Files.readString(files.resolve(setting(scrape, "password_file")));
         String basic = "Basic " + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
-        try (RestServer server = RestServer.withConsole(ServerConfig.builder().security(security))) {
-            URI target = URI.create(setting(scrape, "scheme") + "://localhost:"
-                    + server.address().getPort());
+        try (TestServer server =
+                TestServer.builder().allPorts().security(security).start()) {
+            URI target = URI.create(
+                    setting(scrape, "scheme") + "://localhost:" + server.http().getPort());
             RestClient prometheus = new RestClient(target, pki.client(null));
             assertThat(prometheus
                             .send("GET", "/metrics", "", "Authorization", basic)
@@ -135,16 +134,12 @@ class MonitoringFilesE2eTest {
         assertPromtoolSucceeds(FOLDER, "test", "rules", "prometheus-alerts-test.yaml");
     }
 
-    private static void assertPromtoolSucceeds(Path directory, String command, String kind, String file)
-            throws Exception {
-        boolean installed = Stream.of(System.getenv("PATH").split(File.pathSeparator))
-                .anyMatch(folder -> Files.isExecutable(Path.of(folder, "promtool")));
-        assumeTrue(installed, "skipped: there is no promtool in PATH");
-        Process promtool = new ProcessBuilder("promtool", command, kind, file)
-                .directory(directory.toFile())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(promtool.waitFor()).as(output).isZero();
+    private static void assertPromtoolSucceeds(Path directory, String command, String kind, String file) {
+        Program.assumeInstalled("promtool");
+        Program.Result promtool = Program.of("promtool", command, kind, file)
+                .directory(directory)
+                .mergeErr()
+                .run();
+        assertThat(promtool.status()).as(promtool.out()).isZero();
     }
 }

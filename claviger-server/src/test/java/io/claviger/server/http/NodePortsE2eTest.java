@@ -1,14 +1,15 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
+import io.claviger.fixtures.RawSocket;
 import io.claviger.fixtures.pki.TestPki;
-import io.claviger.server.ClavigerServer;
+import io.claviger.fixtures.server.TestCluster;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.FrontAddress;
-import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
 import io.claviger.testkit.internal.FreePorts;
 import java.io.IOException;
@@ -21,19 +22,15 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,58 +45,46 @@ class NodePortsE2eTest {
     private static final String LOGIN = "Authorization: Bearer " + PASSWORD + "\r\n";
     private static final String REQUESTS = "/api/v1/requests/a-request-of-the-";
 
-    private final Map<String, ClavigerServer> nodes = new TreeMap<>();
+    private static final ConditionFactory WAIT = await().pollInterval(Duration.ofMillis(100));
+
+    private final TestCluster cluster;
     private final List<AutoCloseable> others = new CopyOnWriteArrayList<>();
     private final Path folder;
     private TestPki pki;
 
     NodePortsE2eTest(@TempDir Path folder) {
         this.folder = folder;
+        cluster = TestCluster.of(3, folder);
         pki = new TestPki(folder);
         pki.serve(pki.issue("first"));
     }
 
     @AfterEach
     void stop() throws Exception {
-        nodes.values().forEach(ClavigerServer::close);
+        cluster.close();
         for (AutoCloseable other : others) {
             other.close();
         }
     }
 
-    private void start(UnaryOperator<ClusterConfig> cluster) throws Exception {
-        Map<String, ServerAddress> members = new TreeMap<>();
-        for (String name : List.of("a", "b", "c")) {
-            members.put(name, new ServerAddress("localhost", FreePorts.next()));
+    private void start(UnaryOperator<ClusterConfig> change) {
+        Security security = Security.builder()
+                .tls(pki.certificate(), pki.key())
+                .password(PASSWORD)
+                .build();
+        cluster.host("localhost")
+                .tls(pki.certificate(), pki.key(), pki.authority())
+                .electionTimeout(Duration.ofSeconds(5))
+                .config((name, config) -> config.grpcPort(0).httpPort(0).security(security))
+                .clusterConfig(change)
+                .start();
+        for (String name : cluster.members().keySet()) {
+            WAIT.untilAsserted(() -> assertThat(page(name, "/node/ready")).contains(" 200 "));
         }
-        var files = new ClusterConfig.NodeTls(pki.certificate(), pki.key(), pki.authority());
-        for (String name : members.keySet()) {
-            nodes.put(
-                    name,
-                    ClavigerServer.start(ServerConfig.builder()
-                            .textPort(0)
-                            .grpcPort(0)
-                            .httpPort(0)
-                            .security(Security.builder()
-                                    .tls(pki.certificate(), pki.key())
-                                    .password(PASSWORD)
-                                    .build())
-                            .dataDirectory(folder.resolve(name))
-                            .cluster(cluster.apply(
-                                    new ClusterConfig(name, members, Optional.of(files), Duration.ofSeconds(5))))
-                            .build()));
-        }
-        for (String name : members.keySet()) {
-            await(name, "/node/ready", " 200 ");
-        }
-    }
-
-    private List<FrontAddress> ports(String node) {
-        return Objects.requireNonNull(nodes.get(node)).fronts();
     }
 
     private int httpPort(String node) {
-        return ports(node).get(2).address().getPort();
+        return cluster.node(node).http().getPort();
     }
 
     private Socket connect(String node) throws IOException {
@@ -141,20 +126,12 @@ class NodePortsE2eTest {
         return send(socket, head("GET " + path, LOGIN));
     }
 
-    private void await(String node, String path, String part) throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (true) {
-            String last;
-            try (Socket socket = connect(node)) {
-                last = get(socket, path);
-            } catch (IOException closed) {
-                last = closed.toString();
-            }
-            if (last.contains(part)) {
-                return;
-            }
-            assertThat(end - System.nanoTime()).as(last).isPositive();
-            Thread.sleep(100);
+    /** Returns the response on a new connection, or the failure. */
+    private String page(String node, String path) {
+        try (Socket socket = connect(node)) {
+            return get(socket, path);
+        } catch (IOException closed) {
+            return closed.toString();
         }
     }
 
@@ -162,14 +139,14 @@ class NodePortsE2eTest {
     void L14_L15_aNodeKeepsItsPortsAndItsOwnPagesInEveryRole() throws Exception {
         start(config -> config);
         aFollowerAnswersItsOwnPagesAndForwardsTheRest();
-        for (String node : nodes.keySet()) {
+        for (String node : cluster.members().keySet()) {
             aPollWaitsUntilItsClientLeaves(node);
         }
         // A follower that kept the old CA would refuse the new certificate of the leader.
         pki = new TestPki(folder);
         pki.serve(pki.issue("second"));
-        for (String node : nodes.keySet()) {
-            await(node, "/health/ready", " 200 ");
+        for (String node : cluster.members().keySet()) {
+            WAIT.untilAsserted(() -> assertThat(page(node, "/health/ready")).contains(" 200 "));
         }
 
         try (Socket atB = connect("b");
@@ -180,7 +157,7 @@ class NodePortsE2eTest {
             assertThat(send(waiter, head("PUT " + REQUESTS + "holder", json) + lock))
                     .contains(" 200 ");
             waiter.getOutputStream().write((head("PUT " + REQUESTS + "waiter", json) + lock).getBytes(ISO_8859_1));
-            await("a", REQUESTS + "waiter", " 429 ");
+            WAIT.untilAsserted(() -> assertThat(page("a", REQUESTS + "waiter")).contains(" 429 "));
             assertThat(get(atB, "/node/ready") + get(atC, "/node/ready")).contains("ready");
             changeLeaderWhileProbing();
             assertThat(send(waiter, "")).contains(" 503 ");
@@ -191,9 +168,9 @@ class NodePortsE2eTest {
             assertThat(get(atC, REQUESTS + "holder")).contains(" 200 ");
         }
 
-        Objects.requireNonNull(nodes.remove("c")).close();
-        await("b", "/node/ready", " 503 ");
-        await("b", "/node/metrics", "claviger_node_ready{node=\"b\"} 0");
+        cluster.stop("c");
+        WAIT.untilAsserted(() -> assertThat(page("b", "/node/ready")).contains(" 503 "));
+        WAIT.untilAsserted(() -> assertThat(page("b", "/node/metrics")).contains("claviger_node_ready{node=\"b\"} 0"));
     }
 
     private void aPollWaitsUntilItsClientLeaves(String node) throws IOException {
@@ -214,21 +191,20 @@ class NodePortsE2eTest {
     }
 
     private void changeLeaderWhileProbing() throws Exception {
-        List<FrontAddress> ports =
-                Stream.concat(ports("b").stream(), ports("c").stream()).toList();
+        List<FrontAddress> ports = Stream.of("b", "c")
+                .flatMap(node -> cluster.node(node).server().fronts().stream())
+                .toList();
         FutureTask<Boolean> change = new FutureTask<>(() -> {
-            Objects.requireNonNull(nodes.remove("a")).close();
-            await("b", "/health/ready", " 200 ");
-            await("c", "/health/ready", " 200 ");
+            cluster.stop("a");
+            WAIT.untilAsserted(() -> assertThat(page("b", "/health/ready")).contains(" 200 "));
+            WAIT.untilAsserted(() -> assertThat(page("c", "/health/ready")).contains(" 200 "));
             return true;
         });
         new Thread(change).start();
-        while (!change.isDone()) {
-            for (FrontAddress port : ports) {
-                new Socket(port.address().getAddress(), port.address().getPort()).close();
-            }
-            Thread.sleep(10);
-        }
+        await().forever().pollInterval(Duration.ofMillis(10)).until(() -> {
+            ports.forEach(port -> new RawSocket(port.address()).close());
+            return change.isDone();
+        });
         change.get();
     }
 
@@ -262,7 +238,7 @@ class NodePortsE2eTest {
     void nodesBehindNatServeTheirClientsThroughThePortsForNodes() throws Exception {
         start(config -> config.withListen(publish(config.address())));
         aFollowerAnswersItsOwnPagesAndForwardsTheRest();
-        try (Socket text = pki.connect(null, ports("c").get(0).address().getPort())) {
+        try (Socket text = pki.connect(null, cluster.textPort("c"))) {
             text.getOutputStream().write((".auth,password:" + PASSWORD + "\nlock,name:x\n").getBytes(ISO_8859_1));
             assertThat(new String(text.getInputStream().readNBytes(6), ISO_8859_1))
                     .isEqualTo("ok\nok\n");

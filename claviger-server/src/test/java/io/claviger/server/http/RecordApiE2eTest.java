@@ -4,7 +4,7 @@ import static io.claviger.server.http.ApiClient.newRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.EngineLimits;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.http.ApiClient.Reply;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,13 +23,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RecordApiE2eTest {
     private static final String KEY = "Idempotency-Key";
 
-    private static RestServer server;
+    private static TestServer server;
     private static ApiClient api;
 
     @BeforeAll
     static void start() {
-        server = RestServer.withConsole(ServerConfig.builder());
-        api = new ApiClient(server.uri());
+        server = TestServer.builder().http().start();
+        api = new ApiClient(server.httpUri());
     }
 
     @AfterAll
@@ -80,8 +80,9 @@ class RecordApiE2eTest {
     @Test
     void H10_concurrentWritesWithAStarEachTakeEffectOnce(@TempDir Path data) {
         String record = "record?key=stars";
-        try (RestServer durable = RestServer.withConsole(ServerConfig.builder().dataDirectory(data))) {
-            ApiClient client = new ApiClient(durable.uri());
+        try (TestServer durable =
+                TestServer.builder().http().dataDirectory(data).start()) {
+            ApiClient client = new ApiClient(durable.httpUri());
             Supplier<List<String>> writeAll = () -> {
                 List<CompletableFuture<Reply>> calls = IntStream.range(0, 8)
                         .mapToObj(i -> client.start("PUT", record, "v" + i, "If-Match", "*", KEY, "k" + i))
@@ -135,13 +136,13 @@ class RecordApiE2eTest {
     void H6_aWriteWithAKeyTakesEffectOnce_alsoOverARestart(@TempDir Path data) {
         String record = "record?key=once";
         String version;
-        try (RestServer before = RestServer.withConsole(ServerConfig.builder().dataDirectory(data))) {
-            ApiClient client = new ApiClient(before.uri());
+        try (TestServer before = TestServer.builder().http().dataDirectory(data).start()) {
+            ApiClient client = new ApiClient(before.httpUri());
             version = client.put(record, "1", KEY, "k1").header("ETag");
             client.put(record, "2");
         }
-        try (RestServer after = RestServer.withConsole(ServerConfig.builder().dataDirectory(data))) {
-            ApiClient client = new ApiClient(after.uri());
+        try (TestServer after = TestServer.builder().http().dataDirectory(data).start()) {
+            ApiClient client = new ApiClient(after.httpUri());
             assertThat(client.put(record, "1", KEY, "k1").header("ETag")).isEqualTo(version);
             assertThat(client.put(record, "3", KEY, "k1").summary()).isEqualTo("422 key_reused");
             assertThat(client.delete(record, KEY, "k1").summary()).isEqualTo("422 key_reused");

@@ -1,29 +1,22 @@
 package io.claviger.server.http;
 
-import static io.claviger.server.AccessServer.identity;
+import static io.claviger.fixtures.Await.await;
+import static io.claviger.fixtures.server.Identities.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.ServerAddress;
 import io.claviger.fixtures.pki.TestPki;
-import io.claviger.server.AccessServer;
-import io.claviger.server.ClusterConfig;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.Identities;
+import io.claviger.fixtures.server.TestCluster;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.security.Security;
 import io.claviger.server.security.TrustedProxies;
-import io.claviger.testkit.internal.FreePorts;
-import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,25 +28,35 @@ class RelayedIdentitiesE2eTest {
     /** Each certificate of {@link TestPki} has the DNS name localhost. */
     private static final String BILLING = identity("billing", "billing/*=lock") + "  certificates: [localhost]\n";
 
-    private final List<AccessServer> nodes = new ArrayList<>();
+    private static final ConditionFactory WAIT = await().pollInterval(Duration.ofMillis(100));
+
+    private final Path folder;
+    private final TestCluster cluster;
+
+    RelayedIdentitiesE2eTest(@TempDir Path folder) {
+        this.folder = folder;
+        cluster = TestCluster.of(3, folder);
+    }
 
     @AfterEach
     void stop() {
-        nodes.forEach(AccessServer::close);
+        cluster.close();
     }
 
     @Test
-    void S14_aFollowerKeepsTheIdentityOfAPasswordAndOfACertificate(@TempDir Path folder) throws Exception {
+    void S14_aFollowerKeepsTheIdentityOfAPasswordAndOfACertificate() throws Exception {
         TestPki pki = new TestPki(folder);
         TestPki foreign = new TestPki(Files.createDirectory(folder.resolve("foreign")));
         Path both = pki.write("both.pem", Files.readString(pki.authority()) + Files.readString(foreign.authority()));
-        start(folder, pki.serve(pki.issue("server")), both);
-        URI follower = URI.create("https://localhost:" + nodes.get(2).http().getPort());
+        start(pki.serve(pki.issue("server")), both);
+        URI follower =
+                URI.create("https://localhost:" + cluster.node("c").http().getPort());
         RestClient billing = new RestClient(follower, pki.client(pki.issue("billing")));
         RestClient ops = new RestClient(follower, pki.client(pki.issue("billing")))
-                .authorization("Bearer " + AccessServer.password("ops"));
+                .authorization("Bearer " + Identities.password("ops"));
 
-        await(ops, "/api/v1/server", 200, "\"leads\":true");
+        WAIT.untilAsserted(
+                () -> assertThat(get(ops, "/api/v1/server")).startsWith("200 ").contains("\"leads\":true"));
         String request = "/api/v1/requests/a-request-of-the-test";
         String lock = "{\"name\":\"secret-a\",\"ttl_seconds\":600}";
         assertThat(ops.send("PUT", request, lock, "Content-Type", ApiResponse.JSON, "X-Forwarded-For", "192.0.2.7")
@@ -61,7 +64,7 @@ class RelayedIdentitiesE2eTest {
                 .isEqualTo(200);
         checkRoles(billing, ops);
         RestClient writer = new RestClient(follower, pki.client(pki.issue("billing")))
-                .authorization("Bearer " + AccessServer.password("ops"));
+                .authorization("Bearer " + Identities.password("ops"));
         assertThat(writer.send("PUT", "/api/v1/record?key=k", "v").statusCode())
                 .as("the first call of a connection")
                 .isEqualTo(204);
@@ -77,14 +80,18 @@ class RelayedIdentitiesE2eTest {
                 .findAny()
                 .orElseThrow();
         assertThat(leader).as("the first node founds the cluster").isEqualTo("a");
-        nodes.remove(0).close();
-        await(ops, "/api/v1/server", 200, "\"answers\":false");
-        await(billing, "/api/v1/identity", 200, "billing");
+        cluster.stop("a");
+        WAIT.untilAsserted(
+                () -> assertThat(get(ops, "/api/v1/server")).startsWith("200 ").contains("\"answers\":false"));
+        WAIT.untilAsserted(() ->
+                assertThat(get(billing, "/api/v1/identity")).startsWith("200 ").contains("billing"));
         checkRoles(billing, ops);
 
-        nodes.remove(0).close();
-        await(ops, "/api/v1/locks", 503, "\"nodes\":[{");
-        await(billing, "/api/v1/locks", 503, "\"nodes\":[]");
+        cluster.stop("b");
+        WAIT.untilAsserted(
+                () -> assertThat(get(ops, "/api/v1/locks")).startsWith("503 ").contains("\"nodes\":[{"));
+        WAIT.untilAsserted(() ->
+                assertThat(get(billing, "/api/v1/locks")).startsWith("503 ").contains("\"nodes\":[]"));
     }
 
     private static void checkRoles(RestClient billing, RestClient ops) {
@@ -104,43 +111,25 @@ class RelayedIdentitiesE2eTest {
         billing.unlock("billing/a", billing.lock("billing/a"));
     }
 
-    private void start(Path folder, TestPki pki, Path clientCaOfC) throws IOException {
-        Map<String, ServerAddress> members = new TreeMap<>();
-        for (String name : List.of("a", "b", "c")) {
-            members.put(name, new ServerAddress("127.0.0.1", FreePorts.next()));
-        }
-        for (String name : members.keySet()) {
-            Path own = Files.createDirectory(folder.resolve(name));
-            nodes.add(new AccessServer(
-                    own,
-                    Security.builder()
-                            .trustedProxies(TrustedProxies.parse("localhost"))
-                            .tls(pki.certificate(), pki.key())
-                            .clientCa(name.equals("c") ? clientCaOfC : pki.authority()),
-                    config -> config.grpcPort(ServerConfig.OFF)
-                            .dataDirectory(own.resolve("data"))
-                            .cluster(new ClusterConfig(name, members, Optional.empty())),
-                    BILLING,
-                    identity("ops", "*=admin")));
-        }
+    private void start(TestPki pki, Path clientCaOfC) {
+        Path access = pki.write("access.yaml", BILLING + identity("ops", "*=admin"));
+        cluster.config((name, config) -> config.httpPort(0)
+                        .security(Security.builder()
+                                .trustedProxies(TrustedProxies.parse("localhost"))
+                                .tls(pki.certificate(), pki.key())
+                                .clientCa(name.equals("c") ? clientCaOfC : pki.authority())
+                                .accessFile(access)
+                                .build()))
+                .start();
     }
 
-    /** Repeats a request until it gets an answer. A node closes its connections when the leader changes. */
-    private static void await(RestClient client, String path, int status, String text) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (true) {
-            String last;
-            try {
-                HttpResponse<String> response = client.send("GET", path, "");
-                if (response.statusCode() == status && response.body().contains(text)) {
-                    return;
-                }
-                last = response.statusCode() + " " + response.body();
-            } catch (UncheckedIOException closed) {
-                last = closed.toString();
-            }
-            assertThat(deadline - System.nanoTime()).as(last).isPositive();
-            Thread.sleep(100);
+    /** Returns the status and the body, or the failure. A node closes its connections when the leader changes. */
+    private static String get(RestClient client, String path) {
+        try {
+            HttpResponse<String> response = client.send("GET", path, "");
+            return response.statusCode() + " " + response.body();
+        } catch (UncheckedIOException closed) {
+            return closed.toString();
         }
     }
 }

@@ -1,7 +1,9 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.RawSocket;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpCallContext;
 import io.claviger.server.http.route.HttpLimits;
@@ -11,8 +13,6 @@ import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.Backlogs;
 import io.javalin.Javalin;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -64,15 +64,9 @@ class RequestBodyReaderTest {
         app.stop();
     }
 
-    private RawHttp connect() throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), app.port());
-        socket.setSoTimeout(20_000);
-        return new RawHttp(socket);
-    }
-
     private int status(String body) throws IOException {
-        try (RawHttp client = connect()) {
-            return client.post("/quick", "", body).reply().status();
+        try (RawSocket client = new RawSocket(app.port())) {
+            return client.post("/quick", "", body).response().status();
         }
     }
 
@@ -83,26 +77,26 @@ class RequestBodyReaderTest {
         for (int i = 0; i < 10; i++) {
             backlog.of(null, () -> {}).set(LIMIT_BYTES / 12);
         }
-        try (RawHttp client = connect()) {
+        try (RawSocket client = new RawSocket(app.port())) {
             client.send("POST /quick HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100000\r\n\r\n" + LONG);
-            assertThat(client.reply().status()).isEqualTo(503);
+            assertThat(client.response().status()).isEqualTo(503);
         }
     }
 
     @Test
     void longBodiesAreRefusedWhileOthersAreInWork_andUsualOnesAreNot() throws Exception {
         start(Duration.ofMinutes(1));
-        try (RawHttp first = connect()) {
+        try (RawSocket first = new RawSocket(app.port())) {
             first.post("/slow", "", LONG);
             assertThat(isInWork.await(20, TimeUnit.SECONDS)).isTrue();
             assertThat(status(LONG)).isEqualTo(503);
             assertThat(status("x".repeat(HttpLimits.USUAL_BODY_BYTES))).isEqualTo(200);
 
             slowWork.complete(null);
-            assertThat(first.reply().status()).isEqualTo(200);
+            assertThat(first.response().status()).isEqualTo(200);
             // The connection takes its next request only after the first one has given back its room.
             for (int i = 0; i < 5; i++) {
-                assertThat(first.post("/quick", "", LONG).reply().status()).isEqualTo(200);
+                assertThat(first.post("/quick", "", LONG).response().status()).isEqualTo(200);
             }
         }
     }
@@ -110,15 +104,10 @@ class RequestBodyReaderTest {
     @Test
     void aRequestThatWaitsGivesBackItsRoom_andIsClosedIfTheBacklogIsFull() throws Exception {
         start(Duration.ofMillis(50));
-        try (RawHttp waiting = connect()) {
+        try (RawSocket waiting = new RawSocket(app.port())) {
             waiting.post("/slow", "", LONG);
             assertThat(isInWork.await(20, TimeUnit.SECONDS)).isTrue();
-            long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-            while (status(LONG) != 200) {
-                assertThat(end - System.nanoTime())
-                        .as("time left to get the room")
-                        .isPositive();
-            }
+            await("the room").atMost(Duration.ofSeconds(20)).until(() -> status(LONG) == 200);
 
             for (int i = 0; i < 10; i++) {
                 backlog.of(null, () -> {}).set(LIMIT_BYTES / 10);

@@ -5,11 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.server.ClockedServer;
-import io.claviger.server.FullServer;
-import io.claviger.server.LdlmConfig;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.ServerStartException;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.http.ApiClient.Reply;
 import io.claviger.testkit.FaultProxy;
 import io.claviger.wire.ResourceShortage;
@@ -44,9 +40,10 @@ class RequestFaultsE2eTest {
     }
 
     @Test
-    void H3_aWaiterThatHasGoneBlocksTheLockForTenSeconds_notForItsLease() throws ServerStartException {
-        try (ClockedServer server = new ClockedServer()) {
-            ApiClient api = new ApiClient(server.uri());
+    void H3_aWaiterThatHasGoneBlocksTheLockForTenSeconds_notForItsLease() {
+        try (TestServer server =
+                TestServer.builder().withoutText().http().manualClock().start()) {
+            ApiClient api = new ApiClient(server.httpUri());
             String holder = put(api, TRY, "200 held");
             String gone = put(api, WAIT, "429 queued");
             String next = put(api, WAIT, "429 queued");
@@ -64,9 +61,10 @@ class RequestFaultsE2eTest {
     }
 
     @Test
-    void H3_aWaiterThatStopsAskingLeavesAfter45Seconds() throws ServerStartException {
-        try (ClockedServer server = new ClockedServer()) {
-            ApiClient api = new ApiClient(server.uri());
+    void H3_aWaiterThatStopsAskingLeavesAfter45Seconds() {
+        try (TestServer server =
+                TestServer.builder().withoutText().http().manualClock().start()) {
+            ApiClient api = new ApiClient(server.httpUri());
             String holder = put(api, TRY, "200 held");
             String gone = put(api, WAIT, "429 queued");
             String asking = put(api, WAIT, "429 queued");
@@ -81,9 +79,10 @@ class RequestFaultsE2eTest {
     }
 
     @Test
-    void H3_aWaiterThatHasGoneStartsNoMinimumTime() throws ServerStartException {
-        try (ClockedServer server = new ClockedServer()) {
-            ApiClient api = new ApiClient(server.uri());
+    void H3_aWaiterThatHasGoneStartsNoMinimumTime() {
+        try (TestServer server =
+                TestServer.builder().withoutText().http().manualClock().start()) {
+            ApiClient api = new ApiClient(server.httpUri());
             String holder = put(api, TRY, "200 held");
             String gone = put(api, WAIT_WITH_MINIMUM, "429 queued");
             api.delete(holder);
@@ -109,9 +108,10 @@ class RequestFaultsE2eTest {
     }
 
     @Test
-    void S15_aWaiterThatHasCollectedItsGrantKeepsItsMinimumTime() throws ServerStartException {
-        try (ClockedServer server = new ClockedServer()) {
-            ApiClient api = new ApiClient(server.uri());
+    void S15_aWaiterThatHasCollectedItsGrantKeepsItsMinimumTime() {
+        try (TestServer server =
+                TestServer.builder().withoutText().http().manualClock().start()) {
+            ApiClient api = new ApiClient(server.httpUri());
             String holder = put(api, TRY, "200 held");
             String waiter = put(api, WAIT_WITH_MINIMUM, "429 queued");
             api.delete(holder);
@@ -123,9 +123,10 @@ class RequestFaultsE2eTest {
     }
 
     @Test
-    void S15_aWaiterThatHasMissedItsTurnEndsItsMinimumTimeWithItsRequest() throws ServerStartException {
-        try (ClockedServer server = new ClockedServer()) {
-            ApiClient api = new ApiClient(server.uri());
+    void S15_aWaiterThatHasMissedItsTurnEndsItsMinimumTimeWithItsRequest() {
+        try (TestServer server =
+                TestServer.builder().withoutText().http().manualClock().start()) {
+            ApiClient api = new ApiClient(server.httpUri());
             String holder = put(api, TRY, "200 held");
             String late = put(api, WAIT_WITH_MINIMUM, "429 queued");
             api.delete(holder);
@@ -137,9 +138,9 @@ class RequestFaultsE2eTest {
 
     @Test
     void H2_H6_eachAnswerIsLostOnce_andThereIsOneGrantOneTokenAndOneWrite() {
-        try (RestServer server = RestServer.withConsole(ServerConfig.builder());
-                FaultProxy proxy = FaultProxy.to(server.address())) {
-            ApiClient direct = new ApiClient(server.uri());
+        try (TestServer server = TestServer.builder().http().start();
+                FaultProxy proxy = FaultProxy.to(server.http())) {
+            ApiClient direct = new ApiClient(server.httpUri());
             ApiClient faulty = client(proxy.address());
             Consumer<Supplier<Reply>> unanswered = call -> {
                 // After some bytes, so that the JDK does not repeat the call by itself.
@@ -174,13 +175,14 @@ class RequestFaultsE2eTest {
     }
 
     @Test
-    void aFullDiskRefusesWhatIsNew_butHoldersRenewAndRelease(@TempDir Path data) throws ServerStartException {
-        try (FullServer server = new FullServer(data, LdlmConfig.DEFAULT)) {
+    void aFullDiskRefusesWhatIsNew_butHoldersRenewAndRelease(@TempDir Path data) {
+        try (TestServer server =
+                TestServer.builder().http().sequencer(Shortages.durable(data)).start()) {
             ApiClient api = client(server.http());
             String holder = put(api, TRY, "200 held");
             String waiter = put(api, WAIT.replace("}", ",'at_least_seconds':600}"), "429 queued");
             api.put("record?key=a", "1");
-            server.fill(ResourceShortage.DISK);
+            Shortages.fill(server, ResourceShortage.DISK);
 
             put(api, WAIT, "507 disk_full");
             put(api, "{'name':'other'}", "507 disk_full");
@@ -194,7 +196,7 @@ class RequestFaultsE2eTest {
                             .summary())
                     .isEqualTo("507 disk_full");
 
-            server.free();
+            Shortages.free(server);
             put(api, TRY, "200 held");
         }
     }

@@ -1,14 +1,13 @@
 package io.claviger.server.http;
 
-import static io.claviger.server.AccessServer.identity;
-import static io.claviger.server.AccessServer.password;
+import static io.claviger.fixtures.Await.await;
+import static io.claviger.fixtures.server.Identities.identity;
+import static io.claviger.fixtures.server.Identities.password;
 import static io.claviger.server.http.ApiClient.newRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.AccessServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.http.ApiClient.Reply;
-import io.claviger.server.security.Security;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +29,7 @@ class RequestPermissionsE2eTest {
     private static final String OPS = identity("ops", "*=admin");
     private static final AtomicInteger IDENTITIES = new AtomicInteger();
 
-    private static AccessServer server;
+    private static TestServer server;
     private static ApiClient ops;
 
     /** Each test has its own identity, and the names that begin with it. */
@@ -42,8 +41,11 @@ class RequestPermissionsE2eTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) {
-        server = new AccessServer(
-                folder, Security.builder(), config -> config.console(true).dataDirectory(folder.resolve("data")), OPS);
+        server = TestServer.builder()
+                .http()
+                .dataDirectory(folder.resolve("data"))
+                .identities(folder, OPS)
+                .start();
         ops = as("ops");
     }
 
@@ -53,10 +55,7 @@ class RequestPermissionsE2eTest {
     }
 
     private static ApiClient as(String identity) {
-        return new ApiClient(
-                URI.create("http://127.0.0.1:" + server.http().getPort()),
-                "Authorization",
-                "Bearer " + password(identity));
+        return new ApiClient(server.httpUri(), "Authorization", "Bearer " + password(identity));
     }
 
     /** Replaces the roles of the test's identity. Former identities stay, because clients share their connections. */
@@ -65,7 +64,7 @@ class RequestPermissionsE2eTest {
         for (int i = 1; i < IDENTITIES.get(); i++) {
             entries.append(identity("team" + i));
         }
-        server.change(
+        server.changeIdentities(
                 entries.toString(),
                 roles.isEmpty() ? identity(own) : identity(own, own + "/*=" + roles),
                 limits.isEmpty() ? "" : "  limits: {" + limits + "}\n");
@@ -164,7 +163,7 @@ class RequestPermissionsE2eTest {
         String between = put(api, lock, "429 queued");
         String calling = newRequest();
         CompletableFuture<Reply> call = api.start("PUT", calling, lock.replace("0.001", "30"));
-        RestServer.await(() -> api.get(calling).status() == 429, "the call to wait");
+        await("the call to wait").until(() -> api.get(calling).status() == 429);
         allow("", "");
 
         assertThat(Stream.of(call.join(), api.put(between, lock), api.put(ready, lock))

@@ -2,6 +2,7 @@ package io.claviger.server.http;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.claviger.fixtures.server.TestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -44,6 +45,13 @@ public final class RestClient {
     private RestClient(URI server, HttpClient http) {
         this.server = server;
         this.http = http;
+    }
+
+    /** Returns a client with an open session. */
+    static RestClient session(TestServer server) {
+        RestClient client = new RestClient(server.httpUri());
+        client.open();
+        return client;
     }
 
     RestClient authorization(String header) {

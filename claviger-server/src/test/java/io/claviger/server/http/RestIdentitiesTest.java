@@ -1,15 +1,15 @@
 package io.claviger.server.http;
 
-import static io.claviger.server.AccessServer.identity;
-import static io.claviger.server.AccessServer.password;
+import static io.claviger.fixtures.Await.await;
+import static io.claviger.fixtures.server.Identities.identity;
+import static io.claviger.fixtures.server.Identities.password;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import io.claviger.server.AccessServer;
-import io.claviger.server.TestWait;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import java.io.IOException;
-import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -31,11 +31,14 @@ class RestIdentitiesTest {
     private static final String OPS = identity("ops", "*=admin");
     private static final String LOCK_A = "{\"name\":\"billing/a\"}";
 
-    private AccessServer server;
+    private TestServer server;
 
     @BeforeEach
     void start(@TempDir Path directory) {
-        server = new AccessServer(directory, Security.builder().password("for all"), config -> config, BILLING, OPS);
+        server = TestServer.builder()
+                .http()
+                .identities(directory, Security.builder().password("for all"), BILLING, OPS)
+                .start();
     }
 
     @AfterEach
@@ -101,8 +104,8 @@ class RestIdentitiesTest {
         RestClient waiter = session("billing");
         CompletableFuture<HttpResponse<String>> waiting = CompletableFuture.supplyAsync(
                 () -> waiter.post("/v1/lock", "{\"name\":\"billing/a\",\"wait_timeout_seconds\":0}"));
-        TestWait.until(() -> get("overview").get("waiters").getAsInt() == 1);
-        server.change(identity("billing", "other=lock"), OPS);
+        await().until(() -> get("overview").get("waiters").getAsInt() == 1);
+        server.changeIdentities(identity("billing", "other=lock"), OPS);
         assertThat(waiting.get(30, TimeUnit.SECONDS).statusCode()).isEqualTo(403);
         assertThat(holder.post("/v1/lock", "{\"name\":\"billing/b\"}").statusCode())
                 .isEqualTo(403);
@@ -117,12 +120,11 @@ class RestIdentitiesTest {
     void A3_aSessionGoesOnWithANewPassword_andTheRemovedOneIsRefused() throws IOException {
         RestClient billing = session("billing");
         String key = billing.lock("billing/a");
-        server.change(identity("next", "billing/*=lock").replace("next:", "billing:"), OPS);
-        try (RawHttp fresh =
-                new RawHttp(new Socket(server.http().getAddress(), server.http().getPort()))) {
+        server.changeIdentities(identity("next", "billing/*=lock").replace("next:", "billing:"), OPS);
+        try (RawSocket fresh = new RawSocket(server.http())) {
             fresh.send("GET /api/v1/identity HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer "
                     + password("billing") + "\r\n\r\n");
-            assertThat(fresh.reply().status()).isEqualTo(401);
+            assertThat(fresh.response().status()).isEqualTo(401);
         }
         billing.authorization("Bearer " + password("next")).lock("billing/b");
         assertThat(billing.unlock("billing/a", key).get("unlocked").getAsBoolean())
@@ -131,7 +133,7 @@ class RestIdentitiesTest {
 
     @Test
     void A5_anIdentityAtItsLimitsGets429_andCanStillRelease() {
-        server.change(BILLING + "  limits: {sessions: 1, claims: 1}\n", OPS);
+        server.changeIdentities(BILLING + "  limits: {sessions: 1, claims: 1}\n", OPS);
         RestClient billing = session("billing");
         String key = billing.lock("billing/b");
         HttpResponse<String> second = session("billing").post("/v1/lock", LOCK_A);

@@ -1,9 +1,13 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
+import static io.claviger.server.text.TextClients.tryByText;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.http.route.HttpLimits;
+import io.claviger.wire.Response;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -19,11 +23,22 @@ class RestLimitsE2eTest {
             "{\"code\":3, \"message\":\"the body is longer than 524288 bytes, the most allowed\", \"details\":[]}";
 
     @SuppressWarnings("NullAway.Init") // Set before each test.
-    private RestServer server;
+    private TestServer server;
 
     @BeforeEach
     void start() {
-        server = new RestServer(ServerConfig.builder().maxConnections(50));
+        server = TestServer.builder()
+                .allPorts()
+                .withoutConsole()
+                .maxConnections(50)
+                .start();
+    }
+
+    private static int httpConnections(TestServer server) {
+        return server.admin().status().ports().stream()
+                .filter(port -> port.protocol().equals("HTTP"))
+                .mapToInt(Response.ListeningPort::connections)
+                .sum();
     }
 
     @AfterEach
@@ -37,7 +52,7 @@ class RestLimitsE2eTest {
 
     @Test
     void aBodyHasALimit() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         assertThat(client.post("/v1/unlock", filled(HttpLimits.MAX_BODY_BYTES)).statusCode())
                 .isEqualTo(200);
         HttpResponse<String> response = client.post("/v1/unlock", filled(HttpLimits.MAX_BODY_BYTES + 1));
@@ -49,7 +64,7 @@ class RestLimitsE2eTest {
 
     @Test
     void aBodyWithoutALengthHasTheSame() throws Exception {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         byte[] body = filled(HttpLimits.MAX_BODY_BYTES + 1).getBytes(StandardCharsets.UTF_8);
         HttpResponse<String> response = client.send(client.request("POST", "/v1/lock", "")
                 .POST(BodyPublishers.ofInputStream(() -> new java.io.ByteArrayInputStream(body)))
@@ -60,22 +75,22 @@ class RestLimitsE2eTest {
 
     @Test
     void aBodyInPiecesIsRead() {
-        RestClient client = server.session();
-        try (RawHttp raw = server.raw()) {
+        RestClient client = RestClient.session(server);
+        try (RawSocket raw = new RawSocket(server.http())) {
             raw.send("POST /v1/lock HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\nCookie: "
                     + client.cookie() + "\r\n\r\n");
             raw.send("7\r\n{\"name\"\r\n");
             raw.send("5\r\n:\"in \r\n");
             raw.send("8\r\npieces\"}\r\n0\r\n\r\n");
-            assertThat(raw.reply().body()).contains("\"locked\":true", "\"in pieces\"");
+            assertThat(raw.response().body()).contains("\"locked\":true", "\"in pieces\"");
         }
     }
 
     @Test
     void headersHaveALimit() {
-        try (RawHttp raw = server.raw()) {
+        try (RawSocket raw = new RawSocket(server.http())) {
             raw.send("GET /openapi.json HTTP/1.1\r\nHost: localhost\r\nX: " + "x".repeat(17_000) + "\r\n\r\n");
-            RawHttp.Reply reply = raw.reply();
+            RawSocket.HttpResponse reply = raw.response();
             assertThat(reply.status()).isEqualTo(431);
             assertThat(reply.body())
                     .isEqualTo("{\"code\":3, \"message\":\"Request Header Fields Too Large\", \"details\":[]}");
@@ -85,18 +100,18 @@ class RestLimitsE2eTest {
     @Test
     void theNumberOfHeadersHasALimit_inEachRequest() {
         String most = "POST /session HTTP/1.1\r\nHost: localhost\r\n" + "X: x\r\n".repeat(HttpLimits.MAX_HEADERS - 1);
-        try (RawHttp raw = server.raw()) {
-            assertThat(raw.send(most + "\r\n").reply().status()).isEqualTo(201);
-            assertThat(raw.send(most + "\r\n").reply().status()).isEqualTo(201);
-            assertThat(raw.send(most + "X: x\r\n\r\n").reply().status()).isEqualTo(431);
+        try (RawSocket raw = new RawSocket(server.http())) {
+            assertThat(raw.send(most + "\r\n").response().status()).isEqualTo(201);
+            assertThat(raw.send(most + "\r\n").response().status()).isEqualTo(201);
+            assertThat(raw.send(most + "X: x\r\n\r\n").response().status()).isEqualTo(431);
         }
     }
 
     @Test
     void whatIsNoHttpIsToldSoWithoutOurInside() {
-        try (RawHttp raw = server.raw()) {
+        try (RawSocket raw = new RawSocket(server.http())) {
             raw.send("lock,name:a\r\n\r\n");
-            RawHttp.Reply reply = raw.reply();
+            RawSocket.HttpResponse reply = raw.response();
             assertThat(reply.status()).isEqualTo(400);
             assertThat(reply.body()).isEqualTo("{\"code\":3, \"message\":\"Bad Request\", \"details\":[]}");
             assertThat(reply.head()).doesNotContainIgnoringCase("jetty").doesNotContain("Server:");
@@ -106,62 +121,66 @@ class RestLimitsE2eTest {
 
     @Test
     void connectionsHaveALimit() {
-        List<RawHttp> open = new ArrayList<>();
+        List<RawSocket> open = new ArrayList<>();
         // The administrator's connection, which counts the others, needs a place too.
-        for (int i = server.connections() + 1; i < 50; i++) {
-            RawHttp raw = server.raw().send("HEAD /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        for (int i = httpConnections(server) + 1; i < 50; i++) {
+            RawSocket raw = new RawSocket(server.http()).send("HEAD /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n");
             open.add(raw);
         }
-        RestServer.await(() -> server.connections() == 49, "49 connections");
-        try (RawHttp tooMany = server.raw()) {
-            RawHttp.Reply refusal = tooMany.post("/session", "", "").reply();
+        await("49 connections").until(() -> httpConnections(server) == 49);
+        try (RawSocket tooMany = new RawSocket(server.http())) {
+            RawSocket.HttpResponse refusal = tooMany.post("/session", "", "").response();
             assertThat(refusal.status()).isEqualTo(503);
             assertThat(refusal.body()).contains("too many connections");
             assertThat(tooMany.isEnd()).isTrue();
         }
-        open.forEach(RawHttp::close);
-        RestServer.await(() -> server.connections() == 0, "no connection");
-        assertThat(server.session().lock("again")).isNotEmpty();
+        open.forEach(RawSocket::close);
+        await("no connection").until(() -> httpConnections(server) == 0);
+        assertThat(RestClient.session(server).lock("again")).isNotEmpty();
     }
 
     @Test
     void slowSendersHinderNobody() {
-        RestClient client = server.session();
-        List<RawHttp> slow = new ArrayList<>();
+        RestClient client = RestClient.session(server);
+        List<RawSocket> slow = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
             String begin = "POST /v1/lock HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\nCookie: "
                     + client.cookie() + "\r\n";
-            slow.add(server.raw().send(i % 2 == 0 ? begin : begin + "\r\n{\"na"));
+            slow.add(new RawSocket(server.http()).send(i % 2 == 0 ? begin : begin + "\r\n{\"na"));
         }
         assertThat(client.lock("past the slow")).isNotEmpty();
-        slow.forEach(RawHttp::close);
+        slow.forEach(RawSocket::close);
         // The session must not count as used by the closed connections.
-        RestServer.await(() -> server.connections() <= 2, "the slow ones to be gone");
+        await("the slow ones to be gone").until(() -> httpConnections(server) <= 2);
         assertThat(client.send("DELETE", "/session", "").statusCode()).isEqualTo(200);
     }
 
     @Test
     void aBodyThatBreaksOffIsNoRequest() {
-        RestClient client = server.session();
-        try (RawHttp raw = server.raw()) {
+        RestClient client = RestClient.session(server);
+        try (RawSocket raw = new RawSocket(server.http())) {
             raw.send("POST /v1/lock HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\nCookie: " + client.cookie()
                             + "\r\n\r\n{\"name\":\"broken\"}")
                     .halfClose();
-            assertThat(raw.reply().status()).isEqualTo(400);
+            assertThat(raw.response().status()).isEqualTo(400);
         }
-        assertThat(server.tryByText("broken")).isEqualTo("ok");
+        assertThat(tryByText(server, "broken")).isEqualTo("ok");
     }
 
     @Test
     void atTheConnectionLimitAServerIsLiveAndServing_butNotReady() {
-        try (RestServer full = RestServer.withConsole(ServerConfig.builder().maxConnections(1))) {
+        try (TestServer full = TestServer.builder().allPorts().maxConnections(1).start()) {
             // The administrator's connection takes the only place.
-            assertThat(full.connections()).isZero();
-            assertThat(full.client().send("GET", "/health/live", "").statusCode())
+            assertThat(httpConnections(full)).isZero();
+            assertThat(new RestClient(full.httpUri())
+                            .send("GET", "/health/live", "")
+                            .statusCode())
                     .isEqualTo(200);
-            assertThat(full.client().send("GET", "/health/serving", "").statusCode())
+            assertThat(new RestClient(full.httpUri())
+                            .send("GET", "/health/serving", "")
+                            .statusCode())
                     .isEqualTo(200);
-            HttpResponse<String> ready = full.client().send("GET", "/health/ready", "");
+            HttpResponse<String> ready = new RestClient(full.httpUri()).send("GET", "/health/ready", "");
             assertThat(ready.statusCode()).isEqualTo(503);
             assertThat(ready.body()).contains("too many connections");
         }

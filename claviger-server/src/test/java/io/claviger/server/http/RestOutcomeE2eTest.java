@@ -1,5 +1,6 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
@@ -57,7 +58,8 @@ class RestOutcomeE2eTest {
         if (fails) {
             response.completeExceptionally(new IllegalStateException("unknown"));
         }
-        try (LoneFront front = new LoneFront(executor -> new MuteEngine(executor, response), false).open()) {
+        try (StandaloneHttpFront front =
+                new StandaloneHttpFront(executor -> new MuteEngine(executor, response), false).open()) {
             RestClient client = front.session();
             client.lock("first");
             long begin = System.nanoTime();
@@ -81,14 +83,14 @@ class RestOutcomeE2eTest {
     @Test
     void aLockWithAnUnknownOutcomeIsGivenBack_whileOthersOutliveTheirSession() throws IOException {
         CompletableFuture<Boolean> never = new CompletableFuture<>();
-        try (LoneFront front = new LoneFront(executor -> new MuteEngine(executor, never), true).open()) {
+        try (StandaloneHttpFront front =
+                new StandaloneHttpFront(executor -> new MuteEngine(executor, never), true).open()) {
             RestClient client = front.session();
             String key = client.lock("kept");
             assertPerhaps(client.post("/v1/lock", "{\"name\":\"mute\"}"));
             RestClient next = front.session();
-            RestServer.await(
-                    () -> RestClient.errorCode(next.unlock("mute", "x")).equals("LockDoesNotExist"),
-                    "the lock to be given back");
+            await("the lock to be given back")
+                    .until(() -> RestClient.errorCode(next.unlock("mute", "x")).equals("LockDoesNotExist"));
             assertThat(next.unlock("kept", key).get("unlocked").getAsBoolean()).isTrue();
         }
     }

@@ -2,7 +2,8 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -18,9 +19,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RestSecurityE2eTest {
     private static final String PASSWORD = "with:colons: \u00e9";
 
-    private static RestServer guarded() {
-        return new RestServer(ServerConfig.builder()
-                .security(Security.builder().password(PASSWORD).build()));
+    private static TestServer guarded() {
+        return TestServer.builder()
+                .http()
+                .withoutConsole()
+                .security(Security.builder().password(PASSWORD).build())
+                .start();
     }
 
     private static String basic(String pair) {
@@ -37,9 +41,9 @@ class RestSecurityE2eTest {
 
     @Test
     void anyUserWithThePasswordIsServed() {
-        try (RestServer server = guarded()) {
+        try (TestServer server = guarded()) {
             for (String user : List.of("", "anybody", "b\u00fcrger")) {
-                RestClient client = server.client().authorization(basic(user + ":" + PASSWORD));
+                RestClient client = new RestClient(server.httpUri()).authorization(basic(user + ":" + PASSWORD));
                 client.open();
                 assertThat(client.lock("of-" + user)).isNotEmpty();
                 client.authorization(basic(user + ":" + PASSWORD).replace("Basic", "bASIC"));
@@ -52,8 +56,8 @@ class RestSecurityE2eTest {
     @CsvSource({"POST,/session", "DELETE,/session", "POST,/v1/lock", "GET,/openapi.json", "GET,/nowhere", "PUT,/session"
     })
     void everyRequestNeedsThePassword(String method, String path) {
-        try (RestServer server = guarded()) {
-            assertUnauthorised(server.client().send(method, path, ""));
+        try (TestServer server = guarded()) {
+            assertUnauthorised(new RestClient(server.httpUri()).send(method, path, ""));
         }
     }
 
@@ -69,35 +73,36 @@ class RestSecurityE2eTest {
                 "Digest x=y"
             })
     void whatIsNoBasicPasswordIsNone(String header) {
-        try (RestServer server = guarded()) {
-            assertUnauthorised(server.client().authorization(header).post("/session", ""));
+        try (TestServer server = guarded()) {
+            assertUnauthorised(
+                    new RestClient(server.httpUri()).authorization(header).post("/session", ""));
         }
     }
 
     @Test
     void theSessionDoesNotReplaceThePassword() {
-        try (RestServer server = guarded()) {
-            RestClient client = server.client().authorization(basic("u:" + PASSWORD));
+        try (TestServer server = guarded()) {
+            RestClient client = new RestClient(server.httpUri()).authorization(basic("u:" + PASSWORD));
             client.open();
             assertUnauthorised(client.authorization("").post("/v1/lock", "{\"name\":\"a\"}"));
             assertUnauthorised(client.authorization(basic("u:wrong")).post("/v1/lock", "{\"name\":\"a\"}"));
-            assertThat(server.lock("a", PASSWORD)).isEmpty();
+            assertThat(server.admin(PASSWORD).lock("a")).isEmpty();
         }
     }
 
     @Test
     void whoGuessesWaitsAndWhoHasProvedItDoesNot() {
-        try (RestServer server = guarded();
-                RawHttp proven = server.raw();
-                RawHttp guessing = server.raw()) {
+        try (TestServer server = guarded();
+                RawSocket proven = new RawSocket(server.http());
+                RawSocket guessing = new RawSocket(server.http())) {
             String right = "\r\nHost: localhost\r\nAuthorization: " + basic("u:" + PASSWORD) + "\r\n\r\n";
             String wrong = "\r\nHost: localhost\r\nAuthorization: " + basic("u:guess") + "\r\n\r\n";
-            assertThat(proven.send("POST /session HTTP/1.1" + right).reply().status())
+            assertThat(proven.send("POST /session HTTP/1.1" + right).response().status())
                     .isEqualTo(201);
             long begin = System.nanoTime();
             for (int i = 0; i < 3; i++) {
                 assertThat(guessing.send("POST /session HTTP/1.1" + wrong)
-                                .reply()
+                                .response()
                                 .status())
                         .isEqualTo(401);
             }
@@ -105,9 +110,9 @@ class RestSecurityE2eTest {
             assertThat(System.nanoTime() - begin).isGreaterThan(300_000_000L);
             guessing.send("POST /session HTTP/1.1" + right);
             // This answer comes long before the delayed answer to the guessing client, which takes 400 ms.
-            assertThat(proven.send("GET /nowhere HTTP/1.1" + right).reply().status())
+            assertThat(proven.send("GET /nowhere HTTP/1.1" + right).response().status())
                     .isEqualTo(401);
-            assertThat(guessing.reply().status()).isEqualTo(201);
+            assertThat(guessing.response().status()).isEqualTo(201);
             assertThat(System.nanoTime() - begin).isGreaterThan(700_000_000L);
         }
     }
@@ -115,32 +120,32 @@ class RestSecurityE2eTest {
     @Test
     @Tag("full") // waits for the delay of wrong passwords
     void attemptsThatAreTooManyAreNotLookedAt() {
-        try (RestServer server = guarded()) {
+        try (TestServer server = guarded()) {
             String wrong =
                     "POST /session HTTP/1.1\r\nHost: localhost\r\nAuthorization: " + basic("u:guess") + "\r\n\r\n";
-            List<RawHttp> crowd = new java.util.ArrayList<>();
-            try (RawHttp first = server.raw()) {
+            List<RawSocket> crowd = new java.util.ArrayList<>();
+            try (RawSocket first = new RawSocket(server.http())) {
                 for (int i = 0; i < 6; i++) {
-                    assertThat(first.send(wrong).reply().status()).isEqualTo(401);
+                    assertThat(first.send(wrong).response().status()).isEqualTo(401);
                 }
                 for (int i = 0; i < 130; i++) {
-                    crowd.add(server.raw().send(wrong));
+                    crowd.add(new RawSocket(server.http()).send(wrong));
                 }
                 long refused = crowd.stream()
-                        .filter(client -> client.reply().status() == 429)
+                        .filter(client -> client.response().status() == 429)
                         .count();
                 assertThat(refused).isBetween(20L, 60L);
             }
-            crowd.forEach(RawHttp::close);
+            crowd.forEach(RawSocket::close);
         }
     }
 
-    private static int statusOf(RestServer server, String requestLine, String host, String origin) {
-        try (RawHttp raw = server.raw()) {
+    private static int statusOf(TestServer server, String requestLine, String host, String origin) {
+        try (RawSocket raw = new RawSocket(server.http())) {
             String originLine = origin.isEmpty() ? "" : "Origin: " + origin + "\r\n";
             return raw.send(requestLine + " HTTP/1.1\r\nHost: " + host + "\r\n" + originLine
                             + "Content-Length: 0\r\n\r\n")
-                    .reply()
+                    .response()
                     .status();
         }
     }
@@ -159,7 +164,7 @@ class RestSecurityE2eTest {
         "127.0.0.1.evil.example,http://127.0.0.1.evil.example"
     })
     void pagesOfOtherOriginsAreRefused(String host, String origin) {
-        try (RestServer server = new RestServer()) {
+        try (TestServer server = TestServer.builder().http().withoutConsole().start()) {
             assertThat(statusOf(server, "POST /session", host, origin)).isEqualTo(403);
             assertThat(statusOf(server, "DELETE /session", host, origin)).isEqualTo(403);
             assertThat(statusOf(server, "POST /v1/lock", host, origin)).isEqualTo(403);
@@ -179,14 +184,14 @@ class RestSecurityE2eTest {
         "locks,''"
     })
     void ourOwnPagesAndProgramsAreServed(String host, String origin) {
-        try (RestServer server = new RestServer()) {
+        try (TestServer server = TestServer.builder().http().withoutConsole().start()) {
             assertThat(statusOf(server, "POST /session", host, origin)).isEqualTo(201);
         }
     }
 
     @Test
     void withAPasswordAnyNameWillDo() {
-        try (RestServer server = guarded()) {
+        try (TestServer server = guarded()) {
             assertThat(statusOf(server, "POST /session", "locks.example", "http://locks.example"))
                     .isEqualTo(401);
             assertThat(statusOf(server, "POST /session", "locks.example", "http://evil.example"))

@@ -1,8 +1,11 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
+import static io.claviger.server.text.TextClients.tryByText;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.LockView;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.LdlmConfig;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -19,18 +22,22 @@ class RestSessionE2eTest {
 
     @Test
     void anIdleSessionEndsAndFreesItsLocks() {
-        try (RestServer server = new RestServer(RestServer.idle(IDLE))) {
+        try (TestServer server = TestServer.builder()
+                .http()
+                .withoutConsole()
+                .ldlm(LdlmConfig.DEFAULT.withRestSessionIdle(IDLE))
+                .start()) {
             RestClient client;
             long asked;
             HttpResponse<String> granted;
             do {
                 // A pause of the machine may end a session before its first request.
-                client = server.session();
+                client = RestClient.session(server);
                 asked = System.nanoTime();
                 granted = client.post("/v1/lock", "{\"name\":\"a\"}");
             } while (granted.statusCode() == 401);
             assertThat(RestClient.json(granted).get("locked").getAsBoolean()).isTrue();
-            server.awaitFree("a");
+            await().until(() -> tryByText(server, "a").equals("ok"));
             assertThat(Duration.ofNanos(System.nanoTime() - asked)).isGreaterThanOrEqualTo(IDLE);
             HttpResponse<String> response = client.post("/v1/lock", "{\"name\":\"a\"}");
             assertThat(response.statusCode()).isEqualTo(401);
@@ -41,8 +48,12 @@ class RestSessionE2eTest {
 
     @Test
     void aSessionThatWasNeverUsedEndsAsWell() throws Exception {
-        try (RestServer server = new RestServer(RestServer.idle(IDLE))) {
-            RestClient client = server.session();
+        try (TestServer server = TestServer.builder()
+                .http()
+                .withoutConsole()
+                .ldlm(LdlmConfig.DEFAULT.withRestSessionIdle(IDLE))
+                .start()) {
+            RestClient client = RestClient.session(server);
             // Wait without requests in between, since each request restarts the idle time.
             Thread.sleep(2 * IDLE.toMillis());
             assertThat(client.send("DELETE", "/session", "").statusCode()).isEqualTo(409);
@@ -52,37 +63,45 @@ class RestSessionE2eTest {
     @Test
     @Tag("full")
     void everyRequestKeepsASessionAlsoOneThatFails() throws Exception {
-        try (RestServer server = new RestServer(RestServer.idle(Duration.ofSeconds(3)))) {
-            RestClient client = server.session();
+        try (TestServer server = TestServer.builder()
+                .http()
+                .withoutConsole()
+                .ldlm(LdlmConfig.DEFAULT.withRestSessionIdle(Duration.ofSeconds(3)))
+                .start()) {
+            RestClient client = RestClient.session(server);
             client.lock("a");
             String[] paths = {"/v1/lock", "/nowhere", "/session"};
             for (int i = 0; i < 6; i++) {
                 Thread.sleep(1_000);
                 client.send(i % 3 == 2 ? "GET" : "POST", paths[i % 3], "{");
             }
-            assertThat(server.tryByText("a")).isEqualTo("not-granted");
-            server.awaitFree("a");
+            assertThat(tryByText(server, "a")).isEqualTo("not-granted");
+            await().until(() -> tryByText(server, "a").equals("ok"));
         }
     }
 
     @Test
     void locksOutliveTheirSessionIfTheServerKeepsThem() {
         LdlmConfig keeping = LdlmConfig.DEFAULT.withKeepOnDisconnect(true);
-        try (RestServer server = new RestServer(keeping)) {
-            RestClient client = server.session();
+        try (TestServer server =
+                TestServer.builder().http().withoutConsole().ldlm(keeping).start()) {
+            RestClient client = RestClient.session(server);
             String key = client.lock("a");
             assertThat(client.send("DELETE", "/session", "").statusCode()).isEqualTo(200);
-            assertThat(server.tryByText("a")).isEqualTo("not-granted");
-            assertThat(server.session().unlock("a", key).get("unlocked").getAsBoolean())
+            assertThat(tryByText(server, "a")).isEqualTo("not-granted");
+            assertThat(RestClient.session(server)
+                            .unlock("a", key)
+                            .get("unlocked")
+                            .getAsBoolean())
                     .isTrue();
-            assertThat(server.tryByText("a")).isEqualTo("ok");
+            assertThat(tryByText(server, "a")).isEqualTo("ok");
         }
     }
 
     @Test
     void administratorsSeeWhoHolds() {
-        try (RestServer server = new RestServer()) {
-            server.session().lock("a");
+        try (TestServer server = TestServer.builder().http().withoutConsole().start()) {
+            RestClient.session(server).lock("a");
             LockView lock = server.lock("a").orElseThrow();
             assertThat(lock.holders().get(0).label()).isEqualTo("LDLM REST client at 127.0.0.1");
         }
@@ -90,36 +109,36 @@ class RestSessionE2eTest {
 
     @Test
     void oneLockSpaceWithTheTextFront() {
-        try (RestServer server = new RestServer()) {
-            RestClient client = server.session();
+        try (TestServer server = TestServer.builder().http().withoutConsole().start()) {
+            RestClient client = RestClient.session(server);
             String key = client.lock("es");
-            assertThat(server.tryByText("es")).isEqualTo("not-granted");
+            assertThat(tryByText(server, "es")).isEqualTo("not-granted");
             client.unlock("es", key);
-            assertThat(server.tryByText("es")).isEqualTo("ok");
+            assertThat(tryByText(server, "es")).isEqualTo("ok");
         }
     }
 
     @Test
     @Tag("full")
     void aThousandSessionsHoldAThousandLocks() {
-        try (RestServer server = new RestServer()) {
+        try (TestServer server = TestServer.builder().http().withoutConsole().start()) {
             List<RestClient> clients = new ArrayList<>();
             Set<String> ids = new HashSet<>();
             for (int i = 0; i < 1_000; i++) {
-                RestClient client = server.session();
+                RestClient client = RestClient.session(server);
                 clients.add(client);
                 ids.add(client.cookie());
                 client.lock("n" + i);
             }
             assertThat(ids).hasSize(1_000);
             for (int i = 0; i < 1_000; i += 100) {
-                assertThat(server.tryByText("n" + i)).isEqualTo("not-granted");
+                assertThat(tryByText(server, "n" + i)).isEqualTo("not-granted");
             }
             for (RestClient client : clients) {
                 assertThat(client.send("DELETE", "/session", "").statusCode()).isEqualTo(200);
             }
             for (int i = 0; i < 1_000; i += 100) {
-                assertThat(server.tryByText("n" + i)).isEqualTo("ok");
+                assertThat(tryByText(server, "n" + i)).isEqualTo("ok");
             }
         }
     }

@@ -1,9 +1,13 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
+import static io.claviger.server.text.TextClients.tryByText;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,11 +30,11 @@ class RestTableE2eTest {
             "{\"error\": \"session cookie invalid or expired. create a new session at /session\"}";
 
     @SuppressWarnings("NullAway.Init") // Set before all tests.
-    private static RestServer server;
+    private static TestServer server;
 
     @BeforeAll
     static void start() {
-        server = new RestServer();
+        server = TestServer.builder().http().withoutConsole().start();
     }
 
     @AfterAll
@@ -71,7 +75,7 @@ class RestTableE2eTest {
 
     @Test
     void aSessionIsCreated() {
-        RestClient client = server.client();
+        RestClient client = new RestClient(server.httpUri());
         HttpResponse<String> response = client.open();
         assertThat(response.statusCode()).isEqualTo(201);
         assertThat(RestClient.json(response).get("session_id").getAsString()).matches("[0-9a-f]{32}");
@@ -80,33 +84,36 @@ class RestTableE2eTest {
 
     @Test
     void queryAndBodyOfSessionAreIgnored() {
-        assertThat(server.client().post("/session?name=x", "nonsense").statusCode())
+        assertThat(new RestClient(server.httpUri())
+                        .post("/session?name=x", "nonsense")
+                        .statusCode())
                 .isEqualTo(201);
     }
 
     @Test
     void aSessionIsDestroyed() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         client.lock("of-the-destroyed");
         HttpResponse<String> response = client.send("DELETE", "/session", "");
         assertJson(response, 200, "{\"session_id\": \"\"}");
         assertThat(cookie(response)).containsExactly("ldlm-session=", "Path=/", "HttpOnly", "SameSite=Strict");
         // This must work at once, because the answer comes after the release.
-        assertThat(server.tryByText("of-the-destroyed")).isEqualTo("ok");
+        assertThat(tryByText(server, "of-the-destroyed")).isEqualTo("ok");
         assertJson(client.post("/v1/lock", "{}"), 401, BAD_COOKIE);
     }
 
     @Test
     void anUnknownSessionCannotBeDestroyed() {
-        HttpResponse<String> response =
-                server.client().cookie("ldlm-session=0123456789abcdef").send("DELETE", "/session", "");
+        HttpResponse<String> response = new RestClient(server.httpUri())
+                .cookie("ldlm-session=0123456789abcdef")
+                .send("DELETE", "/session", "");
         assertBody(response, 409, "text/plain;charset=utf-8", "{\"error\": \"session not found\"}");
         assertThat(response.headers().allValues("set-cookie")).isEmpty();
     }
 
     @Test
     void theSecondOfTwoDeletionsFindsNothing() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         assertThat(client.send("DELETE", "/session", "").statusCode()).isEqualTo(200);
         assertThat(client.send("DELETE", "/session", "").statusCode()).isEqualTo(409);
     }
@@ -124,7 +131,7 @@ class RestTableE2eTest {
         "OPTIONS,/v1/lock"
     })
     void withoutACookieNothingIsTold(String method, String path) {
-        HttpResponse<String> response = server.client().send(method, path, "");
+        HttpResponse<String> response = new RestClient(server.httpUri()).send(method, path, "");
         assertJson(response, 401, NO_COOKIE);
         assertThat(response.headers().allValues("set-cookie")).isEmpty();
     }
@@ -132,7 +139,7 @@ class RestTableE2eTest {
     @ParameterizedTest
     @CsvSource({"GET,/session", "POST,/v1/lock", "POST,/v1/unlock", "GET,/nowhere", "PUT,/v1/renew"})
     void anUnknownCookieIsRefused(String method, String path) {
-        RestClient client = server.client().cookie("ldlm-session=00000000000000000000000000000000");
+        RestClient client = new RestClient(server.httpUri()).cookie("ldlm-session=00000000000000000000000000000000");
         assertJson(client.send(method, path, ""), 401, BAD_COOKIE);
     }
 
@@ -151,7 +158,7 @@ class RestTableE2eTest {
                 "/nowhere"
             })
     void anUnknownPathIsNotFound(String path) {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         HttpResponse<String> response = client.post(path, "{\"name\":\"x\"}");
         assertJson(response, 404, "{\"code\":5, \"message\":\"Not Found\", \"details\":[]}");
         assertRefreshed(client, response);
@@ -168,7 +175,7 @@ class RestTableE2eTest {
         "POST,/openapi.json,'GET, HEAD'"
     })
     void anotherMethodIsNotAllowed(String method, String path, String allowed) {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         HttpResponse<String> response = client.send(method, path, "");
         assertJson(response, 405, "{\"code\":12, \"message\":\"Method Not Allowed\", \"details\":[]}");
         assertThat(response.headers().firstValue("allow")).hasValue(allowed);
@@ -177,7 +184,7 @@ class RestTableE2eTest {
 
     @Test
     void aHeaderDoesNotChangeTheMethod() throws Exception {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         HttpResponse<String> response = client.send(client.request("POST", "/session", "")
                 .header("X-HTTP-Method-Override", "DELETE")
                 .build());
@@ -187,7 +194,7 @@ class RestTableE2eTest {
 
     @Test
     void aLockIsLocked() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         HttpResponse<String> response = client.post("/v1/lock", "{\"name\":\"My lock\"}");
         assertThat(response.statusCode()).isEqualTo(200);
         assertRefreshed(client, response);
@@ -203,17 +210,17 @@ class RestTableE2eTest {
 
     @Test
     void aTakenLockIsNoError() {
-        server.session().lock("taken");
-        HttpResponse<String> response = server.session().post("/v1/lock", "{\"name\":\"taken\"}");
+        RestClient.session(server).lock("taken");
+        HttpResponse<String> response = RestClient.session(server).post("/v1/lock", "{\"name\":\"taken\"}");
         assertJson(response, 200, "{\"locked\":false, \"name\":\"taken\", \"key\":\"\", \"fencing_token\":0}");
-        assertThat(server.tryByText("taken")).isEqualTo("not-granted");
+        assertThat(tryByText(server, "taken")).isEqualTo("not-granted");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"0", "20", "-1", "\"soon\""})
     void aWaitTimeoutIsIgnored(String seconds) {
-        server.session().lock("busy " + seconds.hashCode());
-        HttpResponse<String> response = server.session()
+        RestClient.session(server).lock("busy " + seconds.hashCode());
+        HttpResponse<String> response = RestClient.session(server)
                 .post(
                         "/v1/lock",
                         "{\"name\":\"busy " + seconds.hashCode() + "\",\"wait_timeout_seconds\":" + seconds + "}");
@@ -225,10 +232,10 @@ class RestTableE2eTest {
 
     @Test
     void anotherSessionMayUnlockAndRenew() {
-        RestClient holder = server.session();
+        RestClient holder = RestClient.session(server);
         JsonObject lock = holder.ask("/v1/lock", "{\"name\":\"shared-key\",\"lock_timeout_seconds\":60}");
         String key = lock.get("key").getAsString();
-        RestClient other = server.session();
+        RestClient other = RestClient.session(server);
         for (String path : List.of("/v1/renew", "/v1/refreshlock")) {
             JsonObject renewed =
                     other.ask(path, "{\"name\":\"shared-key\",\"key\":\"" + key + "\",\"lockTimeoutSeconds\":\"30\"}");
@@ -238,12 +245,12 @@ class RestTableE2eTest {
                 other.post("/v1/unlock", "{\"name\":\"shared-key\",\"key\":\"" + key + "\"}"),
                 200,
                 "{\"unlocked\":true, \"name\":\"shared-key\"}");
-        assertThat(server.tryByText("shared-key")).isEqualTo("ok");
+        assertThat(tryByText(server, "shared-key")).isEqualTo("ok");
     }
 
     @Test
     void severalHoldersShareALock() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         for (int i = 0; i < 3; i++) {
             assertThat(client.ask("/v1/lock", "{\"name\":\"three\",\"size\":3}")
                             .get("locked")
@@ -275,14 +282,14 @@ class RestTableE2eTest {
                         + "LockDoesNotExistOrInvalidKey, lock does not exist or invalid key"
             })
     void anErrorOfLdlmIsAnAnswer(String path, String body, String code, String message) {
-        JsonObject response = server.session().ask(path, body);
+        JsonObject response = RestClient.session(server).ask(path, body);
         assertThat(RestClient.errorCode(response)).isEqualTo(code);
         assertThat(RestClient.errorMessage(response)).isEqualTo(message);
     }
 
     @Test
     void aWrongKeyUnlocksNothing() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         client.lock("guarded");
         JsonObject response = client.unlock("guarded", "wrong");
         assertThat(response.get("unlocked").getAsBoolean()).isFalse();
@@ -292,13 +299,15 @@ class RestTableE2eTest {
 
     @Test
     void aLockThatRanOutIsLost() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         String key = client.ask("/v1/lock", "{\"name\":\"short\",\"lock_timeout_seconds\":1}")
                 .get("key")
                 .getAsString();
-        RestClient next = server.session();
-        RestServer.await(
-                () -> next.ask("/v1/lock", "{\"name\":\"short\"}").get("locked").getAsBoolean(), "the lock to run out");
+        RestClient next = RestClient.session(server);
+        await("the lock to run out")
+                .until(() -> next.ask("/v1/lock", "{\"name\":\"short\"}")
+                        .get("locked")
+                        .getAsBoolean());
         assertThat(RestClient.errorCode(client.unlock("short", key))).isEqualTo("InvalidLockKey");
     }
 
@@ -315,7 +324,7 @@ class RestTableE2eTest {
                 "{\"size\":2147483648}"
             })
     void aBodyThatIsNoneIsABadRequest(String body) {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         HttpResponse<String> response = client.post("/v1/lock", body);
         assertThat(response.statusCode()).isEqualTo(400);
         assertThat(response.headers().firstValue("content-type")).hasValue("application/json");
@@ -328,7 +337,7 @@ class RestTableE2eTest {
 
     @Test
     void theContentTypeDoesNotMatter() throws Exception {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         HttpResponse<String> response = client.send(client.request("POST", "/v1/lock", "{\"name\":\"by form\"}")
                 .header("Content-Type", "application/x-www-form-urlencoded")
                 .build());
@@ -337,21 +346,21 @@ class RestTableE2eTest {
 
     @Test
     void theFirstCookieCounts() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         client.cookie("other=1; " + client.cookie() + "; ldlm-session=wrong");
         assertThat(client.lock("by the first")).isNotEmpty();
     }
 
     @Test
     void aCookieMayBeQuoted() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         client.cookie(client.cookie().replace("=", "=\"") + "\"");
         assertThat(client.lock("by the quoted")).isNotEmpty();
     }
 
     @Test
     void cookiesOfOthersDoNotMatter() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         client.cookie("a={\"b\":[1, 2]}; =c; d; e=f g; " + client.cookie());
         assertThat(client.lock("among others")).isNotEmpty();
     }
@@ -360,16 +369,16 @@ class RestTableE2eTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "Connection: Upgrade, HTTP2-Settings\r\n"})
     void anUpgradeIsIgnored(String connection) {
-        try (RawHttp raw = server.raw()) {
+        try (RawSocket raw = new RawSocket(server.http())) {
             raw.send("GET /openapi.json HTTP/1.1\r\nHost: localhost\r\nUpgrade: h2c\r\n" + connection
                     + "HTTP2-Settings: AAEAAEAAAAIAAAAB\r\n\r\n");
-            assertThat(raw.reply().status()).isEqualTo(200);
+            assertThat(raw.response().status()).isEqualTo(200);
         }
     }
 
     @Test
     void namesAreEchoedWhateverTheyHave() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         String name = "\"\\\u0001\n\u007f\u00e9\u2028\ud83d\udd12</script>";
         JsonObject request = new JsonObject();
         request.addProperty("name", name);
@@ -379,7 +388,7 @@ class RestTableE2eTest {
 
     @Test
     void theLongestNameFitsHoweverItIsWritten() {
-        RestClient client = server.session();
+        RestClient client = RestClient.session(server);
         String escaped = "\\u00e9".repeat(65_536);
         JsonObject response = client.ask("/v1/lock", "{\"name\":\"" + escaped + "\"}");
         assertThat(response.get("locked").getAsBoolean()).isTrue();
@@ -390,7 +399,7 @@ class RestTableE2eTest {
 
     @Test
     void theDescriptionNeedsNoSession() {
-        HttpResponse<String> response = server.client().send("GET", "/openapi.json", "");
+        HttpResponse<String> response = new RestClient(server.httpUri()).send("GET", "/openapi.json", "");
         assertThat(response.statusCode()).isEqualTo(200);
         assertThat(response.headers().firstValue("content-type")).hasValue("application/json");
         JsonObject description = RestClient.json(response);
@@ -400,7 +409,7 @@ class RestTableE2eTest {
         assertThat(description.getAsJsonObject("paths").keySet())
                 .containsExactlyInAnyOrder(
                         "/session", "/v1/lock", "/v1/unlock", "/v1/renew", "/v1/refreshlock", "/openapi.json");
-        HttpResponse<String> head = server.client().send("HEAD", "/openapi.json", "");
+        HttpResponse<String> head = new RestClient(server.httpUri()).send("HEAD", "/openapi.json", "");
         assertThat(head.statusCode()).isEqualTo(200);
         assertThat(head.body()).isEmpty();
         assertThat(head.headers().firstValue("content-type")).hasValue("application/json");

@@ -1,22 +1,23 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.fixtures.RawSocket;
 import io.claviger.fixtures.pki.TestPki;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -33,7 +34,7 @@ class RestTlsE2eTest {
     @SuppressWarnings("NullAway.Init") // Set before each test.
     private TestPki pki;
 
-    private @Nullable RestServer server;
+    private @Nullable TestServer server;
 
     @BeforeEach
     void makeFiles() {
@@ -48,19 +49,33 @@ class RestTlsE2eTest {
         }
     }
 
-    private RestServer start(Security.Builder security) {
-        RestServer started = new RestServer(ServerConfig.builder()
-                .security(security.tls(pki.certificate(), pki.key()).build()));
+    private TestServer start(Security.Builder security) {
+        TestServer started = TestServer.builder()
+                .http()
+                .withoutConsole()
+                .security(security.tls(pki.certificate(), pki.key()).build())
+                .start();
         server = started;
         return started;
     }
 
-    private RestClient client(RestServer to, @Nullable X509Bundle identity) {
-        return new RestClient(URI.create("https://localhost:" + to.address().getPort()), pki.client(identity));
+    private RestClient client(TestServer to, @Nullable X509Bundle identity) {
+        return new RestClient(URI.create("https://localhost:" + to.http().getPort()), pki.client(identity));
     }
 
-    private String servedName(RestServer to) throws IOException {
-        try (SSLSocket socket = pki.connect(null, to.address().getPort())) {
+    private static boolean isAnsweredInPlainText(RawSocket client) {
+        try {
+            return client.rest().contains("HTTP/1.1");
+        } catch (UncheckedIOException failed) {
+            if (failed.getCause() instanceof SocketException) {
+                return false;
+            }
+            throw failed;
+        }
+    }
+
+    private String servedName(TestServer to) throws IOException {
+        try (SSLSocket socket = pki.connect(null, to.http().getPort())) {
             X509Certificate certificate = (X509Certificate) socket.getSession().getPeerCertificates()[0];
             return certificate.getSubjectX500Principal().getName();
         }
@@ -80,15 +95,15 @@ class RestTlsE2eTest {
 
     @Test
     void plainTextIsNotServed() {
-        RestServer to = start(Security.builder());
-        try (RawHttp plain = to.raw().send("GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n")) {
-            assertThat(plain.isAnsweredInPlainText()).isFalse();
+        TestServer to = start(Security.builder());
+        try (RawSocket plain = new RawSocket(to.http()).send("GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n")) {
+            assertThat(isAnsweredInPlainText(plain)).isFalse();
         }
     }
 
     @Test
     void clientsNeedACertificateIfOneIsAskedFor() throws Exception {
-        RestServer to = start(Security.builder().clientCa(pki.authority()));
+        TestServer to = start(Security.builder().clientCa(pki.authority()));
         RestClient known = client(to, pki.issue("client"));
         known.open();
         assertThat(known.lock("a")).isNotEmpty();
@@ -102,29 +117,26 @@ class RestTlsE2eTest {
     @Test
     @Tag("full") // waits for the reload
     void replacedFilesServeNewConnections() throws Exception {
-        RestServer to = start(Security.builder());
+        TestServer to = start(Security.builder());
         assertThat(servedName(to)).isEqualTo("CN=first");
-        try (RawHttp standing = new RawHttp(pki.connect(null, to.address().getPort()))) {
+        try (RawSocket standing = new RawSocket(pki.connect(null, to.http().getPort()))) {
             pki.serve(pki.issue("second"));
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-            while (!servedName(to).equals("CN=second")) {
-                assertThat(System.nanoTime()).isLessThan(deadline);
-                Thread.sleep(200);
-            }
+            await().atMost(Duration.ofSeconds(30))
+                    .pollInterval(Duration.ofMillis(200))
+                    .until(() -> servedName(to).equals("CN=second"));
             standing.post("/session", "", "");
-            assertThat(standing.reply().status()).isEqualTo(201);
+            assertThat(standing.response().status()).isEqualTo(201);
         }
     }
 
     @Test
     void aServerClosesWithClientsThatNeverShookHands() throws Exception {
-        RestServer to = start(Security.builder());
-        try (Socket silent =
-                new Socket(InetAddress.getLoopbackAddress(), to.address().getPort())) {
+        TestServer to = start(Security.builder());
+        try (RawSocket silent = new RawSocket(to.http())) {
             assertThat(client(to, null).open().statusCode()).isEqualTo(201);
             to.close();
-            silent.setSoTimeout(5_000);
-            assertThat(silent.getInputStream().read()).isNegative();
+            silent.socket().setSoTimeout(5_000);
+            assertThat(silent.read()).isNegative();
         }
     }
 }

@@ -1,9 +1,11 @@
 package io.claviger.server.http;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -14,27 +16,23 @@ import org.junit.jupiter.api.Test;
 class RestWaitE2eTest {
     private static final String WAIT = "{\"name\":\"a\",\"wait_timeout_seconds\":0}";
 
-    private final RestServer server = RestServer.withConsole(ServerConfig.builder());
-    private final RestClient holder = server.session();
+    private final TestServer server = TestServer.builder().http().start();
+    private final RestClient holder = RestClient.session(server);
 
     @AfterEach
     void stop() {
         server.close();
     }
 
-    private void awaitWaiters(int count) {
-        RestServer.await(() -> server.lock("a").orElseThrow().waiting() == count, count + " waiters");
-    }
-
     @Test
     void aRequestWaitsForItsTimeoutOrItsLock() {
         String key = holder.ask("/v1/lock", "{\"name\":\"a\"}").get("key").getAsString();
-        RestClient waiter = server.session();
+        RestClient waiter = RestClient.session(server);
         JsonObject late = waiter.ask("/v1/lock", "{\"name\":\"a\",\"wait_timeout_seconds\":1}");
         assertThat(late.getAsJsonObject("error").get("code").getAsString()).isEqualTo("LockWaitTimeout");
 
         CompletableFuture<JsonObject> granted = CompletableFuture.supplyAsync(() -> waiter.ask("/v1/lock", WAIT));
-        awaitWaiters(1);
+        await().until(() -> server.lock("a").orElseThrow().waiting() == 1);
         holder.ask("/v1/unlock", "{\"name\":\"a\",\"key\":\"" + key + "\"}");
         assertThat(granted.join().get("locked").getAsBoolean()).isTrue();
     }
@@ -42,14 +40,14 @@ class RestWaitE2eTest {
     @Test
     void aClientThatLeavesGivesUpItsPlace() {
         holder.lock("a");
-        String session = RestClient.json(server.client().post("/session", ""))
+        String session = RestClient.json(new RestClient(server.httpUri()).post("/session", ""))
                 .get("session_id")
                 .getAsString();
-        try (RawHttp raw = server.raw()) {
+        try (RawSocket raw = new RawSocket(server.http())) {
             raw.send("POST /v1/lock HTTP/1.1\r\nHost: localhost\r\nCookie: ldlm-session=" + session
                     + "\r\nContent-Length: " + WAIT.length() + "\r\n\r\n" + WAIT);
-            awaitWaiters(1);
+            await().until(() -> server.lock("a").orElseThrow().waiting() == 1);
         }
-        awaitWaiters(0);
+        await().until(() -> server.lock("a").orElseThrow().waiting() == 0);
     }
 }

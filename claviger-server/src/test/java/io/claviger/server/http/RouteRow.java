@@ -1,11 +1,11 @@
 package io.claviger.server.http;
 
-import static io.claviger.server.AccessServer.identity;
+import static io.claviger.fixtures.server.Identities.identity;
 
-import io.claviger.server.AccessServer;
+import io.claviger.fixtures.server.Identities;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.http.admin.ConsoleAssetHandler;
 import io.claviger.server.http.route.ApiResponse;
-import java.net.URI;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,10 +109,9 @@ record RouteRow(String route, int status, Set<String> allowed, String query, Str
     }
 
     /** Returns a client of an identity, without a session. */
-    static RestClient client(AccessServer server, String identity) {
-        RestClient client =
-                new RestClient(URI.create("http://127.0.0.1:" + server.http().getPort()));
-        return identity.equals(STRANGER) ? client : client.authorization("Bearer " + AccessServer.password(identity));
+    static RestClient client(TestServer server, String identity) {
+        RestClient client = new RestClient(server.httpUri());
+        return identity.equals(STRANGER) ? client : client.authorization("Bearer " + Identities.password(identity));
     }
 
     boolean isPublic() {
@@ -124,7 +123,7 @@ record RouteRow(String route, int status, Set<String> allowed, String query, Str
     }
 
     /** Sends the request, in a new session if it needs one. */
-    HttpResponse<String> send(AccessServer server, String identity, String name) {
+    HttpResponse<String> send(TestServer server, String identity, String name) {
         RestClient client = client(server, identity);
         if (!identity.equals(STRANGER) && (route.contains(" /v1/") || route.equals("DELETE /session"))) {
             client.open();

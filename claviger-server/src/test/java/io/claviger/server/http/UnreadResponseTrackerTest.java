@@ -2,9 +2,9 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.RawSocket;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.sequencer.InMemorySequencer;
-import java.net.Socket;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
@@ -12,18 +12,17 @@ import org.junit.jupiter.api.Test;
 class UnreadResponseTrackerTest {
     @Test
     void aLongAnswerCounts_andAShortOneDoesNot() throws Exception {
-        try (LoneFront front = new LoneFront(InMemorySequencer::new, false).open();
-                RawHttp client = new RawHttp(
-                        new Socket(front.address().getAddress(), front.address().getPort()))) {
+        try (StandaloneHttpFront front = new StandaloneHttpFront(InMemorySequencer::new, false).open();
+                RawSocket client = new RawSocket(front.address())) {
             Backlog backlog = front.backlog();
             AtomicBoolean isOverLimit = new AtomicBoolean();
             backlog.of(null, () -> isOverLimit.set(true)).set(backlog.limitBytes());
 
-            assertThat(client.post("/session", "", "").reply().status()).isEqualTo(201);
+            assertThat(client.post("/session", "", "").response().status()).isEqualTo(201);
             assertThat(isOverLimit).isFalse();
 
             client.send("GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n");
-            assertThat(client.reply().status()).isEqualTo(200);
+            assertThat(client.response().status()).isEqualTo(200);
             assertThat(isOverLimit).isTrue();
         }
     }

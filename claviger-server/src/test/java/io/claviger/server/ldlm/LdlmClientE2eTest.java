@@ -1,10 +1,12 @@
 package io.claviger.server.ldlm;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LossReason;
 import io.claviger.fixtures.pki.TestPki;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.ldlm.InvalidLockKeyException;
 import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmClientBuilder;
@@ -16,8 +18,6 @@ import io.claviger.ldlm.LdlmRefusedException;
 import io.claviger.ldlm.LdlmTls;
 import io.claviger.ldlm.LockDoesNotExistException;
 import io.claviger.ldlm.LockSizeMismatchException;
-import io.claviger.server.ObservedServer;
-import io.claviger.server.TestWait;
 import io.claviger.server.security.Security;
 import io.claviger.testkit.FaultProxy;
 import io.netty.pkitesting.X509Bundle;
@@ -47,19 +47,20 @@ class LdlmClientE2eTest {
     @TempDir
     Path folder;
 
-    private final ObservedServer server = new ObservedServer(Security.none());
+    private final TestServer server =
+            TestServer.builder().withoutText().grpc().clock(System::nanoTime).start();
     private final LdlmClient a = builder(server).connect();
     private final LdlmClient b = builder(server).connect();
 
-    private static LdlmClientBuilder builder(ObservedServer server) {
-        return LdlmClient.builder("localhost:" + server.address().getPort());
+    private static LdlmClientBuilder builder(TestServer server) {
+        return LdlmClient.builder("localhost:" + server.grpc().getPort());
     }
 
     @AfterEach
     void everythingIsGivenBack() {
         a.close();
         b.close();
-        server.awaitNoLocks();
+        await().until(() -> server.locks().isEmpty());
         server.close();
     }
 
@@ -122,36 +123,32 @@ class LdlmClientE2eTest {
     void aWaiterThatGivesUpIsNeverGranted() throws Exception {
         LdlmLock held = a.lock("x");
         CompletableFuture<LdlmLock> waiting = b.lockAsync("x");
-        awaitWaiters(1);
+        await().until(() -> server.locks().get(0).waiting() == 1);
         waiting.cancel(true);
-        awaitWaiters(0);
+        await().until(() -> server.locks().get(0).waiting() == 0);
 
         FutureTask<LdlmLock> blocked = new FutureTask<>(() -> b.lock("x"));
         Thread thread = new Thread(blocked);
         thread.start();
-        awaitWaiters(1);
+        await().until(() -> server.locks().get(0).waiting() == 1);
         thread.interrupt();
         assertThatThrownBy(blocked::get).hasCauseInstanceOf(InterruptedException.class);
-        awaitWaiters(0);
+        await().until(() -> server.locks().get(0).waiting() == 0);
 
         held.unlock();
         assertThat(a.tryLock("x").isLocked()).isTrue();
-    }
-
-    private void awaitWaiters(int count) {
-        TestWait.until(() -> server.locks().get(0).waiting() == count, count + " waiters");
     }
 
     /** The proxy holds back the withdrawal or the grant, so the two are certain to cross. */
     @ParameterizedTest
     @EnumSource
     void aGrantThatCrossesWithAWithdrawalIsGivenBack(FaultProxy.Direction heldBack) throws Exception {
-        try (FaultProxy proxy = FaultProxy.to(server.address());
+        try (FaultProxy proxy = FaultProxy.to(server.grpc());
                 LdlmClient far =
                         LdlmClient.connect("localhost:" + proxy.address().getPort())) {
             LdlmLock held = a.lock("x");
             CompletableFuture<LdlmLock> waiting = far.lockAsync("x");
-            awaitWaiters(1);
+            await().until(() -> server.locks().get(0).waiting() == 1);
             proxy.hold(heldBack);
             if (heldBack == FaultProxy.Direction.TO_SERVER) {
                 assertThat(waiting.cancel(true)).isTrue();
@@ -165,7 +162,7 @@ class LdlmClientE2eTest {
                     .as("the client has not got the grant")
                     .isTrue();
             proxy.heal();
-            server.awaitNoLocks();
+            await().until(() -> server.locks().isEmpty());
             assertThat(proxy.connections()).as("the connection has not ended").isEqualTo(1);
         }
     }
@@ -215,7 +212,12 @@ class LdlmClientE2eTest {
     @Test
     void aPasswordIsNeededAndAWrongOneFailsFast() throws Exception {
         Security security = Security.builder().password("open sesame").build();
-        try (ObservedServer guarded = new ObservedServer(security);
+        try (TestServer guarded = TestServer.builder()
+                        .withoutText()
+                        .grpc()
+                        .security(security)
+                        .clock(System::nanoTime)
+                        .start();
                 LdlmClient right = builder(guarded).password("open sesame").connect();
                 LdlmClient wrong = builder(guarded).password("sesame").connect();
                 LdlmClient none = builder(guarded).connect()) {
@@ -238,7 +240,12 @@ class LdlmClientE2eTest {
     void tls() throws Exception {
         TestPki pki = new TestPki(folder);
         LdlmTls trusting = LdlmTls.SYSTEM.withCa(pki.authority());
-        try (ObservedServer encrypted = new ObservedServer(tls(pki).build());
+        try (TestServer encrypted = TestServer.builder()
+                        .withoutText()
+                        .grpc()
+                        .security(tls(pki).build())
+                        .clock(System::nanoTime)
+                        .start();
                 LdlmClient client = builder(encrypted).tls(trusting).connect();
                 LdlmClient stranger = builder(encrypted).tls(LdlmTls.SYSTEM).connect()) {
             assertThat(client.lock("x").isLocked()).isTrue();
@@ -256,8 +263,12 @@ class LdlmClientE2eTest {
         LdlmTls proven = trusting.withCertificate(
                 pki.write("client.pem", identity.getCertificatePathPEM()),
                 pki.write("client.key", identity.getPrivateKeyPEM()));
-        try (ObservedServer encrypted =
-                        new ObservedServer(tls(pki).clientCa(pki.authority()).build());
+        try (TestServer encrypted = TestServer.builder()
+                        .withoutText()
+                        .grpc()
+                        .security(tls(pki).clientCa(pki.authority()).build())
+                        .clock(System::nanoTime)
+                        .start();
                 LdlmClient client = builder(encrypted).tls(proven).connect();
                 LdlmClient nobody = builder(encrypted).tls(trusting).retries(0).connect()) {
             assertThat(client.lock("x").isLocked()).isTrue();

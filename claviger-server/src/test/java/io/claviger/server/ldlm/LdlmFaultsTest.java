@@ -1,16 +1,16 @@
 package io.claviger.server.ldlm;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LossReason;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmClientBuilder;
 import io.claviger.ldlm.LdlmLock;
 import io.claviger.ldlm.LdlmOptions;
 import io.claviger.ldlm.LdlmUnavailableException;
-import io.claviger.server.ObservedServer;
-import io.claviger.server.security.Security;
 import io.claviger.testkit.FaultProxy;
 import io.claviger.testkit.FaultProxy.Direction;
 import io.claviger.testkit.FaultProxy.Ending;
@@ -28,8 +28,9 @@ class LdlmFaultsTest {
     private static final long PATIENCE_SECONDS = 20;
     private static final LdlmOptions THIRTY = LdlmOptions.DEFAULT.withLockTimeout(Duration.ofSeconds(30));
 
-    private final ObservedServer server = new ObservedServer(Security.none());
-    private final FaultProxy proxy = FaultProxy.to(server.address());
+    private final TestServer server =
+            TestServer.builder().withoutText().grpc().clock(System::nanoTime).start();
+    private final FaultProxy proxy = FaultProxy.to(server.grpc());
     private final LdlmClient client = builder().connect();
 
     private LdlmClientBuilder builder() {
@@ -49,7 +50,7 @@ class LdlmFaultsTest {
     @AfterEach
     void nothingIsLeftBehind() {
         client.close();
-        server.awaitNoLocks();
+        await().until(() -> server.locks().isEmpty());
         proxy.close();
         server.close();
     }
@@ -73,13 +74,10 @@ class LdlmFaultsTest {
 
     @Test
     void aWaiterWaitsOnThroughACut() throws Exception {
-        try (LdlmClient holder =
-                LdlmClient.connect("localhost:" + server.address().getPort())) {
+        try (LdlmClient holder = LdlmClient.connect("localhost:" + server.grpc().getPort())) {
             LdlmLock held = holder.lock("x");
             CompletableFuture<LdlmLock> waiting = client.lockAsync("x");
-            while (server.locks().get(0).waiting() == 0) {
-                Thread.onSpinWait();
-            }
+            await().until(() -> server.locks().get(0).waiting() > 0);
             proxy.cut(Ending.RST);
             held.unlock();
             assertThat(soon(waiting).isLocked()).isTrue();
@@ -91,9 +89,7 @@ class LdlmFaultsTest {
         assertThat(client.lock("warm").isLocked()).isTrue();
         proxy.blackHole(Direction.TO_CLIENT);
         CompletableFuture<LdlmLock> lock = client.lockAsync("x");
-        while (server.locks().stream().noneMatch(held -> held.name().equals("x"))) {
-            Thread.onSpinWait();
-        }
+        await().until(() -> server.locks().stream().anyMatch(held -> held.name().equals("x")));
         proxy.cut(Ending.RST);
         proxy.heal();
         assertThat(soon(lock).isLocked()).isTrue();
@@ -104,7 +100,7 @@ class LdlmFaultsTest {
         LdlmLock lock = client.lock("x");
         proxy.blackHole(Direction.TO_CLIENT);
         CompletableFuture<Void> unlock = lock.unlockAsync();
-        server.awaitNoLocks();
+        await().until(() -> server.locks().isEmpty());
         proxy.cut(Ending.RST);
         proxy.heal();
         soon(unlock);

@@ -1,16 +1,14 @@
 package io.claviger.server.ldlm;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmLock;
 import io.claviger.ldlm.LdlmOptions;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -36,24 +34,16 @@ class LdlmProcessE2eTest {
 
     @Test
     void aProcessWithALockExits_andItsLockIsReleased() throws Exception {
-        try (ClavigerServer server = ClavigerServer.start(ServerConfig.builder()
-                        .textPort(ServerConfig.OFF)
-                        .grpcPort(0)
-                        .build());
-                LdlmClient next = LdlmClient.connect(
-                        "localhost:" + server.fronts().get(0).address().getPort())) {
-            Process process = new ProcessBuilder(List.of(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            Holder.class.getName(),
-                            "localhost:" + server.fronts().get(0).address().getPort()))
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+        try (TestServer server = TestServer.builder().withoutText().grpc().start();
+                LdlmClient next =
+                        LdlmClient.connect("localhost:" + server.grpc().getPort())) {
+            Program holder = Program.java(
+                            Holder.class, "localhost:" + server.grpc().getPort())
+                    .keepInputOpen()
                     .start();
-            assertThat(process.inputReader().readLine()).isEqualTo("LdlmLock['x', locked]");
-            assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
-            assertThat(process.exitValue()).isZero();
+            assertThat(holder.firstLine()).isEqualTo("LdlmLock['x', locked]");
+            await("the exit").atMost(Duration.ofSeconds(30)).until(() -> !holder.isAlive());
+            assertThat(holder.status()).isZero();
             assertThat(next.lock("x").isLocked()).isTrue();
         }
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.claviger.fixtures.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,22 +51,16 @@ class WriteAheadLogE2eTest {
     @Test
     void S12_aSecondServerIsRefused_andAKilledOneIsReplaced() throws Exception {
         Path directory = parent.resolve("data");
-        Process other = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        WriteAheadLogE2eTest.class.getName(),
-                        directory.toString())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        try {
-            assertThat(other.inputReader().readLine()).isEqualTo("ready");
+        try (Program other = Program.java(WriteAheadLogE2eTest.class, directory.toString())
+                .keepInputOpen()
+                .inheritErr()
+                .start()) {
+            assertThat(other.firstLine()).isEqualTo("ready");
             assertThatIOException()
                     .isThrownBy(() -> WriteAheadLog.open(directory))
                     .withMessage("the data directory " + directory + " is in use by another server (process "
                             + other.pid() + "). Stop that server, or choose another directory.");
-        } finally {
-            other.destroyForcibly().waitFor();
+            other.kill();
         }
         try (WriteAheadLog log = WriteAheadLog.open(directory)) {
             Entries entries = new Entries();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.fixtures.pki.TestPki;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.protocol.ldlm.LDLMGrpc;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.server.ClavigerServer;
@@ -57,8 +58,8 @@ class GuardedServerTest {
                 .tls(pki.certificate(), pki.key())
                 .password("p")
                 .build();
-        try (ClavigerServer server = ClavigerServer.start(config(security))) {
-            int port = server.fronts().get(0).address().getPort();
+        try (TestServer server = TestServer.start(config(security))) {
+            int port = server.grpc().getPort();
             ManagedChannel channel = NettyChannelBuilder.forAddress("localhost", port)
                     .sslContext(GrpcSslContexts.forClient()
                             .trustManager(pki.authority().toFile())
@@ -91,8 +92,8 @@ class GuardedServerTest {
                 .tls(pki.certificate(), pki.key())
                 .clientCa(pki.authority())
                 .build();
-        try (ClavigerServer server = ClavigerServer.start(config(security))) {
-            int port = server.fronts().get(0).address().getPort();
+        try (TestServer server = TestServer.start(config(security))) {
+            int port = server.grpc().getPort();
             assertThat(lockWith(port, pki, pki.issue("client"))).isTrue();
             assertThatThrownBy(() -> lockWith(port, pki, null))
                     .isInstanceOf(StatusRuntimeException.class)

@@ -1,7 +1,7 @@
 package io.claviger.server.security;
 
-import static io.claviger.server.AccessServer.identity;
-import static io.claviger.server.AccessServer.password;
+import static io.claviger.fixtures.server.Identities.identity;
+import static io.claviger.fixtures.server.Identities.password;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.access.Caller;

@@ -1,5 +1,6 @@
 package io.claviger.server.sequencer;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command;
@@ -9,7 +10,6 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.TestWait;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -83,7 +83,7 @@ class InMemorySequencerTest {
         }
         join(sequencer.submit(acquire(ONE, 20)));
         join(sequencer.submit(new Command.Release(ONE, key(1))));
-        TestWait.until(() -> told.contains("1 Granted"));
+        await().until(() -> told.contains("1 Granted"));
         assertThat(told)
                 .containsExactly(
                         "2 Granted", "2 released", "2 Granted", "2 released", "2 Granted", "2 released", "1 Granted");
@@ -101,7 +101,7 @@ class InMemorySequencerTest {
         join(sequencer.submit(lease(TWO, "b", 2, SECOND)));
         monotonic.addAndGet(SECOND);
         join(sequencer.query(LockMachine::lastIndex));
-        TestWait.until(() -> told.contains("2"));
+        await().until(() -> told.contains("2"));
     }
 
     @Test
@@ -116,7 +116,7 @@ class InMemorySequencerTest {
         join(sequencer.submit(lease(TWO, "b", 2, SECOND)));
         monotonic.addAndGet(SECOND);
         join(sequencer.query(LockMachine::lastIndex));
-        TestWait.until(() -> told.contains("2"));
+        await().until(() -> told.contains("2"));
     }
 
     @Test

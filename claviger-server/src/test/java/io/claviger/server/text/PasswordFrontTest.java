@@ -2,7 +2,8 @@ package io.claviger.server.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -14,8 +15,9 @@ class PasswordFrontTest {
     private static final String PASSWORD = " pä,ss:word";
     private static final String AUTH = ".auth,password:" + PASSWORD + "\n";
 
-    private final TextServer server = new TextServer(ServerConfig.builder()
-            .security(Security.builder().password(PASSWORD).build()));
+    private final TestServer server = TestServer.builder()
+            .security(Security.builder().password(PASSWORD).build())
+            .start();
 
     @AfterEach
     void stop() {
@@ -24,9 +26,9 @@ class PasswordFrontTest {
 
     @Test
     void afterTheRightPassword_theConnectionIsAsWithout() {
-        try (Wire holder = server.connect();
-                Wire pipeline = server.connect();
-                Wire session = server.connect()) {
+        try (RawSocket holder = new RawSocket(server.text());
+                RawSocket pipeline = new RawSocket(server.text());
+                RawSocket session = new RawSocket(server.text())) {
             assertThat(holder.send(AUTH).line()).isEqualTo("ok");
             assertThat(holder.ask("lock,name:a")).isEqualTo("ok");
             assertThat(pipeline.send(AUTH + "lock,name:a\n").rest()).isEqualTo("ok\nnot-granted\n");
@@ -39,7 +41,7 @@ class PasswordFrontTest {
 
     @Test
     void aLineEndOfTwoBytesAndAHalfCloseAreFine() {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             wire.send(AUTH.replace("\n", "\r\n") + ".ping\r\n").halfClose();
             assertThat(wire.rest()).isEqualTo("ok\npong\n");
         }
@@ -60,14 +62,14 @@ class PasswordFrontTest {
                 "lock,name:a\n" + AUTH
             })
     void anythingElseFirst_isRefused(String lines) {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             assertThat(wire.send(lines).rest()).isEqualTo("err,authentication required\n");
         }
     }
 
     @Test
     void aLineWithoutEndIsRefusedSoon() {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             assertThat(wire.send("x".repeat(TextLimits.MAX_PASSWORD_LINE + 1)).rest())
                     .isEqualTo("bad-request\n");
         }
@@ -75,10 +77,10 @@ class PasswordFrontTest {
 
     @Test
     void wrongPasswordsAreRefused_andSlowed() {
-        try (Wire first = server.connect();
-                Wire second = server.connect();
-                Wire third = server.connect();
-                Wire proven = server.connect()) {
+        try (RawSocket first = new RawSocket(server.text());
+                RawSocket second = new RawSocket(server.text());
+                RawSocket third = new RawSocket(server.text());
+                RawSocket proven = new RawSocket(server.text())) {
             assertThat(proven.send(AUTH).line()).isEqualTo("ok");
             assertThat(first.send(".auth,password:x\nlock,name:a\n").rest()).isEqualTo("err,wrong password\n");
             long start = System.nanoTime();
@@ -96,9 +98,9 @@ class PasswordFrontTest {
 
     @Test
     void aSlowedClientThatLeavesHarmsNobody() {
-        try (Wire guesser = server.connect();
-                Wire leaving = server.connect();
-                Wire ending = server.connect()) {
+        try (RawSocket guesser = new RawSocket(server.text());
+                RawSocket leaving = new RawSocket(server.text());
+                RawSocket ending = new RawSocket(server.text())) {
             assertThat(guesser.send(".auth,password:x\n").rest()).isEqualTo("err,wrong password\n");
             leaving.send(AUTH + "lock,name:a\n").reset();
             ending.send(AUTH + ".ping\n").halfClose();
@@ -108,15 +110,15 @@ class PasswordFrontTest {
 
     @Test
     void aSecondPasswordIsNoFirstLine() {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             assertThat(wire.send(AUTH + AUTH).rest()).isEqualTo("ok\nbad-action\n");
         }
     }
 
     @Test
     void whereNoneIsAskedFor_oneIsWelcome() {
-        try (TextServer open = new TextServer();
-                Wire wire = open.connect()) {
+        try (TestServer open = TestServer.start();
+                RawSocket wire = new RawSocket(open.text())) {
             assertThat(wire.send(AUTH).line()).isEqualTo("ok");
             assertThat(wire.ask("lock,name:a")).isEqualTo("ok");
             assertThat(wire.ask(".auth,password:x")).isEqualTo("bad-action");

@@ -1,8 +1,13 @@
 package io.claviger.server.text;
 
+import static io.claviger.server.text.TextClients.isFree;
+import static io.claviger.server.text.TextClients.lockCount;
+import static io.claviger.server.text.TextClients.session;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -14,8 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SessionModeHandlerTest {
     private static final String UNKNOWN_KEY = "00000000-0000-0000-0000-000000000001";
 
-    private final TextServer server = new TextServer();
-    private final Wire wire = server.session();
+    private final TestServer server = TestServer.start();
+    private final RawSocket wire = session(server);
 
     @AfterEach
     void stop() {
@@ -109,12 +114,12 @@ class SessionModeHandlerTest {
             keys.add(keyOf(response));
         }
         assertThat(keys).doesNotHaveDuplicates();
-        assertThat(server.lockCount()).isEqualTo(1_000);
+        assertThat(lockCount(server)).isEqualTo(1_000);
         for (int i = 0; i < 1_000; i++) {
             assertThat(wire.ask("release,name:n" + i + ",key:" + keys.get(i) + ",id:r"))
                     .isEqualTo("released,id:r");
         }
-        assertThat(server.lockCount()).isZero();
+        assertThat(lockCount(server)).isZero();
         assertThat(wire.ask("release,key:" + keys.get(0) + ",id:r")).isEqualTo("err,not held,id:r");
     }
 
@@ -163,7 +168,7 @@ class SessionModeHandlerTest {
     void S9_aCancelThatCrossesTheGrantAnswersOnceAndLeavesNothing() {
         for (int round = 0; round < 500; round++) {
             String key = keyOf(wire.ask("lock,name:a,id:1"));
-            try (Wire other = server.session()) {
+            try (RawSocket other = session(server)) {
                 other.send("lock,name:a,wait:30,id:w\n");
                 assertThat(other.ask(".ping,id:p")).isEqualTo("pong,id:p");
                 wire.send("release,key:" + key + ",id:r\n");
@@ -187,19 +192,19 @@ class SessionModeHandlerTest {
                 }
             }
         }
-        assertThat(server.lockCount()).isZero();
+        assertThat(lockCount(server)).isZero();
     }
 
     @Test
     void L3_theEndOfTheConnectionReleasesEverything() {
         assertThat(wire.ask("lock,name:a,id:1")).startsWith("ok,");
         assertThat(wire.ask("lock,name:b,id:2")).startsWith("ok,");
-        try (Wire waiter = server.connect()) {
+        try (RawSocket waiter = new RawSocket(server.text())) {
             waiter.send("lock,name:a,wait:30\n");
-            assertThat(server.lockCount()).isEqualTo(2);
+            assertThat(lockCount(server)).isEqualTo(2);
             wire.halfClose();
             assertThat(waiter.line()).isEqualTo("ok");
-            assertThat(server.isFree("b")).isTrue();
+            assertThat(isFree(server, "b")).isTrue();
         }
     }
 

@@ -1,8 +1,14 @@
 package io.claviger.server.text;
 
+import static io.claviger.fixtures.Await.await;
+import static io.claviger.server.text.TextClients.holder;
+import static io.claviger.server.text.TextClients.isFree;
+import static io.claviger.server.text.TextClients.lockCount;
+import static io.claviger.server.text.TextClients.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TextAdditionsTest {
     private static final String TOKEN_AND_KEY = "ok,token:\\d+,key:[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
 
-    private final TextServer server = new TextServer();
+    private final TestServer server = TestServer.start();
 
     @AfterEach
     void stop() {
@@ -25,8 +31,8 @@ class TextAdditionsTest {
 
     @Test
     void S4_aHolderWhoseGrantIsReleasedByAnotherIsToldAndDisconnected() {
-        try (Wire holder = server.connect();
-                Wire other = server.connect()) {
+        try (RawSocket holder = new RawSocket(server.text());
+                RawSocket other = new RawSocket(server.text())) {
             String granted = holder.send("lock,name:a,info:1\n").line();
             String key = granted.substring(granted.indexOf("key:"));
             other.send(".session\nrelease,name:a," + key + ",id:1\n");
@@ -59,7 +65,7 @@ class TextAdditionsTest {
         "info:2, info",
     })
     void refusesABadValue(String param, String key) {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             assertThat(wire.send("lock,name:a," + param + "\n").rest()).isEqualTo("err,invalid " + key + "\n");
         }
     }
@@ -80,7 +86,7 @@ class TextAdditionsTest {
                 "info:0"
             })
     void takesAGoodValue(String params) {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             assertThat(wire.send("lock,name:a," + params + "\nrelease\n").rest())
                     .isEqualTo("ok\nreleased\n");
         }
@@ -90,7 +96,7 @@ class TextAdditionsTest {
     void S3_infoTellsTokenAndKeyAndTokensGrow() {
         long last = 0;
         for (int i = 0; i < 5; i++) {
-            try (Wire wire = server.connect()) {
+            try (RawSocket wire = new RawSocket(server.text())) {
                 String response = wire.ask("lock,name:a,info:1");
                 assertThat(response).matches(TOKEN_AND_KEY);
                 long token = Long.parseLong(response.replaceAll("ok,token:(\\d+),.*", "$1"));
@@ -103,10 +109,10 @@ class TextAdditionsTest {
 
     @Test
     void S10_permitsAreExactAndAnotherSizeIsRefused() {
-        try (Wire one = server.connect();
-                Wire two = server.connect();
-                Wire three = server.connect();
-                Wire four = server.connect()) {
+        try (RawSocket one = new RawSocket(server.text());
+                RawSocket two = new RawSocket(server.text());
+                RawSocket three = new RawSocket(server.text());
+                RawSocket four = new RawSocket(server.text())) {
             assertThat(one.ask("lock,name:s,size:3,permits:2")).isEqualTo("ok");
             assertThat(two.send("lock,name:s,size:3,permits:2\n").rest()).isEqualTo("not-granted\n");
             assertThat(three.ask("lock,name:s,size:3")).isEqualTo("ok");
@@ -116,18 +122,18 @@ class TextAdditionsTest {
 
     @Test
     void L2_waitersAreServedInOrderAcrossConnections() {
-        Wire holder = server.holder("q");
-        Wire[] waiters = new Wire[20];
-        try (Wire watch = server.session()) {
+        RawSocket holder = holder(server, "q");
+        RawSocket[] waiters = new RawSocket[20];
+        try (RawSocket watch = session(server)) {
             for (int i = 0; i < waiters.length; i++) {
-                waiters[i] = server.connect();
+                waiters[i] = new RawSocket(server.text());
                 waiters[i].send("lock,name:q,wait:30\n");
                 // The server's only thread reads the waiter's line before the line of this later request.
                 assertThat(watch.ask(".ping,id:1")).isEqualTo("pong,id:1");
             }
         }
-        Wire current = holder;
-        for (Wire next : waiters) {
+        RawSocket current = holder;
+        for (RawSocket next : waiters) {
             assertThat(current.ask("release")).isEqualTo("released");
             assertThat(next.line()).isEqualTo("ok");
             current.close();
@@ -138,84 +144,85 @@ class TextAdditionsTest {
 
     @Test
     void linesSentWhileWaitingAreAnsweredAfterTheGrant() {
-        try (Wire holder = server.holder("w");
-                Wire waiter = server.connect()) {
+        try (RawSocket holder = holder(server, "w");
+                RawSocket waiter = new RawSocket(server.text())) {
             waiter.send("lock,name:w,wait:30\n.keepalive\n.ping\nrelease\n");
-            awaitWaiter(waiter);
+            roundTripAfter(waiter);
             assertThat(holder.ask("release")).isEqualTo("released");
             assertThat(waiter.rest()).isEqualTo("ok\nalive\nbad-action\nreleased\n");
         }
-        assertThat(server.isFree("w")).isTrue();
+        assertThat(isFree(server, "w")).isTrue();
     }
 
     @Test
     void tooMuchSentWhileWaitingIsABadRequest() {
-        try (Wire holder = server.holder("w");
-                Wire waiter = server.connect()) {
+        try (RawSocket holder = holder(server, "w");
+                RawSocket waiter = new RawSocket(server.text())) {
             waiter.send("lock,name:w,wait:30\n" + ".keepalive\n".repeat(7_000));
             assertThat(waiter.rest()).isEqualTo("bad-request\n");
             assertThat(holder.ask("release")).isEqualTo("released");
         }
-        assertThat(server.isFree("w")).isTrue();
+        assertThat(isFree(server, "w")).isTrue();
     }
 
     @Test
     void S9_aWaiterThatDisconnectsIsNeverGranted() {
-        try (Wire holder = server.holder("d")) {
-            Wire closed = server.connect().send("lock,name:d,wait:30\n");
-            Wire reset = server.connect().send("lock,name:d,wait:30\n");
-            Wire halfClosed = server.connect().send("lock,name:d,wait:30\n").halfClose();
+        try (RawSocket holder = holder(server, "d")) {
+            RawSocket closed = new RawSocket(server.text()).send("lock,name:d,wait:30\n");
+            RawSocket reset = new RawSocket(server.text()).send("lock,name:d,wait:30\n");
+            RawSocket halfClosed =
+                    new RawSocket(server.text()).send("lock,name:d,wait:30\n").halfClose();
             assertThat(halfClosed.rest()).isEqualTo("not-granted\n");
             closed.close();
             reset.reset();
             halfClosed.close();
             assertThat(holder.ask("release")).isEqualTo("released");
-            server.awaitFree("d");
-            assertThat(server.lockCount()).isZero();
+            await().until(() -> isFree(server, "d"));
+            assertThat(lockCount(server)).isZero();
         }
     }
 
     @Test
     void halfCloseKeepHoldsAndWaitsOn() {
-        try (Wire holder = server.connect();
-                Wire waiter = server.connect()) {
+        try (RawSocket holder = new RawSocket(server.text());
+                RawSocket waiter = new RawSocket(server.text())) {
             assertThat(holder.send("lock,name:k,half-close:keep\n").halfClose().line())
                     .isEqualTo("ok");
-            assertThat(server.isFree("k")).isFalse();
+            assertThat(isFree(server, "k")).isFalse();
             waiter.send("lock,name:k,wait:30,half-close:keep\nrelease\n").halfClose();
-            awaitWaiter(waiter);
+            roundTripAfter(waiter);
             holder.reset();
             assertThat(waiter.rest()).isEqualTo("ok\nreleased\n");
         }
-        assertThat(server.isFree("k")).isTrue();
+        assertThat(isFree(server, "k")).isTrue();
     }
 
     @Test
     void moreConnectionsThanTheLimitAreRefusedInWords() {
-        try (TextServer small = new TextServer(ServerConfig.builder().maxConnections(2));
-                Wire one = small.holder("a");
-                Wire two = small.holder("b");
-                Wire three = small.connect()) {
+        try (TestServer small = TestServer.builder().maxConnections(2).start();
+                RawSocket one = holder(small, "a");
+                RawSocket two = holder(small, "b");
+                RawSocket three = new RawSocket(small.text())) {
             assertThat(three.rest()).isEqualTo("err,too many connections\n");
             assertThat(one.ask(".keepalive")).isEqualTo("alive");
             assertThat(two.send("release\n").rest()).isEqualTo("released\n");
             two.hangUp();
             three.hangUp();
-            TextServer.await(
-                    () -> {
-                        try (Wire again = small.connect()) {
-                            return again.send(".ping\n").rest().equals("pong\n");
-                        }
-                    },
-                    "a place");
+            await("a place").until(() -> {
+                try (RawSocket again = new RawSocket(small.text())) {
+                    return again.send(".ping\n").rest().equals("pong\n");
+                }
+            });
         }
     }
 
     @Test
     void shutdownIsAcceptedFromLoopbackIfAllowed() {
-        try (TextServer open = new TextServer(ServerConfig.builder().allowShutdown(true));
-                Wire holder = open.holder("a");
-                Wire asker = open.connect()) {
+        try (TestServer open = TestServer.builder()
+                        .config(config -> config.allowShutdown(true))
+                        .start();
+                RawSocket holder = holder(open, "a");
+                RawSocket asker = new RawSocket(open.text())) {
             assertThat(asker.send(".server-shutdown\n").rest()).isEqualTo("shutting-down\n");
             assertThat(holder.rest()).isEmpty();
             open.server().terminated().toCompletableFuture().join();
@@ -226,8 +233,8 @@ class TextAdditionsTest {
      * Waits until the server has read the waiter's line. That is the case when its only thread has answered a later
      * request.
      */
-    private void awaitWaiter(Wire waiter) {
+    private void roundTripAfter(RawSocket waiter) {
         assertThat(waiter.socket().isConnected()).isTrue();
-        assertThat(server.isFree("someone-else")).isTrue();
+        assertThat(isFree(server, "someone-else")).isTrue();
     }
 }

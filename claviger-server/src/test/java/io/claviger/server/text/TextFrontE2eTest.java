@@ -1,11 +1,13 @@
 package io.claviger.server.text;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.OwnerKey;
+import io.claviger.fixtures.RawSocket;
 import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.AuthorizationGate;
@@ -65,27 +67,27 @@ class TextFrontE2eTest {
 
     @Test
     void aRevokedHolderIsToldAndItsEndConfirms() {
-        try (Wire told = connect();
-                Wire plain = connect()) {
+        try (RawSocket told = connect();
+                RawSocket plain = connect()) {
             String token = told.ask("lock,name:a,info:1").replaceAll("ok,token:(\\d+),.*", "$1");
             revoke("a");
             assertThat(told.rest()).isEqualTo("lost,name:a,token:" + token + ",reason:revoked\n");
-            awaitIdle();
+            await().until(() -> claims() == 0);
             assertThat(plain.ask("lock,name:b")).isEqualTo("ok");
             revoke("b");
             assertThat(plain.rest()).isEmpty();
-            awaitIdle();
+            await().until(() -> claims() == 0);
         }
     }
 
     @Test
     void aRevokedSessionLockIsToldAndReleased() {
-        try (Wire session = connect();
-                Wire waiter = connect()) {
+        try (RawSocket session = connect();
+                RawSocket waiter = connect()) {
             assertThat(session.ask(".session")).isEqualTo("session");
             String token = session.ask("lock,name:a,id:1").replaceAll(".*token:(\\d+),.*", "$1");
             waiter.send("lock,name:a,wait:30\n");
-            TextServer.await(() -> claims() == 2, "the waiter");
+            await("the waiter").until(() -> claims() == 2);
             revoke("a");
             assertThat(session.line()).isEqualTo("lost,name:a,token:" + token + ",reason:revoked");
             assertThat(waiter.line()).isEqualTo("ok");
@@ -96,9 +98,9 @@ class TextFrontE2eTest {
     @Test
     @Tag("full") // waits for the time limit
     void L5_aWithdrawalThatDoesNotApplyIsNoHang() {
-        try (Wire holder = connect();
-                Wire session = connect();
-                Wire waiter = connect()) {
+        try (RawSocket holder = connect();
+                RawSocket session = connect();
+                RawSocket waiter = connect()) {
             assertThat(holder.ask("lock,name:a")).isEqualTo("ok");
             assertThat(session.ask(".session")).isEqualTo("session");
             sequencer.holdWithdrawals = true;
@@ -106,19 +108,19 @@ class TextFrontE2eTest {
             assertThat(waiter.send("lock,name:a,wait:0.1\n").rest()).isEqualTo("err,outcome unknown\n");
             assertThat(session.rest()).isEqualTo("err,outcome unknown\n");
         }
-        awaitIdle();
+        await().until(() -> claims() == 0);
     }
 
     @Test
     void aSequencerThatIsClosedEndsConnections() {
-        try (Wire wire = connect()) {
+        try (RawSocket wire = connect()) {
             sequencer.close();
             assertThat(wire.send("lock,name:a\n").rest()).isEqualTo("err,outcome unknown\n");
         }
     }
 
-    private Wire connect() {
-        return new Wire(front.address());
+    private RawSocket connect() {
+        return new RawSocket(front.address());
     }
 
     private void revoke(String name) {
@@ -128,10 +130,6 @@ class TextFrontE2eTest {
 
     private int claims() {
         return sequencer.query(LockMachine::claimCount).toCompletableFuture().join();
-    }
-
-    private void awaitIdle() {
-        TextServer.await(() -> claims() == 0, "everything to be released");
     }
 
     /** Passes all commands on, but holds back withdrawals while the test wants that. */

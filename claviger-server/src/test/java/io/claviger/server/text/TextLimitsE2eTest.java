@@ -1,11 +1,16 @@
 package io.claviger.server.text;
 
+import static io.claviger.fixtures.Await.await;
+import static io.claviger.server.text.TextClients.holder;
+import static io.claviger.server.text.TextClients.isFree;
+import static io.claviger.server.text.TextClients.lockCount;
+import static io.claviger.server.text.TextClients.session;
+import static io.claviger.server.text.TextClients.stats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.claviger.server.ClockedServer;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.ServerStartException;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
@@ -22,7 +27,8 @@ import org.junit.jupiter.api.Test;
 class TextLimitsE2eTest {
     private static final int WANTED_IDLE = 10_000;
 
-    private final TextServer server = new TextServer(ServerConfig.builder().maxConnections(2 * WANTED_IDLE + 100));
+    private final TestServer server =
+            TestServer.builder().maxConnections(2 * WANTED_IDLE + 100).start();
 
     @AfterEach
     void stop() {
@@ -31,20 +37,20 @@ class TextLimitsE2eTest {
 
     @Test
     void L5_aWaitEndsNotBeforeItsTimeAndLeavesNothing() {
-        try (Wire holder = server.holder("a");
-                Wire waiter = server.connect()) {
+        try (RawSocket holder = holder(server, "a");
+                RawSocket waiter = new RawSocket(server.text())) {
             long start = System.nanoTime();
             assertThat(waiter.send("lock,name:a,wait:0.3\n").rest()).isEqualTo("not-granted\n");
             assertThat(elapsedMillis(start)).isGreaterThanOrEqualTo(290L);
             assertThat(holder.ask("release")).isEqualTo("released");
         }
-        assertThat(server.lockCount()).isZero();
+        assertThat(lockCount(server)).isZero();
     }
 
     @Test
     void L5_aShortWaitOfASessionEndsBeforeAnEarlierLongOne() {
-        try (Wire holder = server.holder("a");
-                Wire session = server.session()) {
+        try (RawSocket holder = holder(server, "a");
+                RawSocket session = session(server)) {
             session.send("lock,name:a,wait:600,id:1\nlock,name:a,wait:0.1,id:2\n");
             assertThat(session.line()).isEqualTo("not-granted,id:2");
             assertThat(holder.ask("release")).isEqualTo("released");
@@ -52,28 +58,22 @@ class TextLimitsE2eTest {
         }
     }
 
-    private static ClockedServer clocked() throws ServerStartException {
-        return new ClockedServer(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build());
-    }
-
     @Test
-    void S6_aLeaseEndsNotBeforeItsTimeAndClosesTheConnection() throws ServerStartException {
-        ClockedServer engine = clocked();
-        try (TextServer text = new TextServer(engine.server());
-                Wire holder = text.connect()) {
+    void S6_aLeaseEndsNotBeforeItsTimeAndClosesTheConnection() {
+        try (TestServer text = TestServer.builder().manualClock().start();
+                RawSocket holder = new RawSocket(text.text())) {
             assertThat(holder.ask("lock,name:a,lease:1")).isEqualTo("ok");
-            engine.advance(Duration.ofMillis(999));
-            assertThat(text.isFree("a")).isFalse();
-            engine.advance(Duration.ofMillis(101));
+            text.advance(Duration.ofMillis(999));
+            assertThat(isFree(text, "a")).isFalse();
+            text.advance(Duration.ofMillis(101));
             assertThat(holder.rest()).isEmpty();
-            assertThat(text.isFree("a")).isTrue();
+            assertThat(isFree(text, "a")).isTrue();
         }
     }
 
     @Test
     void aLostLeaseIsToldWithInfo() {
-        try (Wire holder = server.connect()) {
+        try (RawSocket holder = new RawSocket(server.text())) {
             String granted = holder.ask("lock,name:a,lease:0.1,info:1");
             String token = granted.replaceAll("ok,token:(\\d+),.*", "$1");
             assertThat(holder.rest()).isEqualTo("lost,name:a,token:" + token + ",reason:expired\n");
@@ -81,25 +81,24 @@ class TextLimitsE2eTest {
     }
 
     @Test
-    void S6_keepaliveRenewsALease() throws ServerStartException {
-        ClockedServer engine = clocked();
-        try (TextServer text = new TextServer(engine.server());
-                Wire holder = text.connect()) {
+    void S6_keepaliveRenewsALease() {
+        try (TestServer text = TestServer.builder().manualClock().start();
+                RawSocket holder = new RawSocket(text.text())) {
             assertThat(holder.ask("lock,name:a,lease:0.6")).isEqualTo("ok");
             for (int i = 0; i < 5; i++) {
-                engine.advance(Duration.ofMillis(500));
+                text.advance(Duration.ofMillis(500));
                 assertThat(holder.ask(".keepalive")).isEqualTo("alive");
             }
-            assertThat(text.isFree("a")).isFalse();
-            engine.advance(Duration.ofMillis(700));
+            assertThat(isFree(text, "a")).isFalse();
+            text.advance(Duration.ofMillis(700));
             assertThat(holder.rest()).isEmpty();
         }
     }
 
     @Test
     void L1_anExpiredLeaseLetsTheNextOneIn() {
-        try (Wire session = server.session();
-                Wire waiter = server.connect()) {
+        try (RawSocket session = session(server);
+                RawSocket waiter = new RawSocket(server.text())) {
             String granted = session.ask("lock,name:a,lease:30,id:1");
             String token = granted.replaceAll(".*,token:(\\d+),.*", "$1");
             String key = granted.substring(granted.indexOf(",key:") + 5);
@@ -114,21 +113,21 @@ class TextLimitsE2eTest {
     @Test
     @Tag("full") // waits for the time limit
     void aClientThatDoesNotReadIsDroppedAndLosesItsLock() throws IOException {
-        try (SocketChannel slow = SocketChannel.open(server.address())) {
+        try (SocketChannel slow = SocketChannel.open(server.text())) {
             slow.write(ByteBuffer.wrap("lock,name:slow\n".getBytes(java.nio.charset.StandardCharsets.US_ASCII)));
-            TextServer.await(() -> !server.isFree("slow"), "the grant");
+            await("the grant").until(() -> !isFree(server, "slow"));
             slow.configureBlocking(false);
             byte[] lines = "x\n".repeat(32_000).getBytes(java.nio.charset.StandardCharsets.US_ASCII);
             long start = System.nanoTime();
             long sent = 0;
             try {
-                while (!server.isFree("slow") && elapsedMillis(start) < 30_000) {
+                while (!isFree(server, "slow") && elapsedMillis(start) < 30_000) {
                     sent += slow.write(ByteBuffer.wrap(lines));
                 }
             } catch (IOException dropped) {
                 // The server closes the connection, as expected.
             }
-            assertThat(server.isFree("slow")).isTrue();
+            assertThat(isFree(server, "slow")).isTrue();
             assertThat(sent).isLessThan(64L * 1024 * 1024);
         }
     }
@@ -147,14 +146,14 @@ class TextLimitsE2eTest {
         }
         List<SocketChannel> idle = new ArrayList<>();
         try {
-            InetSocketAddress address = server.address();
+            InetSocketAddress address = server.text();
             for (int i = 0; i < count; i++) {
                 idle.add(SocketChannel.open(address));
             }
-            try (Wire wire = server.holder("busy")) {
+            try (RawSocket wire = holder(server, "busy")) {
                 assertThat(wire.ask(".keepalive")).isEqualTo("alive");
             }
-            assertThat(server.stats()).contains("\"lock_acquired_count\": 1,");
+            assertThat(stats(server)).contains("\"lock_acquired_count\": 1,");
         } finally {
             for (SocketChannel channel : idle) {
                 channel.close();

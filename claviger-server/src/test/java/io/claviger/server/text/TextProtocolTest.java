@@ -1,7 +1,14 @@
 package io.claviger.server.text;
 
+import static io.claviger.fixtures.Await.await;
+import static io.claviger.server.text.TextClients.holder;
+import static io.claviger.server.text.TextClients.isFree;
+import static io.claviger.server.text.TextClients.lockCount;
+import static io.claviger.server.text.TextClients.stats;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -18,12 +25,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests each answer of the original text protocol, byte for byte. */
 @TestInstance(Lifecycle.PER_CLASS)
 class TextProtocolTest {
-    private TextServer server = new TextServer();
+    private TestServer server = TestServer.start();
 
     @BeforeAll
     void restart() {
         server.close();
-        server = new TextServer();
+        server = TestServer.start();
     }
 
     @AfterAll
@@ -79,7 +86,7 @@ class TextProtocolTest {
     @ParameterizedTest
     @MethodSource("firstRequests")
     void answersAFirstRequestAndCloses(String request, String response) {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             assertThat(wire.send(request + "\n").rest()).isEqualTo(response + "\n");
         }
     }
@@ -94,14 +101,14 @@ class TextProtocolTest {
         "'\u00a0lock,\u2003name\u00a0:\u3000f5\u0085', f5",
     })
     void grantsAFreeLockAndKeepsTheConnection(String request, String name) {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             assertThat(wire.ask(request)).isEqualTo("ok");
-            try (Wire second = server.connect()) {
+            try (RawSocket second = new RawSocket(server.text())) {
                 assertThat(second.send("lock,name:" + name + "\n").rest()).isEqualTo("not-granted\n");
             }
             assertThat(wire.send("release\n").rest()).isEqualTo("released\n");
         }
-        assertThat(server.isFree(name)).isTrue();
+        assertThat(isFree(server, name)).isTrue();
     }
 
     static Stream<Arguments> holdersLines() {
@@ -122,7 +129,7 @@ class TextProtocolTest {
     @ParameterizedTest
     @MethodSource("holdersLines")
     void aHoldersLineIsAnsweredAndTheLockStays(String request, String response) {
-        try (Wire wire = server.holder("kept")) {
+        try (RawSocket wire = holder(server, "kept")) {
             assertThat(wire.ask(request)).isEqualTo(response);
             assertThat(wire.ask(".keepalive")).isEqualTo("alive");
             assertThat(wire.send("release,:bad,\n").rest()).isEqualTo("released\n");
@@ -131,9 +138,9 @@ class TextProtocolTest {
 
     @Test
     void S4_aHoldersLineThatIsNotUtf8DoesNotCostItsLock() {
-        try (Wire wire = server.holder("utf")) {
+        try (RawSocket wire = holder(server, "utf")) {
             assertThat(wire.send(latin("release\u00ff\n")).line()).isEqualTo("bad-request");
-            assertThat(server.isFree("utf")).isFalse();
+            assertThat(isFree(server, "utf")).isFalse();
             assertThat(wire.send("release\n").rest()).isEqualTo("released\n");
         }
     }
@@ -148,43 +155,43 @@ class TextProtocolTest {
                 ".ping\u00e2\u0080"
             })
     void whatIsNotUtf8IsABadRequest(String bytes) {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             assertThat(wire.send(latin(bytes + "\n")).rest()).isEqualTo("bad-request\n");
         }
     }
 
     @Test
     void statsHaveTheirKeysInOrder() {
-        assertThat(server.stats())
+        assertThat(stats(server))
                 .matches("stats,\\{\"lock_count\": \\d+, \"maxrss\": (\\d+|\"n/a\"), \"requests_count\": \\d+,"
                         + " \"lock_acquired_count\": \\d+, \"lock_not_acquired_count\": \\d+}");
     }
 
     @Test
     void statsCountAsTheyAlwaysDid() {
-        try (TextServer fresh = new TextServer();
-                Wire silent = fresh.connect();
-                Wire holder = fresh.holder("a")) {
-            try (Wire refused = fresh.connect()) {
+        try (TestServer fresh = TestServer.start();
+                RawSocket silent = new RawSocket(fresh.text());
+                RawSocket holder = holder(fresh, "a")) {
+            try (RawSocket refused = new RawSocket(fresh.text())) {
                 assertThat(refused.ask("lock,name:a")).isEqualTo("not-granted");
             }
-            try (Wire invalid = fresh.connect()) {
+            try (RawSocket invalid = new RawSocket(fresh.text())) {
                 assertThat(invalid.ask("lock,name:a b")).startsWith("err,");
             }
-            assertThat(fresh.stats())
+            assertThat(stats(fresh))
                     .startsWith("stats,{\"lock_count\": 1, ")
                     .endsWith("\"requests_count\": 5, \"lock_acquired_count\": 1, \"lock_not_acquired_count\": 1}");
             assertThat(silent.send(".ping\n").rest()).isEqualTo("pong\n");
             assertThat(holder.ask("release")).isEqualTo("released");
-            assertThat(fresh.lockCount()).isZero();
+            assertThat(lockCount(fresh)).isZero();
         }
     }
 
     @Test
     void S2_releasedIsSentAfterTheLockIsFree() {
         for (int i = 0; i < 300; i++) {
-            try (Wire first = server.holder("again");
-                    Wire second = server.connect()) {
+            try (RawSocket first = holder(server, "again");
+                    RawSocket second = new RawSocket(server.text())) {
                 assertThat(first.ask("release")).isEqualTo("released");
                 assertThat(second.ask("lock,name:again")).isEqualTo("ok");
                 assertThat(second.ask("release")).isEqualTo("released");
@@ -194,7 +201,7 @@ class TextProtocolTest {
 
     @Test
     void linesMayBePipelinedBehindALock() {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             assertThat(wire.send("lock,name:pipe\n.keepalive\nfoo\nrelease\n.ping\n")
                             .rest())
                     .isEqualTo("ok\nalive\nbad-action\nreleased\n");
@@ -205,13 +212,13 @@ class TextProtocolTest {
     void aRequestMayComeInPiecesCutAnywhere() {
         byte[] bytes = "lock,name:\u00a0cut\u3000,x:y\r\n.keepalive\nrelease\n".getBytes(StandardCharsets.UTF_8);
         for (int cut = 1; cut < bytes.length; cut++) {
-            try (Wire wire = server.connect()) {
+            try (RawSocket wire = new RawSocket(server.text())) {
                 wire.send(java.util.Arrays.copyOf(bytes, cut));
                 wire.send(java.util.Arrays.copyOfRange(bytes, cut, bytes.length));
                 assertThat(wire.rest()).isEqualTo("ok\nalive\nreleased\n");
             }
         }
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             for (byte b : bytes) {
                 wire.send(new byte[] {b});
             }
@@ -221,29 +228,29 @@ class TextProtocolTest {
 
     @Test
     void anUnfinishedLineIsNeverExecuted() {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             assertThat(wire.send("lock,name:nonl").halfClose().rest()).isEmpty();
         }
-        assertThat(server.isFree("nonl")).isTrue();
-        try (Wire wire = server.holder("partly")) {
+        assertThat(isFree(server, "nonl")).isTrue();
+        try (RawSocket wire = holder(server, "partly")) {
             assertThat(wire.send(".keepaliv").halfClose().rest()).isEmpty();
         }
     }
 
     @Test
     void L3_aHalfCloseReleases() {
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             assertThat(wire.send("lock,name:half\n").halfClose().rest()).isEqualTo("ok\n");
-            assertThat(server.isFree("half")).isTrue();
+            assertThat(isFree(server, "half")).isTrue();
         }
     }
 
     @Test
     void L3_aCloseOrAResetReleases() {
-        server.holder("gone").close();
-        server.awaitFree("gone");
-        server.holder("gone").reset();
-        server.awaitFree("gone");
+        holder(server, "gone").close();
+        await().until(() -> isFree(server, "gone"));
+        holder(server, "gone").reset();
+        await().until(() -> isFree(server, "gone"));
     }
 
     @Test
@@ -251,7 +258,7 @@ class TextProtocolTest {
         byte[] much = new byte[300_000];
         java.util.Arrays.fill(much, (byte) 'x');
         for (int i = 0; i < 50; i++) {
-            try (Wire wire = server.connect()) {
+            try (RawSocket wire = new RawSocket(server.text())) {
                 wire.send(".ping\n").send(much);
                 assertThat(wire.line()).isEqualTo("pong");
                 assertThat(wire.line()).isEqualTo("EOF");
@@ -262,18 +269,18 @@ class TextProtocolTest {
     @Test
     void aLineMayHave64KiBAndNoMore() {
         String name = "n".repeat(TextLimits.MAX_LINE - "lock,name:".length());
-        try (Wire wire = server.holder(name)) {
+        try (RawSocket wire = holder(server, name)) {
             assertThat(wire.ask("release")).isEqualTo("released");
         }
         for (String end : new String[] {"n\n", "nn"}) {
-            try (Wire wire = server.connect()) {
+            try (RawSocket wire = new RawSocket(server.text())) {
                 assertThat(wire.send("lock,name:" + name + end).rest()).isEqualTo("bad-request\n");
             }
         }
-        try (Wire wire = server.holder("long")) {
+        try (RawSocket wire = holder(server, "long")) {
             assertThat(wire.send("x".repeat(TextLimits.MAX_LINE + 1)).rest()).isEqualTo("bad-request\n");
         }
-        server.awaitFree("long");
+        await().until(() -> isFree(server, "long"));
     }
 
     private static byte[] latin(String text) {

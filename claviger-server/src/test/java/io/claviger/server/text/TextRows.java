@@ -6,6 +6,7 @@ import static io.claviger.server.gate.PermissionTable.Allowed.LOCK;
 import static io.claviger.server.gate.PermissionTable.Allowed.READ_ALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.RawSocket;
 import io.claviger.server.gate.PermissionTable;
 import io.claviger.server.gate.PermissionTable.Allowed;
 import io.claviger.server.gate.PermissionTable.Row;
@@ -47,7 +48,7 @@ public final class TextRows implements PermissionTable.Protocol {
     /** @param success the start of the answer to the last line */
     private static Row row(String type, Allowed allowed, String success, String... lines) {
         return new Row(type, allowed, scene -> {
-            try (Wire client = new Wire(scene.server().text())) {
+            try (RawSocket client = new RawSocket(scene.server().text())) {
                 String response = client.ask(".auth,password:" + scene.password());
                 for (String line : lines) {
                     response = client.ask(line.replace("FREE", scene.freeName())

@@ -1,19 +1,21 @@
 package io.claviger.server.text;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.fixtures.RawSocket;
 import io.claviger.fixtures.pki.TestPki;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
-import java.net.InetAddress;
+import java.io.UncheckedIOException;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -33,7 +35,7 @@ class TlsFrontE2eTest {
     private TestPki pki;
 
     @SuppressWarnings("NullAway.Init") // Set before each test.
-    private TextServer server;
+    private TestServer server;
 
     @BeforeEach
     void start() {
@@ -47,57 +49,35 @@ class TlsFrontE2eTest {
         server.close();
     }
 
-    private static TextServer start(Security.Builder security) {
-        return new TextServer(ServerConfig.builder().security(security.build()));
+    private static TestServer start(Security.Builder security) {
+        return TestServer.builder().security(security.build()).start();
     }
 
-    private SSLSocket connect(TextServer to, @Nullable X509Bundle identity) throws IOException {
-        return pki.connect(identity, to.address().getPort());
+    private RawSocket connect(TestServer to, @Nullable X509Bundle identity) throws IOException {
+        return new RawSocket(pki.connect(identity, to.text().getPort()));
     }
 
-    private static void send(Socket socket, String text) throws IOException {
-        socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
+    private static SSLSession tlsSession(RawSocket client) {
+        return ((SSLSocket) client.socket()).getSession();
     }
 
-    private static String line(Socket socket) throws IOException {
-        StringBuilder line = new StringBuilder();
-        for (int c = socket.getInputStream().read();
-                c != '\n';
-                c = socket.getInputStream().read()) {
-            if (c < 0) {
-                return line + "<EOF>";
-            }
-            line.append((char) c);
-        }
-        return line.toString();
-    }
-
-    private static String ask(Socket socket, String line) throws IOException {
-        send(socket, line + "\n");
-        return line(socket);
-    }
-
-    private static String rest(Socket socket) throws IOException {
-        return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    }
-
-    private static String servedName(SSLSocket socket) throws IOException {
-        X509Certificate certificate = (X509Certificate) socket.getSession().getPeerCertificates()[0];
+    private static String servedName(RawSocket socket) throws IOException {
+        X509Certificate certificate = (X509Certificate) tlsSession(socket).getPeerCertificates()[0];
         return certificate.getSubjectX500Principal().getName();
     }
 
     @Test
     void theProtocolIsTheSame() throws Exception {
-        try (SSLSocket holder = connect(server, null);
-                SSLSocket other = connect(server, null);
-                SSLSocket pipeline = connect(server, null)) {
-            assertThat(holder.getSession().getProtocol()).isEqualTo("TLSv1.3");
-            assertThat(ask(holder, "lock,name:a")).isEqualTo("ok");
-            send(other, "lock,name:a\n");
-            assertThat(rest(other)).isEqualTo("not-granted\n");
-            assertThat(ask(holder, ".keepalive")).isEqualTo("alive");
-            send(holder, "release\n");
-            assertThat(rest(holder)).isEqualTo("released\n");
+        try (RawSocket holder = connect(server, null);
+                RawSocket other = connect(server, null);
+                RawSocket pipeline = connect(server, null)) {
+            assertThat(tlsSession(holder).getProtocol()).isEqualTo("TLSv1.3");
+            assertThat(holder.ask("lock,name:a")).isEqualTo("ok");
+            other.send("lock,name:a\n");
+            assertThat(other.rest()).isEqualTo("not-granted\n");
+            assertThat(holder.ask(".keepalive")).isEqualTo("alive");
+            holder.send("release\n");
+            assertThat(holder.rest()).isEqualTo("released\n");
             StringBuilder requests = new StringBuilder(".session\n");
             for (int i = 0; i < 5_000; i++) {
                 requests.append("lock,name:n")
@@ -106,10 +86,10 @@ class TlsFrontE2eTest {
                         .append(i)
                         .append('\n');
             }
-            send(pipeline, requests.toString());
-            assertThat(line(pipeline)).isEqualTo("session");
+            pipeline.send(requests.toString());
+            assertThat(pipeline.line()).isEqualTo("session");
             for (int i = 0; i < 5_000; i++) {
-                assertThat(line(pipeline)).startsWith("ok,id:" + i + ",");
+                assertThat(pipeline.line()).startsWith("ok,id:" + i + ",");
             }
         }
     }
@@ -118,74 +98,73 @@ class TlsFrontE2eTest {
     @ValueSource(strings = {"TLSv1.3", "TLSv1.2"})
     void aHolderThatLeavesFreesItsLock(String protocol) throws Exception {
         for (int i = 0; i < 3; i++) {
-            try (SSLSocket holder = connectWith(protocol)) {
-                assertThat(holder.getSession().getProtocol()).isEqualTo(protocol);
-                assertThat(ask(holder, "lock,name:a")).isEqualTo("ok");
+            try (RawSocket holder = connectWith(protocol)) {
+                assertThat(tlsSession(holder).getProtocol()).isEqualTo(protocol);
+                assertThat(holder.ask("lock,name:a")).isEqualTo("ok");
             }
-            try (SSLSocket waiter = connectWith(protocol)) {
-                assertThat(ask(waiter, "lock,name:a,wait:10")).isEqualTo("ok");
+            try (RawSocket waiter = connectWith(protocol)) {
+                assertThat(waiter.ask("lock,name:a,wait:10")).isEqualTo("ok");
                 // Close only the TLS stream, and not the TCP connection.
-                waiter.shutdownOutput();
-                assertThat(rest(waiter)).isEmpty();
+                waiter.halfClose();
+                assertThat(waiter.rest()).isEmpty();
             }
-            try (SSLSocket next = connectWith(protocol)) {
-                assertThat(ask(next, "lock,name:a,wait:10")).isEqualTo("ok");
+            try (RawSocket next = connectWith(protocol)) {
+                assertThat(next.ask("lock,name:a,wait:10")).isEqualTo("ok");
             }
-            try (SSLSocket last = connectWith(protocol)) {
-                assertThat(ask(last, "lock,name:a,wait:10")).isEqualTo("ok");
-                assertThat(ask(last, "release")).isEqualTo("released");
+            try (RawSocket last = connectWith(protocol)) {
+                assertThat(last.ask("lock,name:a,wait:10")).isEqualTo("ok");
+                assertThat(last.ask("release")).isEqualTo("released");
             }
         }
     }
 
-    private SSLSocket connectWith(String protocol) throws IOException {
-        int port = server.address().getPort();
-        Socket plain = new Socket(InetAddress.getLoopbackAddress(), port);
-        plain.setSoTimeout(10_000);
+    private RawSocket connectWith(String protocol) throws IOException {
+        int port = server.text().getPort();
+        Socket plain = new RawSocket(port).socket();
         SSLSocket socket = (SSLSocket) pki.client(null).getSocketFactory().createSocket(plain, "localhost", port, true);
         socket.setEnabledProtocols(new String[] {protocol});
-        return socket;
+        return new RawSocket(socket);
     }
 
     @Test
     void aHalfCloseStillGetsItsAnswers() throws Exception {
-        try (SSLSocket socket = connect(server, null)) {
-            send(socket, ".ping\n");
-            socket.shutdownOutput();
-            assertThat(rest(socket)).isEqualTo("pong\n");
+        try (RawSocket socket = connect(server, null)) {
+            socket.send(".ping\n");
+            socket.halfClose();
+            assertThat(socket.rest()).isEqualTo("pong\n");
         }
     }
 
     @Test
     void whoDoesNotSpeakTlsIsClosed_andNobodyElse() throws Exception {
-        try (SSLSocket holder = connect(server, null);
-                Wire plain = server.connect()) {
-            assertThat(ask(holder, "lock,name:a")).isEqualTo("ok");
+        try (RawSocket holder = connect(server, null);
+                RawSocket plain = new RawSocket(server.text())) {
+            assertThat(holder.ask("lock,name:a")).isEqualTo("ok");
             assertThat(plain.send("lock,name:b\n").rest()).doesNotContain("ok");
-            assertThat(ask(holder, ".keepalive")).isEqualTo("alive");
+            assertThat(holder.ask(".keepalive")).isEqualTo("alive");
         }
     }
 
     @Test
     void passwordsAndTlsGoTogether() throws Exception {
-        try (TextServer both = start(
+        try (TestServer both = start(
                         Security.builder().tls(pki.certificate(), pki.key()).password("p"));
-                SSLSocket right = connect(both, null);
-                SSLSocket without = connect(both, null)) {
-            assertThat(ask(right, ".auth,password:p")).isEqualTo("ok");
-            assertThat(ask(right, "lock,name:a")).isEqualTo("ok");
-            send(without, "lock,name:a\n");
-            assertThat(rest(without)).isEqualTo("err,authentication required\n");
+                RawSocket right = connect(both, null);
+                RawSocket without = connect(both, null)) {
+            assertThat(right.ask(".auth,password:p")).isEqualTo("ok");
+            assertThat(right.ask("lock,name:a")).isEqualTo("ok");
+            without.send("lock,name:a\n");
+            assertThat(without.rest()).isEqualTo("err,authentication required\n");
         }
     }
 
     @Test
     void withAClientAuthority_clientsNeedItsCertificate() throws Exception {
         TestPki others = new TestPki(Files.createDirectory(folder.resolve("others")));
-        try (TextServer mutual =
+        try (TestServer mutual =
                 start(Security.builder().tls(pki.certificate(), pki.key()).clientCa(pki.authority()))) {
-            try (SSLSocket known = connect(mutual, pki.issue("client"))) {
-                assertThat(ask(known, "lock,name:a")).isEqualTo("ok");
+            try (RawSocket known = connect(mutual, pki.issue("client"))) {
+                assertThat(known.ask("lock,name:a")).isEqualTo("ok");
             }
             assertRefused(mutual, null);
             assertRefused(mutual, others.issue("stranger"));
@@ -197,16 +176,16 @@ class TlsFrontE2eTest {
     void withTheSystemsAuthorities_clientsNeedACertificateOfOneOfThem() throws Exception {
         Security.Builder asking =
                 Security.builder().tls(pki.certificate(), pki.key()).clientCertificatesOfSystem();
-        try (TextServer ofSystem = start(asking)) {
+        try (TestServer ofSystem = start(asking)) {
             assertRefused(ofSystem, null);
             assertRefused(ofSystem, pki.issue("stranger"));
         }
         Path store = pki.trustStore();
         try {
             System.setProperty("javax.net.ssl.trustStore", store.toString());
-            try (TextServer ofSystem = start(asking);
-                    SSLSocket known = connect(ofSystem, pki.issue("client"))) {
-                assertThat(ask(known, "lock,name:a")).isEqualTo("ok");
+            try (TestServer ofSystem = start(asking);
+                    RawSocket known = connect(ofSystem, pki.issue("client"))) {
+                assertThat(known.ask("lock,name:a")).isEqualTo("ok");
                 assertRefused(ofSystem, null);
             }
         } finally {
@@ -215,10 +194,12 @@ class TlsFrontE2eTest {
     }
 
     /** With TLS 1.3, the client learns of the refusal only when it reads. */
-    private void assertRefused(TextServer from, @Nullable X509Bundle identity) {
+    private void assertRefused(TestServer from, @Nullable X509Bundle identity) {
         assertThatThrownBy(() -> {
-                    try (SSLSocket refused = connect(from, identity)) {
-                        assertThat(ask(refused, ".ping")).isEqualTo("no answer");
+                    try (RawSocket refused = connect(from, identity)) {
+                        assertThat(refused.ask(".ping")).isEqualTo("no answer");
+                    } catch (UncheckedIOException failed) {
+                        throw failed.getCause();
                     }
                 })
                 .isInstanceOf(IOException.class);
@@ -227,20 +208,20 @@ class TlsFrontE2eTest {
     @Test
     @Tag("full") // waits for the reload
     void newCertificatesServeNewConnections_andOldConnectionsLive() throws Exception {
-        try (SSLSocket holder = connect(server, null)) {
+        try (RawSocket holder = connect(server, null)) {
             assertThat(servedName(holder)).isEqualTo("CN=first");
-            assertThat(ask(holder, "lock,name:a")).isEqualTo("ok");
+            assertThat(holder.ask("lock,name:a")).isEqualTo("ok");
             pki.serve(pki.issue("second"));
-            TextServer.await(() -> nameServed().equals("CN=second"), "the new certificate");
+            await("the new certificate").until(() -> nameServed().equals("CN=second"));
             pki.write("server.pem", "broken");
-            assertThat(ask(holder, ".keepalive")).isEqualTo("alive");
+            assertThat(holder.ask(".keepalive")).isEqualTo("alive");
             assertThat(nameServed()).isEqualTo("CN=second");
-            assertThat(ask(holder, "release")).isEqualTo("released");
+            assertThat(holder.ask("release")).isEqualTo("released");
         }
     }
 
     private String nameServed() {
-        try (SSLSocket socket = connect(server, null)) {
+        try (RawSocket socket = connect(server, null)) {
             return servedName(socket);
         } catch (IOException failed) {
             return String.valueOf(failed.getMessage());

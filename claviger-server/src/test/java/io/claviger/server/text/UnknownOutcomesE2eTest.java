@@ -1,9 +1,11 @@
 package io.claviger.server.text;
 
+import static io.claviger.fixtures.Await.await;
+import static io.claviger.server.text.TextClients.lockCount;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.LateAnswers;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,8 +35,7 @@ class UnknownOutcomesE2eTest {
 
     @Test
     void S9_nothingStaysLockedWhenAllClientsHaveLeft() throws Exception {
-        TextServer server = new TextServer(LateAnswers.start(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build(), FAILURES_PER_MILLE));
+        TestServer server = TestServer.builder().lateReplies(FAILURES_PER_MILLE).start();
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);
         try {
             SplittableRandom random = new SplittableRandom(Long.getLong("claviger.seed", 1));
@@ -51,7 +52,7 @@ class UnknownOutcomesE2eTest {
             }
             assertThat(granted).as("clients that were granted a lock").isGreaterThan(ENOUGH);
             assertThat(unknown).as("unknown outcomes").hasPositiveValue();
-            TextServer.await(() -> server.lockCount() == 0, "the last lock to be free");
+            await("the last lock to be free").until(() -> lockCount(server) == 0);
         } finally {
             threads.shutdownNow();
             server.close();
@@ -59,11 +60,11 @@ class UnknownOutcomesE2eTest {
     }
 
     /** Requests a lock and disconnects. Returns 1 if the lock was granted. */
-    private int lockAndLeave(TextServer server, SplittableRandom random) {
+    private int lockAndLeave(TestServer server, SplittableRandom random) {
         String name = "n" + random.nextInt(NAMES);
         String wait = random.nextBoolean() ? "" : ",wait:0.0" + random.nextInt(1, 10);
         boolean session = random.nextInt(3) == 0;
-        try (Wire wire = server.connect()) {
+        try (RawSocket wire = new RawSocket(server.text())) {
             wire.send((session ? ".session\n" : "") + "lock,name:" + name + wait + (session ? ",id:1" : "") + "\n");
             int leave = random.nextInt(5);
             if (leave == 0) {

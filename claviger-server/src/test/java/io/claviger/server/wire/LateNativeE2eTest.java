@@ -1,10 +1,10 @@
 package io.claviger.server.wire;
 
-import io.claviger.server.LateAnswers;
+import io.claviger.fixtures.server.LateReplies;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Repeats the tests of the native protocol with an engine that answers late. */
-@ExtendWith(LateAnswers.class)
+@ExtendWith(LateReplies.class)
 @Tag("full") // repeats the tests of the native front
 class LateNativeE2eTest extends NativeConnectionE2eTest {}

@@ -1,6 +1,6 @@
 package io.claviger.server.wire;
 
-import static io.claviger.server.AccessServer.identity;
+import static io.claviger.fixtures.server.Identities.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command;
@@ -12,7 +12,7 @@ import io.claviger.engine.SessionKind;
 import io.claviger.engine.WatchSelection;
 import io.claviger.engine.WatchedChange;
 import io.claviger.fixtures.server.TestConnection;
-import io.claviger.server.AccessServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.InlineSequencer;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.ReloadingAccessFile;
@@ -83,7 +83,9 @@ class LongSearchesTest {
 
     @Test
     void W7_aServerFinishesPagesAndSnapshots() {
-        try (AccessServer server = new AccessServer(folder, identity("team", "b/*=lock"), identity("ops", "*=admin"));
+        try (TestServer server = TestServer.builder()
+                        .identities(folder, identity("team", "b/*=lock"), identity("ops", "*=admin"))
+                        .start();
                 TestConnection holder = server.open("ops");
                 TestConnection watcher = server.open("team");
                 TestConnection lister = server.administer("ops")) {

@@ -1,5 +1,6 @@
 package io.claviger.server.wire;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,16 +9,12 @@ import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.fixtures.server.TestConnection;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.LateAnswers;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.TestWait;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,14 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class NativeConnectionE2eTest {
     private static final long TTL = 10_000_000_000L;
 
-    private static ClavigerServer server(ServerConfig.Builder config) {
-        return LateAnswers.start(config.textPort(0).grpcPort(ServerConfig.OFF).build());
-    }
-
-    private static InetSocketAddress address(ClavigerServer server) {
-        return server.fronts().get(0).address();
-    }
-
     private static Command acquire(String name, long key) {
         return new Command.Acquire(Origin.NONE, name, new OwnerKey(5, key), 1, 1, 0, Command.Waiting.QUEUE);
     }
@@ -43,9 +32,11 @@ class NativeConnectionE2eTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void L3_aBrokenConnectionFreesAtOnce(int eventLoops) {
-        try (ClavigerServer server = server(ServerConfig.builder().eventLoops(eventLoops));
-                TestConnection two = TestConnection.open(address(server), 0)) {
-            TestConnection one = TestConnection.open(address(server), 0);
+        try (TestServer server = TestServer.builder()
+                        .config(config -> config.eventLoops(eventLoops))
+                        .start();
+                TestConnection two = TestConnection.open(server.text(), 0)) {
+            TestConnection one = TestConnection.open(server.text(), 0);
             assertThat(one.apply(acquire("a", 1))).isInstanceOf(Event.Granted.class);
             assertThat(two.apply(acquire("a", 2))).isInstanceOf(Event.Queued.class);
             one.close();
@@ -56,9 +47,9 @@ class NativeConnectionE2eTest {
     @Test
     void passwordsAreAskedForAndTheirLimitsHold() {
         Security security = Security.builder().password("right").build();
-        try (ClavigerServer server = server(ServerConfig.builder().security(security))) {
+        try (TestServer server = TestServer.builder().security(security).start()) {
             for (String wrong : new String[] {"", "wrong"}) {
-                try (TestConnection guesser = new TestConnection(address(server))) {
+                try (TestConnection guesser = new TestConnection(server.text())) {
                     guesser.send(new Request.Open(wrong, TTL, ""));
                     assertThat(guesser.next())
                             .isInstanceOfSatisfying(
@@ -66,10 +57,10 @@ class NativeConnectionE2eTest {
                                     closed -> assertThat(closed.refused()).isTrue());
                 }
             }
-            try (TestConnection admin = TestConnection.administer(address(server), "right")) {
+            try (TestConnection admin = TestConnection.administer(server.text(), "right")) {
                 assertThat(admin.status().sessions()).isZero();
             }
-            try (TestConnection large = new TestConnection(address(server))) {
+            try (TestConnection large = new TestConnection(server.text())) {
                 large.send(new Request.Open("p".repeat(NativeProtocol.MAX_FIRST_FRAME_BYTES), TTL, ""));
                 assertThat(large.next()).isInstanceOf(Response.Closed.class);
             }
@@ -80,14 +71,14 @@ class NativeConnectionE2eTest {
     void rubbishEndsItsConnectionOnly() {
         long seed = Long.getLong("claviger.seed", System.nanoTime());
         Random random = new Random(seed);
-        try (ClavigerServer server = server(ServerConfig.builder());
-                TestConnection honest = TestConnection.open(address(server), TTL)) {
+        try (TestServer server = TestServer.start();
+                TestConnection honest = TestConnection.open(server.text(), TTL)) {
             for (int i = 0; i < 50; i++) {
                 byte[] rubbish = new byte[1 + random.nextInt(200)];
                 random.nextBytes(rubbish);
                 // Makes the length of the frame valid, so that the server reads the rest.
                 rubbish[0] = 0;
-                try (TestConnection hostile = TestConnection.open(address(server), 0)) {
+                try (TestConnection hostile = TestConnection.open(server.text(), 0)) {
                     hostile.write(rubbish);
                 } catch (UncheckedIOException reset) {
                     assertThat(reset).hasMessageNotContaining("timed out");
@@ -96,8 +87,8 @@ class NativeConnectionE2eTest {
             assertThat(honest.apply(acquire("a", 1)))
                     .as("replay with -Dclaviger.seed=" + seed)
                     .isInstanceOf(Event.Granted.class);
-            try (TestConnection admin = TestConnection.administer(address(server), "")) {
-                TestWait.until(() -> admin.status().sessions() == 1);
+            try (TestConnection admin = TestConnection.administer(server.text(), "")) {
+                await().until(() -> admin.status().sessions() == 1);
             }
         }
     }
@@ -105,8 +96,10 @@ class NativeConnectionE2eTest {
     @Test
     @Tag("full")
     void aServerWithoutTheNativeProtocolTakesItForText() {
-        try (ClavigerServer server = server(ServerConfig.builder().nativeProtocol(false));
-                TestConnection client = new TestConnection(address(server))) {
+        try (TestServer server = TestServer.builder()
+                        .config(config -> config.nativeProtocol(false))
+                        .start();
+                TestConnection client = new TestConnection(server.text())) {
             client.write(new byte[] {'\n'});
             assertThatThrownBy(client::next).isInstanceOf(RuntimeException.class);
         }

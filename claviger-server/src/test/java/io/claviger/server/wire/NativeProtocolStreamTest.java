@@ -103,7 +103,7 @@ class NativeProtocolStreamTest {
     }
 
     @Test
-    void S7_withLateAnswersAFrameCountsOnlyAfterItsLastCommand() {
+    void S7_withLateRepliesAFrameCountsOnlyAfterItsLastCommand() {
         openBoth();
         sequencer.answerLate();
         one.frameInTurn(2, acquire(1, "a", 1));

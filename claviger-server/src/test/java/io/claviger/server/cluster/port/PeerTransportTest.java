@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.ServerAddress;
+import io.claviger.fixtures.pki.TestPki;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.security.NodeTls;
 import io.claviger.testkit.FaultProxy;
@@ -28,6 +29,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -211,7 +213,7 @@ class PeerTransportTest {
         followed.reloadIfChanged();
         followed.reloadIfChanged();
         assertThat(node.query(other, "card", 30)).isEqualTo("answer to card");
-        file("ours.ca", "half a file");
+        file("ours/ca.pem", "half a file");
         followed.reloadIfChanged();
         followed.reloadIfChanged();
         assertThat(renewed.query(address, "card", 30)).isEqualTo("answer to card");
@@ -220,26 +222,23 @@ class PeerTransportTest {
     @Test
     @Tag("full")
     void L15_aNodeKeepsItsCertificateIfTheOthersWouldRefuseTheNewOne() throws Exception {
-        X509Bundle authority = certificate("ca").setIsCertificateAuthority(true).buildSelfSigned();
-        CertificateBuilder good = certificate("node").addSanDnsName("localhost");
-        X509Bundle first = good.buildIssuedBy(authority);
+        TestPki pki = new TestPki(folder);
+        UnaryOperator<CertificateBuilder> good = node -> node.addSanDnsName("localhost");
+        X509Bundle first = pki.issue("node", good);
         NodeTls tls = NodeTls.of(
-                file("pem", first.getCertificatePEM()),
-                file("key", first.getPrivateKeyPEM()),
-                file("ca", authority.getCertificatePEM()));
+                file("pem", first.getCertificatePEM()), file("key", first.getPrivateKeyPEM()), pki.authority());
         tls.checkFor("localhost", List.of("localhost"));
         Instant now = Instant.now();
-        assertThat(takes(tls, good.copy().addExtendedKeyUsageServerAuth().buildIssuedBy(authority)))
+        assertThat(takes(tls, pki.issue("node", node -> good.apply(node).addExtendedKeyUsageServerAuth())))
                 .isFalse();
-        assertThat(takes(tls, good.copy().notAfter(now.minusSeconds(60)).buildIssuedBy(authority)))
+        assertThat(takes(tls, pki.issue("node", node -> good.apply(node).notAfter(now.minusSeconds(60)))))
                 .isFalse();
-        assertThat(takes(tls, good.copy().notBefore(now.plusSeconds(3_600)).buildIssuedBy(authority)))
+        assertThat(takes(tls, pki.issue("node", node -> good.apply(node).notBefore(now.plusSeconds(3_600)))))
                 .isFalse();
-        assertThat(takes(tls, certificate("node").addSanDnsName("other").buildIssuedBy(authority)))
+        assertThat(takes(tls, pki.issue("node", node -> node.addSanDnsName("other"))))
                 .isFalse();
-        assertThat(takes(tls, good.copy().setIsCertificateAuthority(true).buildSelfSigned()))
-                .isFalse();
-        assertThat(takes(tls, good.buildIssuedBy(authority))).isTrue();
+        assertThat(takes(tls, TestPki.selfSigned("node", good))).isFalse();
+        assertThat(takes(tls, pki.issue("node", good))).isTrue();
     }
 
     private boolean takes(NodeTls tls, X509Bundle next) throws IOException {
@@ -297,17 +296,9 @@ class PeerTransportTest {
     }
 
     private NodeTls identity(String authorityName) throws Exception {
-        X509Bundle authority =
-                certificate(authorityName).setIsCertificateAuthority(true).buildSelfSigned();
-        X509Bundle node = certificate("node").addSanDnsName("localhost").buildIssuedBy(authority);
-        return NodeTls.of(
-                file(authorityName + ".pem", node.getCertificatePathPEM()),
-                file(authorityName + ".key", node.getPrivateKeyPEM()),
-                file(authorityName + ".ca", authority.getCertificatePEM()));
-    }
-
-    private static CertificateBuilder certificate(String name) {
-        return new CertificateBuilder().ecp256().subject("CN=" + name);
+        TestPki pki = new TestPki(Files.createDirectories(folder.resolve(authorityName)));
+        pki.serve(pki.issue("node", node -> node.addSanDnsName("localhost")));
+        return NodeTls.of(pki.certificate(), pki.key(), pki.authority());
     }
 
     private Path file(String name, String content) throws IOException {

@@ -1,5 +1,7 @@
 package io.claviger.server.cluster.raft;
 
+import static io.claviger.fixtures.Await.aMomentFor;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
@@ -13,7 +15,6 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.TestWait;
 import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.log.RealSyncs;
 import io.claviger.server.log.SynchronousWal;
@@ -60,7 +61,7 @@ class FollowerSafetyTest {
         TestNode founder = new TestNode(folder, "founder");
         try {
             founder.open().bootstrap(TestNode.GROUP);
-            TestWait.until(founder::serves, "a leader");
+            await("a leader").until(founder::serves);
             List<Command> commands = new ArrayList<>(
                     List.of(new Command.OpenSession(1, SessionKind.CONNECTION, 0, new OwnerKey(0, 1), "test")));
             for (int i = 0; i < WRITES; i++) {
@@ -98,7 +99,7 @@ class FollowerSafetyTest {
     void end() {
         peers.forEach(ScriptedPeer::close);
         node.end();
-        TestWait.until(node.log()::hasEnded, "the end of the node");
+        await("the end of the node").until(node.log()::hasEnded);
         assertThat(node.failures).isEmpty();
     }
 
@@ -121,7 +122,7 @@ class FollowerSafetyTest {
 
     private void restart() throws IOException {
         node.stop();
-        TestWait.until(node.log()::hasEnded, "the end of the node");
+        await("the end of the node").until(node.log()::hasEnded);
         open().resume(TestNode.GROUP);
     }
 
@@ -162,11 +163,11 @@ class FollowerSafetyTest {
     /** Sends the entries after an index until the node has applied at least as many commands, and returns its state. */
     private LockMachine replicate(ScriptedPeer leader, long term, List<LogEntry> log, int after) throws IOException {
         long commands = machineAfter(log).lastIndex();
-        TestWait.until(() -> leader.append(term, log, after).join(), "the node to take the entries");
-        TestWait.until(
-                () -> node.state().length > 0
-                        && LockMachine.restore(node.state(), 0).lastIndex() >= commands,
-                "the node to apply the entries");
+        await("the node to take the entries")
+                .until(() -> leader.append(term, log, after).join());
+        await("the node to apply the entries")
+                .until(() -> node.state().length > 0
+                        && LockMachine.restore(node.state(), 0).lastIndex() >= commands);
         return LockMachine.restore(node.state(), 0);
     }
 
@@ -211,7 +212,7 @@ class FollowerSafetyTest {
     }
 
     private void assertWaitsForTheDisk(CompletableFuture<Boolean> response) {
-        TestWait.aMomentFor(response::isDone);
+        aMomentFor(response::isDone);
         assertThat(response).isNotDone();
         node.disk.repair();
         assertThat(response.join()).isTrue();
@@ -249,10 +250,10 @@ class FollowerSafetyTest {
         ScriptedPeer next = peer("y");
         try (SnapshotReader snapshot = snapshotOf(former, without(1))) {
             CompletableFuture<?> download = former.install(2, snapshot);
-            TestWait.until(() -> reached.contains(step), step.name());
+            await(step.name()).until(() -> reached.contains(step));
             assertThat(next.append(3, List.of(), 0).join()).isTrue();
             // Another thread cancels the download.
-            TestWait.aMomentFor(download::isDone);
+            aMomentFor(download::isDone);
             released.complete(null);
             download.join();
         } finally {
@@ -261,7 +262,7 @@ class FollowerSafetyTest {
 
         List<LogEntry> early = without(WRITES / 2);
         if (replicate(next, 3, early, 0).lastIndex() == machineAfter(early).lastIndex()) {
-            TestWait.until(() -> reached.contains(SnapshotStep.REBUILD), "the node's own snapshot");
+            await("the node's own snapshot").until(() -> reached.contains(SnapshotStep.REBUILD));
         }
         replicate(next, 3, LOG, early.size());
         restart();

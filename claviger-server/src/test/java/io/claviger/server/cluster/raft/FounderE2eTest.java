@@ -1,9 +1,9 @@
 package io.claviger.server.cluster.raft;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alipay.sofa.jraft.NodeManager;
-import io.claviger.server.TestWait;
 import java.nio.file.Path;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
@@ -32,7 +32,7 @@ class FounderE2eTest {
                 assertThat(founder.leaderships).hasValue(0);
             }
             start.get();
-            TestWait.until(founder::serves, "a leader");
+            await("a leader").until(founder::serves);
         } finally {
             founder.end();
             earlier.end();

@@ -1,6 +1,6 @@
 package io.claviger.server.cluster.raft;
 
-import static io.claviger.server.cluster.raft.SnapshotInterruptionsE2eTest.await;
+import static io.claviger.fixtures.Await.await;
 import static io.claviger.server.cluster.raft.SnapshotStep.CHECK;
 import static io.claviger.server.cluster.raft.SnapshotStep.DELETE;
 import static io.claviger.server.cluster.raft.SnapshotStep.DESCRIBE;
@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -39,9 +40,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.commons.io.FileUtils;
+import org.awaitility.core.ConditionFactory;
 
 /** Three nodes, one of which is held before a step of a snapshot while something happens. */
 final class InterruptedCluster implements AutoCloseable {
+    private static final ConditionFactory WAIT =
+            await().atMost(Duration.ofSeconds(90)).pollInterval(Duration.ofMillis(30));
+
     private static final String SNAPSHOT_BYTES = "claviger.cluster.snapshot-bytes";
     private static final int SMALL = 8_000;
 
@@ -117,7 +122,7 @@ final class InterruptedCluster implements AutoCloseable {
     /** No thread may use the files afterwards, as after the end of a process. */
     private static void stop(TestNode node) throws Exception {
         node.stop();
-        await("the end of " + node.member.node(), node.log()::hasEnded);
+        WAIT.alias("the end of " + node.member.node()).until(node.log()::hasEnded);
     }
 
     /** Tries to write a new record. */
@@ -140,7 +145,7 @@ final class InterruptedCluster implements AutoCloseable {
     }
 
     private void writeUntil(String what, Callable<Boolean> condition) throws Exception {
-        await(what, () -> {
+        WAIT.alias(what).until(() -> {
             assertThat(all).flatMap(node -> node.failures).isEmpty();
             write(random.nextInt(100));
             // Each snapshot needs as many bytes of entries as the last one has.
@@ -158,7 +163,7 @@ final class InterruptedCluster implements AutoCloseable {
     }
 
     private void lead(TestNode wanted) throws Exception {
-        await("the lead of " + wanted.member.node(), () -> {
+        WAIT.alias("the lead of " + wanted.member.node()).until(() -> {
             all.stream()
                     .filter(node -> !node.equals(wanted))
                     .forEach(node -> node.log().transferLeadership());
@@ -169,15 +174,14 @@ final class InterruptedCluster implements AutoCloseable {
     /** Starts the cluster, leads a node to a step, and interrupts it there. */
     void interrupt(Work work, SnapshotStep step, Interruption interruption) throws Exception {
         open(a).bootstrap(TestNode.GROUP);
-        await("a leader", a::serves);
+        WAIT.alias("a leader").until(a::serves);
         open(b).join(TestNode.GROUP);
         open(c).join(TestNode.GROUP);
-        await("three members", this::addMembers);
+        WAIT.alias("three members").until(this::addMembers);
         if (step == SEND) {
             fillerBytes = LONG_BYTES;
-            await(
-                    "a snapshot of two parts",
-                    () -> write(LONG_BYTES) && confirmed.size() * LONG_BYTES > PinnedSnapshotReader.CHUNK_BYTES);
+            WAIT.alias("a snapshot of two parts")
+                    .until(() -> write(LONG_BYTES) && confirmed.size() * LONG_BYTES > PinnedSnapshotReader.CHUNK_BYTES);
             writeUntil(
                     "a long snapshot",
                     () -> snapshots(a).stream()
@@ -216,7 +220,7 @@ final class InterruptedCluster implements AutoCloseable {
         hold(held, step);
         closed.complete(null);
         AtomicBoolean cHasLed = new AtomicBoolean();
-        await(step.name(), () -> {
+        WAIT.alias(step.name()).until(() -> {
             if (c.log().leads() && !reached.isDone()) {
                 cHasLed.set(true);
                 c.log().transferLeadership();
@@ -271,7 +275,7 @@ final class InterruptedCluster implements AutoCloseable {
                 network.complete(null);
             }
             case NEW_LEADER ->
-                await("another leader", () -> {
+                WAIT.alias("another leader").until(() -> {
                     a.log().transferLeadership();
                     return b.serves() || c.serves();
                 });
@@ -297,8 +301,9 @@ final class InterruptedCluster implements AutoCloseable {
 
     /** A node ends if a snapshot is damaged between its check and its loading. */
     private void restartIfItCannotLoad(TestNode node) throws Exception {
-        await("a write", () -> write(10));
-        await("the end of the loading", () -> !node.failures.isEmpty() || Arrays.equals(node.state(), c.state()));
+        WAIT.alias("a write").until(() -> write(10));
+        WAIT.alias("the end of the loading")
+                .until(() -> !node.failures.isEmpty() || Arrays.equals(node.state(), c.state()));
         if (!node.failures.isEmpty()) {
             assertThat(node.failures).allMatch(failure -> failure.toString().contains("cannot be loaded"));
             stop(node);
@@ -310,7 +315,7 @@ final class InterruptedCluster implements AutoCloseable {
     private void writeForAWhile() throws Exception {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(HOLD_MILLIS);
         int enough = attempts + WRITES_MEANWHILE;
-        await("the time", () -> {
+        WAIT.alias("the time").until(() -> {
             if (attempts < enough) {
                 write(10);
             }
@@ -323,7 +328,7 @@ final class InterruptedCluster implements AutoCloseable {
         node.log().port().close();
         node.disk.hang();
         File image = node.directory.resolveSibling("image").toFile();
-        await("a copy of the files", () -> {
+        WAIT.alias("a copy of the files").until(() -> {
             try {
                 FileUtils.deleteDirectory(image);
                 // The journal first: it is shortened only after a snapshot is stored.
@@ -366,24 +371,24 @@ final class InterruptedCluster implements AutoCloseable {
 
     /** Checks that the nodes catch up, and have the same state in memory and after a restart. */
     void verify() throws Exception {
-        awaitEqualStates();
+        assertStatesConverge();
         for (TestNode node : all) {
-            await("intact files of " + node.member.node(), () -> hasIntactSnapshot(node));
+            WAIT.alias("intact files of " + node.member.node()).until(() -> hasIntactSnapshot(node));
         }
         assertThat(all).flatMap(node -> node.failures).isEmpty();
         for (TestNode node : List.of(b, c, a)) {
             stop(node);
             open(node).resume(TestNode.GROUP);
         }
-        awaitEqualStates();
+        assertStatesConverge();
         assertThat(all).flatMap(node -> node.failures).isEmpty();
     }
 
-    private void awaitEqualStates() throws Exception {
-        await("a write", () -> write(10));
-        await(
-                "equal states",
-                () -> all.stream().allMatch(node -> node.state().length > 0 && Arrays.equals(node.state(), c.state())));
+    private void assertStatesConverge() throws Exception {
+        WAIT.alias("a write").until(() -> write(10));
+        WAIT.alias("equal states")
+                .until(() -> all.stream()
+                        .allMatch(node -> node.state().length > 0 && Arrays.equals(node.state(), c.state())));
         LockMachine state = LockMachine.restore(c.state(), 0);
         assertThat(confirmed).allMatch(key -> state.record(key).isPresent());
     }

@@ -1,5 +1,6 @@
 package io.claviger.server.cluster.raft;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
@@ -12,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +26,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 @Timeout(value = 150, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MemberChangeCoordinatorE2eTest {
+    /** The timeout of the class ends a wait. */
+    private static final ConditionFactory WAIT = await().forever().pollInterval(Duration.ofMillis(10));
+
     private final TestNode a;
     private final TestNode b;
     private final TestNode c;
@@ -43,7 +47,7 @@ class MemberChangeCoordinatorE2eTest {
     @BeforeEach
     void found() throws Exception {
         a.open().bootstrap(TestNode.GROUP);
-        await(a::serves);
+        WAIT.until(a::serves);
         for (TestNode other : List.of(b, c, d)) {
             other.open().join(TestNode.GROUP);
         }
@@ -55,12 +59,6 @@ class MemberChangeCoordinatorE2eTest {
         all.forEach(node -> node.disk.repair());
         all.forEach(TestNode::end);
         assertThat(all).flatMap(node -> node.failures).isEmpty();
-    }
-
-    private static void await(BooleanSupplier condition) throws InterruptedException {
-        while (!condition.getAsBoolean()) {
-            Thread.sleep(10);
-        }
     }
 
     private MemberChangeHandle change() {
@@ -94,7 +92,7 @@ class MemberChangeCoordinatorE2eTest {
         assertThat(begin(change(), a, b, c).get()).isEmpty();
         d.disk.hang();
         CompletableFuture<String> result = begin(change, a, b, c, d);
-        await(() -> !change.joining().isEmpty());
+        WAIT.until(() -> !change.joining().isEmpty());
         return result;
     }
 
@@ -132,12 +130,12 @@ class MemberChangeCoordinatorE2eTest {
     @Test
     void aStalledChangeIsGivenUp_andTheLeadCanBePassedOnAgain() throws Exception {
         CompletableFuture<String> result = beginStalledAdd(change());
-        await(() -> {
+        WAIT.until(() -> {
             skippedNanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
             return result.isDone();
         });
         assertThat(result.get()).startsWith("node d ").contains("no closer", "The members are unchanged");
-        await(() -> {
+        WAIT.until(() -> {
             a.log().transferLeadership();
             return b.serves() || c.serves();
         });
@@ -148,7 +146,7 @@ class MemberChangeCoordinatorE2eTest {
         CompletableFuture<String> result = beginStalledAdd(change());
         a.stop();
         assertThat(result.get()).isEqualTo(MemberChangeCoordinator.DEPOSED);
-        await(() -> b.serves() || c.serves());
+        WAIT.until(() -> b.serves() || c.serves());
         assertThat(b.log().members()).hasSize(3);
     }
 
@@ -172,7 +170,7 @@ class MemberChangeCoordinatorE2eTest {
         d.stop();
         d.resume();
         c.resume();
-        await(d::serves);
-        await(() -> c.log().members().contains(d.member));
+        WAIT.until(d::serves);
+        WAIT.until(() -> c.log().members().contains(d.member));
     }
 }

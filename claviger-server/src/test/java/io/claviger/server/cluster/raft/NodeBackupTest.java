@@ -11,6 +11,7 @@ import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import io.claviger.engine.LockMachine;
+import io.claviger.fixtures.Program;
 import io.claviger.server.durable.ReplayedState;
 import io.claviger.server.log.SynchronousWal;
 import java.io.IOException;
@@ -151,8 +152,7 @@ class NodeBackupTest {
         Path description = folder.resolve("snapshot/snapshot_3/__raft_snapshot_meta");
         byte[] content = Files.readAllBytes(description);
         Files.delete(description);
-        assertThat(new ProcessBuilder("mkfifo", description.toString()).start().waitFor())
-                .isZero();
+        assertThat(Program.of("mkfifo", description.toString()).run().status()).isZero();
 
         FutureTask<OfflineRaftLog> backup = new FutureTask<>(() -> OfflineRaftLog.read(folder));
         new Thread(backup).start();

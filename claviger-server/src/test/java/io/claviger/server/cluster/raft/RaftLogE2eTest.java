@@ -1,5 +1,6 @@
 package io.claviger.server.cluster.raft;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,9 +36,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.commons.io.FileUtils;
+import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -49,6 +50,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 @Timeout(value = 150, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RaftLogE2eTest {
+    /** The timeout of the class ends a wait. */
+    private static final ConditionFactory WAIT = await().forever().pollInterval(Duration.ofMillis(10));
+
     private static final String SNAPSHOT_BYTES = "claviger.cluster.snapshot-bytes";
 
     private final TestNode a;
@@ -71,15 +75,9 @@ class RaftLogE2eTest {
         assertThat(all).flatMap(node -> node.failures).isEmpty();
     }
 
-    private static void await(BooleanSupplier condition) throws InterruptedException {
-        while (!condition.getAsBoolean()) {
-            Thread.sleep(10);
-        }
-    }
-
     private void found() throws Exception {
         a.open().bootstrap(TestNode.GROUP);
-        await(a::serves);
+        WAIT.until(a::serves);
     }
 
     private void add(TestNode... others) throws Exception {
@@ -89,14 +87,14 @@ class RaftLogE2eTest {
             members.add(other.member);
         }
         a.log().setMembers(a.log().members(), members);
-        awaitEqualLogs(a);
+        WAIT.until(() -> hasEqualLogs(a));
     }
 
-    private static void awaitEqualLogs(TestNode leader) throws InterruptedException {
-        await(() -> leader.log().members().stream()
+    private static boolean hasEqualLogs(TestNode leader) {
+        return leader.log().members().stream()
                 .filter(member -> !member.peer().equals(leader.member.peer()))
                 .map(member -> leader.log().gauges().replicationStatus(member.peer()))
-                .allMatch(link -> link.matchIndex() == leader.log().lastStored() && link.silentMillis() < 200));
+                .allMatch(link -> link.matchIndex() == leader.log().lastStored() && link.silentMillis() < 200);
     }
 
     @Test
@@ -113,7 +111,7 @@ class RaftLogE2eTest {
         for (TestNode node : all) {
             node.log().resume(TestNode.GROUP);
         }
-        await(() -> all.stream().anyMatch(TestNode::serves));
+        WAIT.until(() -> all.stream().anyMatch(TestNode::serves));
     }
 
     /** Makes a write, and returns whether the follower has all entries before it. */
@@ -135,12 +133,12 @@ class RaftLogE2eTest {
         try {
             port.join(TestNode.GROUP.toString());
             port.listen(question -> "", late);
-            await(() -> (a.confirms(new Command.Tick()) || b.confirms(new Command.Tick())) && late.isDone);
+            WAIT.until(() -> (a.confirms(new Command.Tick()) || b.confirms(new Command.Tick())) && late.isDone);
         } finally {
             port.close();
         }
         c.resume();
-        await(() -> keepsUp(c));
+        WAIT.until(() -> keepsUp(c));
     }
 
     @Test
@@ -157,9 +155,9 @@ class RaftLogE2eTest {
                 throw new UncheckedIOException(new IOException("the directory cannot be listed"));
             }
         };
-        await(() -> (a.serves() || b.serves()) && snapshots.get() > 4);
+        WAIT.until(() -> (a.serves() || b.serves()) && snapshots.get() > 4);
         c.resume();
-        await(() -> keepsUp(c));
+        WAIT.until(() -> keepsUp(c));
         assertThat(downloads).hasValueGreaterThan(1);
     }
 
@@ -169,12 +167,12 @@ class RaftLogE2eTest {
         b.disk.fill();
         found();
         add(b, c);
-        await(c::serves);
+        WAIT.until(c::serves);
         assertThat(b.leaderships).hasValue(0);
         a.disk.repair();
-        awaitEqualLogs(c);
+        WAIT.until(() -> hasEqualLogs(c));
         c.stop();
-        await(a::serves);
+        WAIT.until(a::serves);
     }
 
     @Test
@@ -183,20 +181,20 @@ class RaftLogE2eTest {
         found();
         add(b, c);
         a.log().transferLeadership();
-        await(c::serves);
-        awaitEqualLogs(c);
+        WAIT.until(c::serves);
+        WAIT.until(() -> hasEqualLogs(c));
         // JRaft itself tells a follower to take over when it stops.
         c.stop();
-        await(a::serves);
+        WAIT.until(a::serves);
         c.resume();
-        awaitEqualLogs(a);
+        WAIT.until(() -> hasEqualLogs(a));
         for (TestNode node : List.of(b, c, a)) {
             node.stop();
         }
         c.open();
         b.resume();
         c.log().resume(TestNode.GROUP);
-        await(c::serves);
+        WAIT.until(c::serves);
         assertThat(b.leaderships).hasValue(0);
     }
 
@@ -206,16 +204,16 @@ class RaftLogE2eTest {
         found();
         add(b, c);
         a.stop();
-        await(() -> b.serves() || c.serves());
+        WAIT.until(() -> b.serves() || c.serves());
     }
 
     private static Command put(String key) {
         return new Command.PutRecord(Origin.unnumbered(1), key, Bytes.EMPTY, 0, Command.ANY_VERSION, Optional.empty());
     }
 
-    /** Waits until the leader confirms a renewal, but no new record. */
-    private static void awaitRefusals(TestNode leader) throws InterruptedException {
-        await(() -> !leader.confirms(put("new")) && leader.confirms(new Command.RenewSession(Origin.unnumbered(1))));
+    /** Returns whether the leader confirms a renewal, but no new record. */
+    private static boolean refusesNewData(TestNode leader) {
+        return !leader.confirms(put("new")) && leader.confirms(new Command.RenewSession(Origin.unnumbered(1)));
     }
 
     @Test
@@ -223,23 +221,23 @@ class RaftLogE2eTest {
         b.disk.fill();
         c.disk.fill();
         found();
-        await(() -> a.confirms(new Command.OpenSession(1, SessionKind.KEPT, 0, new OwnerKey(1, 1), "")));
-        await(() -> a.confirms(put("old")));
+        WAIT.until(() -> a.confirms(new Command.OpenSession(1, SessionKind.KEPT, 0, new OwnerKey(1, 1), "")));
+        WAIT.until(() -> a.confirms(put("old")));
         add(b, c);
 
-        awaitRefusals(a);
+        WAIT.until(() -> refusesNewData(a));
         assertThat(a.confirms(put("refused"))).isFalse();
-        await(() -> a.confirms(
+        WAIT.until(() -> a.confirms(
                 new Command.DeleteRecord(Origin.unnumbered(1), "old", Command.ANY_VERSION, Optional.empty())));
 
         c.disk.repair();
-        await(() -> a.confirms(put("with one full disk")));
+        WAIT.until(() -> a.confirms(put("with one full disk")));
         c.stop();
-        awaitRefusals(a);
+        WAIT.until(() -> refusesNewData(a));
         b.disk.repair();
-        await(() -> a.confirms(put("with one node down")));
+        WAIT.until(() -> a.confirms(put("with one node down")));
 
-        await(() -> Arrays.equals(a.state(), b.state()));
+        WAIT.until(() -> Arrays.equals(a.state(), b.state()));
         assertThat(LockMachine.restore(b.state(), 0).record("refused")).isEmpty();
         assertThat(b.leaderships).hasValue(0);
     }
@@ -251,8 +249,8 @@ class RaftLogE2eTest {
         System.clearProperty(SNAPSHOT_BYTES);
         add(b);
         long joined = b.log().lastStored();
-        await(() -> a.serves() && a.log().digests().snapshotIndex() > joined);
-        awaitEqualLogs(a);
+        WAIT.until(() -> a.serves() && a.log().digests().snapshotIndex() > joined);
+        WAIT.until(() -> hasEqualLogs(a));
         a.stop();
         FileUtils.copyDirectory(
                 a.directory
@@ -261,21 +259,21 @@ class RaftLogE2eTest {
                         .toFile(),
                 copy.toFile());
         a.resume();
-        await(() -> a.serves() || b.serves());
-        await(() -> {
+        WAIT.until(() -> a.serves() || b.serves());
+        WAIT.until(() -> {
             b.log().transferLeadership();
             return a.serves();
         });
-        await(() -> Arrays.equals(a.state(), b.state()));
+        WAIT.until(() -> Arrays.equals(a.state(), b.state()));
 
         RaftSnapshotStorage former = RaftSnapshotStorage.open(copy, 1, Runnable::run, SnapshotStep.Listener.NONE);
         former.setServerAddr(PeerRpcFactory.peer(a.member).getEndpoint());
         try (PinnedSnapshotReader old = Objects.requireNonNull(former.open())) {
             assertThat(b.log().digests().snapshotIndex())
                     .isLessThan(old.snapshot().index());
-            await(() -> offer(old) instanceof InstallSnapshotResponse response && response.getSuccess());
+            WAIT.until(() -> offer(old) instanceof InstallSnapshotResponse response && response.getSuccess());
         }
-        await(() -> keepsUp(b));
+        WAIT.until(() -> keepsUp(b));
     }
 
     /** Offers a snapshot to b in the name of a, and returns the answer. */
@@ -317,9 +315,9 @@ class RaftLogE2eTest {
             node.resume();
         }
 
-        await(() -> b.serves() || c.serves());
+        WAIT.until(() -> b.serves() || c.serves());
 
-        await(() -> b.log().formerMembers().isEmpty());
+        WAIT.until(() -> b.log().formerMembers().isEmpty());
         assertThat(b.log().members()).extracting(Member::node).containsExactly("b", "c", "d");
     }
 
@@ -336,11 +334,11 @@ class RaftLogE2eTest {
         found();
         add(b, c);
         a.disk.hang();
-        await(() -> !a.serves());
-        await(() -> b.serves() || c.serves());
+        WAIT.until(() -> !a.serves());
+        WAIT.until(() -> b.serves() || c.serves());
         assertThat(a.log().members()).hasSize(3);
         a.disk.repair();
-        awaitEqualLogs(b.log().leads() ? b : c);
+        WAIT.until(() -> hasEqualLogs(b.log().leads() ? b : c));
     }
 
     @Test
@@ -352,7 +350,7 @@ class RaftLogE2eTest {
                 new ServerAddress("localhost", b.member.address().port()));
         a.log().setMembers(a.log().members(), List.of(a.member, named));
         for (int start = 0; start < 2; start++) {
-            await(() -> {
+            WAIT.until(() -> {
                 a.log().transferLeadership();
                 return b.serves();
             });
@@ -369,8 +367,8 @@ class RaftLogE2eTest {
         RaftLogGauges gauges = a.log().gauges();
         long before = gauges.replicationStatus("c-1").matchIndex();
         c.stop();
-        await(a::serves);
-        await(() -> gauges.replicationStatus("c-1").silentMillis() > 500
+        WAIT.until(a::serves);
+        WAIT.until(() -> gauges.replicationStatus("c-1").silentMillis() > 500
                 && gauges.replicationStatus("b-1").silentMillis() < 500);
         assertThat(a.log().leader()).isEqualTo("a-1");
         assertThat(gauges.replicationStatus("b-1").matchIndex()).isGreaterThan(before);
@@ -384,7 +382,7 @@ class RaftLogE2eTest {
         System.setProperty(SNAPSHOT_BYTES, "2000");
         found();
         Path files = a.directory.resolve(LegacyJournalConverter.JRAFT_DIRECTORY);
-        await(() -> a.serves()
+        WAIT.until(() -> a.serves()
                 && Objects.requireNonNull(files.resolve("journal/snapshot")
                                         .toFile()
                                         .list())

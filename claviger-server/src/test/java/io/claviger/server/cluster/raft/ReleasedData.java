@@ -2,6 +2,7 @@ package io.claviger.server.cluster.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Program;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.apache.commons.io.FileUtils;
@@ -13,15 +14,15 @@ final class ReleasedData {
     private ReleasedData() {}
 
     /** Replaces the content of a folder by a fixture. Its data directories are in {@code data}. */
-    static void unpack(String fixture, Path folder) throws IOException, InterruptedException {
+    static void unpack(String fixture, Path folder) throws IOException {
         unpack(RELEASED.resolve(fixture), folder);
     }
 
     /** Does the same with the fixture in any directory. */
-    static void unpack(Path fixture, Path folder) throws IOException, InterruptedException {
+    static void unpack(Path fixture, Path folder) throws IOException {
         FileUtils.cleanDirectory(folder.toFile());
         String archive = fixture.resolve("data.tar.xz").toString();
-        Process tar = new ProcessBuilder(
+        Program.Result tar = Program.of(
                         "tar",
                         "-xJf",
                         archive,
@@ -30,9 +31,9 @@ final class ReleasedData {
                         "--exclude=next",
                         "-C",
                         folder.toString())
-                .redirectErrorStream(true)
-                .start();
-        assertThat(tar.getInputStream()).hasContent("");
-        assertThat(tar.waitFor()).isZero();
+                .mergeErr()
+                .run();
+        assertThat(tar.out()).isEmpty();
+        assertThat(tar.status()).isZero();
     }
 }

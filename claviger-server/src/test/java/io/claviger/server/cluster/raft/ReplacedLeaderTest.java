@@ -1,5 +1,7 @@
 package io.claviger.server.cluster.raft;
 
+import static io.claviger.fixtures.Await.aMomentFor;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Bytes;
@@ -9,7 +11,6 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.TestWait;
 import io.claviger.server.sequencer.CommandSequencer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -56,11 +57,11 @@ class ReplacedLeaderTest {
         TestNode a = all.get(0);
         List<TestNode> others = all.subList(1, all.size());
         a.open(Duration.ofMinutes(1)).bootstrap(TestNode.GROUP);
-        TestWait.until(a::serves, "a leader");
+        await("a leader").until(a::serves);
         for (TestNode other : others) {
             other.open().join(TestNode.GROUP);
         }
-        TestWait.until(this::addMembers, "three members");
+        await("three members").until(this::addMembers);
 
         long began = System.nanoTime();
         confirm(all, Event.RecordPut.class, ReplacedLeaderTest::put);
@@ -76,11 +77,11 @@ class ReplacedLeaderTest {
 
             formerRead = former.query(machine -> machine.record(KEY)).toCompletableFuture();
             formerWrite = former.submit(put(formerGrant.session())).toCompletableFuture();
-            TestWait.aMomentFor(() -> formerRead.isDone() && formerWrite.isDone());
+            aMomentFor(() -> formerRead.isDone() && formerWrite.isDone());
         } finally {
             network.complete(null);
         }
-        TestWait.until(() -> formerRead.isDone() && formerWrite.isDone(), "the answers of the former leader");
+        await("the answers of the former leader").until(() -> formerRead.isDone() && formerWrite.isDone());
     }
 
     @AfterAll
@@ -107,21 +108,19 @@ class ReplacedLeaderTest {
 
     private static CommandSequencer lead(TestNode node, List<TestNode> others) {
         AtomicReference<CommandSequencer> leading = new AtomicReference<>();
-        TestWait.until(
-                () -> {
-                    others.forEach(other -> other.log().transferLeadership());
-                    leading.set(node.sequencer());
-                    return leading.get() != null && node.serves();
-                },
-                "the lead of " + node.member.node());
+        await("the lead of " + node.member.node()).until(() -> {
+            others.forEach(other -> other.log().transferLeadership());
+            leading.set(node.sequencer());
+            return leading.get() != null && node.serves();
+        });
         return Objects.requireNonNull(leading.get());
     }
 
     /** Submits a command in a new session that is bound to a connection, like that of a text client. */
     private <T extends Event.Reply> T confirm(List<TestNode> nodes, Class<T> expected, LongFunction<Command> command) {
         AtomicReference<Event.Reply> response = new AtomicReference<>();
-        TestWait.until(
-                () -> nodes.stream()
+        await("a confirmed command")
+                .until(() -> nodes.stream()
                         .map(TestNode::sequencer)
                         .filter(Objects::nonNull)
                         .anyMatch(leader -> {
@@ -134,8 +133,7 @@ class ReplacedLeaderTest {
                                     .exceptionally(deposed -> null)
                                     .join());
                             return expected.isInstance(response.get()) && !(response.get() instanceof Event.Rejected);
-                        }),
-                "a confirmed command");
+                        }));
         return expected.cast(Objects.requireNonNull(response.get()));
     }
 

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 class SnapshotInterruptionsE2eTest {
     private static final int USUAL_CELLS = 6;
-    private static final long PATIENCE_SECONDS = 90;
 
     /** A cluster mostly waits. But each node that makes a snapshot needs up to 64 MiB of free heap. */
     private static final int AT_ONCE =
@@ -71,14 +70,6 @@ class SnapshotInterruptionsE2eTest {
             threads.shutdown();
         }
         assertThat(problems).as("-Dclaviger.seed=%d", seed).containsOnly("");
-    }
-
-    static void await(String what, Callable<Boolean> condition) throws Exception {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        while (!condition.call()) {
-            assertThat(System.nanoTime() - end < 0).as("waits for " + what).isTrue();
-            Thread.sleep(30);
-        }
     }
 
     private static String run(Cell cell, Path folder) {

@@ -3,6 +3,7 @@ package io.claviger.server.cluster.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
+import io.claviger.fixtures.pki.TestPki;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerTransport;
@@ -12,7 +13,6 @@ import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.NodeTls;
 import io.claviger.testkit.internal.FreePorts;
 import io.netty.channel.EventLoopGroup;
-import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -47,12 +47,7 @@ class ClientTunnelsTest {
     }
 
     private static NodeTls tls(Path folder) throws Exception {
-        X509Bundle nodes = new CertificateBuilder()
-                .ecp256()
-                .subject("CN=nodes")
-                .addSanIpAddress("127.0.0.1")
-                .setIsCertificateAuthority(true)
-                .buildSelfSigned();
+        X509Bundle nodes = TestPki.selfSigned("nodes", settings -> settings.addSanIpAddress("127.0.0.1"));
         Path certificate = Files.writeString(folder.resolve("node.pem"), nodes.getCertificatePEM());
         Path key = Files.writeString(folder.resolve("key.pem"), nodes.getPrivateKeyPEM());
         return NodeTls.of(certificate, key, certificate);

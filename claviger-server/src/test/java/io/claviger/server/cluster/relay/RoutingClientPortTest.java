@@ -1,5 +1,6 @@
 package io.claviger.server.cluster.relay;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
@@ -24,7 +25,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.RepeatedTest;
@@ -124,9 +124,7 @@ class RoutingClientPortTest {
             passedOn.getOutputStream().write(bytes("pong"));
             passedOn.shutdownOutput();
             assertThat(client.getInputStream().readAllBytes()).isEqualTo(bytes("pong"));
-            while (port.connections() > 0) {
-                Thread.onSpinWait();
-            }
+            await().until(() -> port.connections() == 0);
         }
     }
 
@@ -149,9 +147,9 @@ class RoutingClientPortTest {
             assertThat(former.getInputStream().read()).isEqualTo(-1);
             assertThat(passedOn.getInputStream().read()).isEqualTo(-1);
         }
-        await(() -> port.connections() == 0);
+        await().until(() -> port.connections() == 0);
         try (Socket client = connect()) {
-            await(() -> port.connections() == 1);
+            await().until(() -> port.connections() == 1);
             route.switchTo(new ClientPortRole.Leading(front("l"), target(leader)));
             assertThat(client.getInputStream().read()).isEqualTo('l');
         }
@@ -161,7 +159,7 @@ class RoutingClientPortTest {
     void aWaitingClientIsClosedWithThePort() throws Exception {
         route.switchTo(new ClientPortRole.Elected());
         try (Socket client = connect()) {
-            await(() -> port.connections() == 1);
+            await().until(() -> port.connections() == 1);
             port.close(1_000);
             assertThat(client.getInputStream().read()).isEqualTo(-1);
         }
@@ -173,17 +171,11 @@ class RoutingClientPortTest {
         int closed = FreePorts.next();
         route.switchTo(new ClientPortRole.Following(
                 new LeaderEndpoint(new InetSocketAddress(LOOPBACK, closed), KEY, false, Optional.empty())));
-        await(route::isBroken);
+        await().until(route::isBroken);
         assertThat(route.hasLeader()).isFalse();
         try (ServerSocket back = new ServerSocket(closed, 1, LOOPBACK)) {
             back.accept().close();
-            await(route::hasLeader);
-        }
-    }
-
-    private static void await(BooleanSupplier condition) throws InterruptedException {
-        while (!condition.getAsBoolean()) {
-            Thread.sleep(1);
+            await().until(route::hasLeader);
         }
     }
 

@@ -3,9 +3,9 @@ package io.claviger.server.http.ldlm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.OwnerKey;
+import io.claviger.fixtures.server.Identities;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
-import io.claviger.server.AccessServer;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.ReloadingAccessFile;
@@ -122,7 +122,7 @@ class LdlmRestSessionTest {
     void A6_anIdentityThatNeverEndsItsSessionsReplacesItsOwn(@TempDir Path folder) throws Exception {
         ReloadingAccessFile access = ReloadingAccessFile.open(
                 Files.writeString(
-                        folder.resolve("access.yaml"), AccessServer.identity("billing") + AccessServer.identity("hr")),
+                        folder.resolve("access.yaml"), Identities.identity("billing") + Identities.identity("hr")),
                 false);
         try (CommandSequencer sequencer = new InMemorySequencer(executor)) {
             LdlmRestSessionRegistry sessions = new LdlmRestSessionRegistry(

@@ -23,12 +23,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /** An HTTP front without a server around it, for tests that replace its engine or its listener. */
-final class LoneFront implements AutoCloseable {
+final class StandaloneHttpFront implements AutoCloseable {
     private final EventExecutor executor = new DefaultEventExecutor();
     private final ConnectionSecurityGuard guard = ConnectionSecurityGuard.none();
     private final HttpFront front;
 
-    LoneFront(Function<EventExecutor, CommandSequencer> engine, boolean keepOnDisconnect) {
+    StandaloneHttpFront(Function<EventExecutor, CommandSequencer> engine, boolean keepOnDisconnect) {
         ServerConfig config = ServerConfig.builder()
                 .ldlm(LdlmConfig.DEFAULT.withKeepOnDisconnect(keepOnDisconnect))
                 .console(false)
@@ -43,12 +43,12 @@ final class LoneFront implements AutoCloseable {
         front.prepare();
     }
 
-    LoneFront open() throws IOException {
+    StandaloneHttpFront open() throws IOException {
         front.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         return this;
     }
 
-    LoneFront open(ServerSocketChannel listener) throws IOException {
+    StandaloneHttpFront open(ServerSocketChannel listener) throws IOException {
         front.open(listener);
         return this;
     }

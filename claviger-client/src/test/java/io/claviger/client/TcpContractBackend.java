@@ -1,13 +1,20 @@
 package io.claviger.client;
 
+import static io.claviger.fixtures.Await.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.claviger.Capability;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.client.RemoteAdmin.Grants;
+import io.claviger.client.RemoteAdmin.Urgency;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.CountingExecutor;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -20,21 +27,21 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /** The locks of a running server, used over real sockets by the clients that a test opens. */
-final class TcpSpace implements ContractBackend {
+final class TcpContractBackend implements ContractBackend {
     /** A grant that crosses a withdrawal needs three round trips: the grant arrives, the client releases it, and the server answers. */
     private static final int SWEEPS = 3;
 
-    private final RunningServer server;
+    private final TestServer server;
     private final Supplier<RemoteConfig.Builder> config;
     private final CountingExecutor executor = new CountingExecutor();
     private final List<RemoteBackend> clients = new CopyOnWriteArrayList<>();
 
     /**
-     * Creates the space.
+     * Creates the backend.
      *
      * @param config how clients connect to the server
      */
-    TcpSpace(RunningServer server, Supplier<RemoteConfig.Builder> config) {
+    TcpContractBackend(TestServer server, Supplier<RemoteConfig.Builder> config) {
         this.server = server;
         this.config = config;
     }
@@ -64,19 +71,21 @@ final class TcpSpace implements ContractBackend {
     /** Returns more than a session's time to live. If a pause interrupts {@code close}, the session must expire. */
     @Override
     public Duration patience() {
-        return RunningServer.PATIENCE;
+        return ClientConfigs.CONNECT_TIMEOUT;
     }
 
     @Override
     public void revoke(String name) {
-        server.revoke(name);
+        try (RemoteAdmin admin = ClientConfigs.administer(server, config.get())) {
+            admin.unlock(name, Grants.all(), Urgency.WHEN_SAFE);
+        }
     }
 
     @Override
     public void settle() {
         for (int i = 0; i < SWEEPS; i++) {
             clients.forEach(this::roundTrip);
-            awaitListeners();
+            await("the listeners").until(executor::isIdle);
         }
     }
 
@@ -95,16 +104,19 @@ final class TcpSpace implements ContractBackend {
         }
     }
 
-    private void awaitListeners() {
-        long deadline = System.nanoTime() + patience().toNanos();
-        while (!executor.isIdle() && System.nanoTime() - deadline < 0) {
-            Thread.onSpinWait();
-        }
-    }
-
     /** Checks that no locks are left. All locks end with their sessions, and clients do not keep lost or released leases. */
     @Override
     public void close() {
-        server.awaitNoLocks();
+        assertNoLocksRemain(server, config.get());
+    }
+
+    static void assertNoLocksRemain(TestServer server, RemoteConfig.Builder config) {
+        try (RemoteAdmin admin = ClientConfigs.administer(server, config)) {
+            await().atMost(ClientConfigs.CONNECT_TIMEOUT).untilAsserted(() -> {
+                List<RemoteAdmin.Lock> locks = new ArrayList<>();
+                admin.forEachLock("", locks::add);
+                assertThat(locks).as("holders and waiters").isEmpty();
+            });
+        }
     }
 }
