@@ -11,8 +11,9 @@ RESOLVED = ["allOnBootOldest", "allOnBoot4", "allOnBootNewest", "allOnMicrometer
 
 def copy_adapter_tests(work: Workspace) -> None:
     """Copies the tests of claviger-micrometer, and those of claviger-shedlock that need no server."""
-    of_shedlock = ["BothProvidersTest", "LocalProviderTest", "LostLockTest", "ProviderContract", "Warnings"]
+    of_shedlock = ["BothProvidersTest", "LocalProviderTest", "LostLockTest", "ProviderContract", "WarningCollector"]
     tests = [ROOT / f"claviger-shedlock/src/test/java/io/claviger/shedlock/{name}.java" for name in of_shedlock]
+    tests.append(ROOT / "claviger-server/src/test/fixtures/io/claviger/fixtures/Await.java")
     (work.folder / "adapter-tests").mkdir()
     for test in [*tests, *ROOT.glob("claviger-micrometer/src/test/java/**/*.java")]:
         shutil.copy(test, work.folder / "adapter-tests")

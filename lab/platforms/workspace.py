@@ -167,6 +167,7 @@ class Workspace:
             "shedlockTests": "shedlock-test.version",
             "junit": "junit.version",
             "assertj": "assertj.version",
+            "awaitility": "awaitility.version",
         }
         properties = [f"-P{name}={pom_value(element)}" for name, element in of_pom.items()]
         options = ["--no-daemon", "--configure-on-demand", "-q", f"-Dorg.gradle.jvmargs={' '.join(JAVA[1:])} -Xmx1g"]

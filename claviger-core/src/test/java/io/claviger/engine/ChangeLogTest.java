@@ -16,7 +16,7 @@ class ChangeLogTest {
     private static final WatchSelection LOCKS = new WatchSelection(true, "", true);
     private static final Origin FIRST = Origin.unnumbered(1);
 
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
     private final ChangeLog log = bench.machine().keepChanges(4, ChangeLog.MAX_BYTES);
 
     @BeforeEach
@@ -140,9 +140,9 @@ class ChangeLogTest {
     void aHandOffARevocationAndAMinimumTimeEndWhenTheHolderLeaves() {
         bench.acquire(1, "lock", 1);
         long start = now();
-        bench.apply(new Command.HandOff(FIRST, Bench.key(1), Bench.key(2), 1_000));
+        bench.apply(new Command.HandOff(FIRST, EngineTestBench.key(1), EngineTestBench.key(2), 1_000));
         assertThat(ends(start)).isEmpty();
-        bench.apply(new Command.Adopt(FIRST, Bench.key(2), Bench.key(3), 0, Command.Renewing.BY_KEY, ""));
+        bench.apply(new Command.Adopt(FIRST, EngineTestBench.key(2), EngineTestBench.key(3), 0, Command.Renewing.BY_KEY, ""));
         bench.revoke("lock", Command.Urgency.WHEN_SAFE);
         assertThat(ends(start)).containsExactly("HANDED_OFF false");
         assertThat(((WatchedChange.Ended) after(LOCKS, start).changes().get(0))
@@ -153,7 +153,7 @@ class ChangeLogTest {
         assertThat(ends(now() - 1)).containsExactly("REVOKED true");
 
         bench.apply(new Command.Acquire(
-                FIRST, "lock", Bench.key(4), 1, 1, 0, Command.Waiting.NEVER, Command.Renewing.BY_KEY, "", 1_000));
+                FIRST, "lock", EngineTestBench.key(4), 1, 1, 0, Command.Waiting.NEVER, Command.Renewing.BY_KEY, "", 1_000));
         bench.release(1, 4);
         assertThat(ends(now() - 1)).isEmpty();
         bench.advance(Duration.ofSeconds(1));
@@ -170,10 +170,10 @@ class ChangeLogTest {
 
     @Test
     void theChangesAreNoPartOfTheState() {
-        Bench plain = new Bench();
+        EngineTestBench plain = new EngineTestBench();
         plain.connect(1);
         plain.connect(2);
-        for (Bench each : List.of(bench, plain)) {
+        for (EngineTestBench each : List.of(bench, plain)) {
             each.acquire(1, "lock", 1);
             each.acquire(2, "lock", 2);
             each.end(1);

@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command.Renewing;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class ClientHoldingsViewTest {
     private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
 
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     @BeforeEach
     void open() {
@@ -23,7 +23,7 @@ class ClientHoldingsViewTest {
     }
 
     private void open(long session, String address) {
-        bench.apply(new Command.OpenSession(session, SessionKind.TIMED, 5 * MINUTE_NANOS, Bench.SECRET, "", address));
+        bench.apply(new Command.OpenSession(session, SessionKind.TIMED, 5 * MINUTE_NANOS, EngineTestBench.SECRET, "", address));
     }
 
     private ClientHoldingsView holdings() {
@@ -39,7 +39,7 @@ class ClientHoldingsViewTest {
 
     @Test
     void aKeyAndAGuardLeadToTheirSession() {
-        long token = Bench.token(bench.acquire(1, "x", 10));
+        long token = EngineTestBench.token(bench.acquire(1, "x", 10));
         bench.acquire(3, "x", 30);
         assertThat(holdings().nameOf(key(30))).isEqualTo("x");
         assertThat(holdings().nameOf(key(99))).isNull();

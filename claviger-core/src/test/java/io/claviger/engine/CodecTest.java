@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

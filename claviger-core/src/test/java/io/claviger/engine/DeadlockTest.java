@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command.Acquire;
@@ -22,7 +22,7 @@ class DeadlockTest {
     private static final String NOBODY = "";
     private static final int ALL = EngineLimits.READ_WRITE_CAPACITY;
 
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
     private long keys = 100;
 
     @BeforeEach

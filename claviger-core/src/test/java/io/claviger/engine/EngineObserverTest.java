@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command.Urgency;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class EngineObserverTest {
     private static final Duration TTL = Duration.ofSeconds(15);
 
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
     private final List<String> seen = new ArrayList<>();
 
     private final class Recorder implements EngineObserver {

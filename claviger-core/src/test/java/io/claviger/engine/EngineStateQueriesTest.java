@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command.Waiting;
@@ -12,13 +12,13 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the queries for holders, waiters and sessions. */
 class EngineStateQueriesTest {
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     @Test
     void aBusyNameIsExplained() {
         bench.connect(1);
         bench.connect(2);
-        long token = Bench.token(bench.acquire(1, "a", 10, 1, 1, Duration.ofSeconds(60), Waiting.QUEUE));
+        long token = EngineTestBench.token(bench.acquire(1, "a", 10, 1, 1, Duration.ofSeconds(60), Waiting.QUEUE));
         bench.advance(Duration.ofSeconds(20));
         bench.acquire(2, "a", 20);
         bench.acquire(2, "a", 21);
@@ -75,7 +75,7 @@ class EngineStateQueriesTest {
         bench.connect(2);
         List<Long> tokens = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
-            tokens.add(Bench.token(bench.acquire(1 + i % 2, "a", i, 1, 4 + 1, Duration.ZERO, Waiting.QUEUE)));
+            tokens.add(EngineTestBench.token(bench.acquire(1 + i % 2, "a", i, 1, 4 + 1, Duration.ZERO, Waiting.QUEUE)));
         }
         bench.acquire(1, "a", 9, 1, 4 + 1, Duration.ZERO, Waiting.QUEUE);
         assertThat(bench.machine().holders("a", 100))

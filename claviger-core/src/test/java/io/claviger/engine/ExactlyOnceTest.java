@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command.Acquire;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests retries: each sequence number has one effect (S8). */
 class ExactlyOnceTest {
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     @BeforeEach
     void openSessions() {

@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command.Renewing;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class HandOffTest {
     private static final Duration PARK = Duration.ofSeconds(60);
 
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     @BeforeEach
     void openSessions() {
@@ -37,7 +37,7 @@ class HandOffTest {
 
     @Test
     void S3_theTokenStaysWhileParkedAndGrowsWithTheAdoption() {
-        long given = Bench.token(bench.acquire(1, "a", 10));
+        long given = EngineTestBench.token(bench.acquire(1, "a", 10));
         assertThat(handOff(10, 90)).isEqualTo(new HandedOff(1, key(10)));
         assertThat(bench.notices()).isEmpty();
         bench.advance(Duration.ofSeconds(20));
@@ -306,7 +306,7 @@ class HandOffTest {
 
     @Test
     void whoKnowsTheTicketMayRelease() {
-        long token = Bench.token(bench.acquire(1, "a", 10));
+        long token = EngineTestBench.token(bench.acquire(1, "a", 10));
         bench.acquire(3, "a", 30);
         handOff(10, 90);
         assertThat(bench.release(2, 90)).isEqualTo(new Event.Released(2, key(90), "a", token));
@@ -344,7 +344,7 @@ class HandOffTest {
     void claimsOfTheParkingAndOfTheTakerAreLimited() {
         MachineState state = new MachineState(1, 1, 0, Long.MAX_VALUE);
         for (long session = 1; session <= 2; session++) {
-            run(state, new Command.OpenSession(session, SessionKind.CONNECTION, 0, Bench.SECRET, ""));
+            run(state, new Command.OpenSession(session, SessionKind.CONNECTION, 0, EngineTestBench.SECRET, ""));
         }
         run(state, new Command.Acquire(Origin.unnumbered(1), "a", key(10), 1, 1, 0, Waiting.QUEUE));
         Command handOff = new Command.HandOff(Origin.unnumbered(1), key(10), key(90), 1);
@@ -369,7 +369,7 @@ class HandOffTest {
     private void assertHolders(long... keys) {
         assertThat(bench.machine().lock("s", 0).orElseThrow().holders())
                 .extracting(ClaimView::key)
-                .containsExactly(Arrays.stream(keys).mapToObj(Bench::key).toArray(OwnerKey[]::new));
+                .containsExactly(Arrays.stream(keys).mapToObj(EngineTestBench::key).toArray(OwnerKey[]::new));
     }
 
     private ClaimView holder(String name) {

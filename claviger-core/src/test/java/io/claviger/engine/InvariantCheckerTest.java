@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -134,7 +134,7 @@ class InvariantCheckerTest {
     }
 
     private static void fill(MachineState state) {
-        run(state, new Command.OpenSession(5, SessionKind.CONNECTION, 0, Bench.SECRET, ""));
+        run(state, new Command.OpenSession(5, SessionKind.CONNECTION, 0, EngineTestBench.SECRET, ""));
         run(state, acquire("a", 10));
         run(state, acquire("a", 11));
         run(state, acquire("a", 12));

@@ -1,7 +1,7 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
-import static io.claviger.engine.Bench.token;
+import static io.claviger.engine.EngineTestBench.key;
+import static io.claviger.engine.EngineTestBench.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command.Urgency;
@@ -25,7 +25,7 @@ class LeasesAndSessionsTest {
     private static final Duration TTL = Duration.ofSeconds(15);
     private static final Duration NANO = Duration.ofNanos(1);
 
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     @BeforeEach
     void openSessions() {
@@ -142,7 +142,7 @@ class LeasesAndSessionsTest {
         assertThat(bench.tick()).isEqualTo(new Ticked(1));
         assertThat(bench.notices())
                 .containsExactly(
-                        new SessionEnded(3, EndReason.EXPIRED), new Granted(1, key(10), "a", 1, Bench.START + 2, 0));
+                        new SessionEnded(3, EndReason.EXPIRED), new Granted(1, key(10), "a", 1, EngineTestBench.START + 2, 0));
     }
 
     @Test
@@ -202,7 +202,7 @@ class LeasesAndSessionsTest {
 
     @Test
     void S4_anOlderAttachmentChangesNothing() {
-        assertThat(bench.apply(new Command.AttachSession(3, Bench.SECRET, 2)))
+        assertThat(bench.apply(new Command.AttachSession(3, EngineTestBench.SECRET, 2)))
                 .isEqualTo(new Event.SessionAttached(3, 2));
         assertThat(bench.acquire(3, "a", 30)).isEqualTo(new Rejected(3, Rejection.STALE_ATTACHMENT));
         Origin fresh = new Origin(3, 2, 0, 0);
@@ -212,12 +212,12 @@ class LeasesAndSessionsTest {
 
     @Test
     void S8_aRetriedAttachmentIsAnsweredAlike_andALateOneChangesNothing() {
-        bench.apply(new Command.AttachSession(3, Bench.SECRET, 2));
+        bench.apply(new Command.AttachSession(3, EngineTestBench.SECRET, 2));
         bench.advance(Duration.ofSeconds(10));
-        assertThat(bench.apply(new Command.AttachSession(3, Bench.SECRET, 2)))
+        assertThat(bench.apply(new Command.AttachSession(3, EngineTestBench.SECRET, 2)))
                 .isEqualTo(new Event.SessionAttached(3, 2));
-        bench.apply(new Command.AttachSession(3, Bench.SECRET, 3));
-        assertThat(bench.apply(new Command.AttachSession(3, Bench.SECRET, 2)))
+        bench.apply(new Command.AttachSession(3, EngineTestBench.SECRET, 3));
+        assertThat(bench.apply(new Command.AttachSession(3, EngineTestBench.SECRET, 2)))
                 .isEqualTo(new Rejected(3, Rejection.STALE_ATTACHMENT));
         bench.advance(TTL);
         assertThat(bench.tick()).isEqualTo(new Ticked(1));
@@ -227,14 +227,14 @@ class LeasesAndSessionsTest {
     void attachingNeedsTheSecretAndALiveSession() {
         assertThat(bench.apply(new Command.AttachSession(3, key(0), 2)))
                 .isEqualTo(new Rejected(3, Rejection.WRONG_SECRET));
-        assertThat(bench.apply(new Command.AttachSession(8, Bench.SECRET, 2)))
+        assertThat(bench.apply(new Command.AttachSession(8, EngineTestBench.SECRET, 2)))
                 .isEqualTo(new Rejected(8, Rejection.UNKNOWN_SESSION));
     }
 
     @Test
     void attachingIsContact() {
         bench.advance(Duration.ofSeconds(14));
-        bench.apply(new Command.AttachSession(3, Bench.SECRET, 2));
+        bench.apply(new Command.AttachSession(3, EngineTestBench.SECRET, 2));
         bench.advance(Duration.ofSeconds(14));
         assertThat(bench.tick()).isEqualTo(new Ticked(0));
     }
@@ -245,10 +245,10 @@ class LeasesAndSessionsTest {
         assertThat(bench.connect(0)).isEqualTo(new Rejected(0, Rejection.SESSION_EXISTS));
         assertThat(bench.open(9, Duration.ZERO)).isEqualTo(new Rejected(9, Rejection.INVALID_TIME_TO_LIVE));
         assertThat(bench.open(9, Duration.ofMinutes(11))).isEqualTo(new Rejected(9, Rejection.INVALID_TIME_TO_LIVE));
-        assertThat(bench.apply(new Command.OpenSession(9, SessionKind.CONNECTION, 1, Bench.SECRET, "")))
+        assertThat(bench.apply(new Command.OpenSession(9, SessionKind.CONNECTION, 1, EngineTestBench.SECRET, "")))
                 .isEqualTo(new Rejected(9, Rejection.INVALID_TIME_TO_LIVE));
         String longLabel = "x".repeat(EngineLimits.MAX_LABEL_LENGTH + 1);
-        assertThat(bench.apply(new Command.OpenSession(9, SessionKind.CONNECTION, 0, Bench.SECRET, longLabel)))
+        assertThat(bench.apply(new Command.OpenSession(9, SessionKind.CONNECTION, 0, EngineTestBench.SECRET, longLabel)))
                 .isEqualTo(new Rejected(9, Rejection.INVALID_LABEL));
         assertThat(bench.machine().sessionCount()).isEqualTo(3);
     }
@@ -291,7 +291,7 @@ class LeasesAndSessionsTest {
         bench.advance(NANO);
         assertThat(bench.tick()).isEqualTo(new Ticked(1));
         // The holder was notified of the revocation, and gets no second notice.
-        assertThat(bench.notices()).containsExactly(new Granted(1, key(10), "a", 1, Bench.START + 2, 0));
+        assertThat(bench.notices()).containsExactly(new Granted(1, key(10), "a", 1, EngineTestBench.START + 2, 0));
     }
 
     @Test
@@ -331,7 +331,7 @@ class LeasesAndSessionsTest {
 
     @Test
     void L3_L8_theEndOfALargeSessionServesItsWaitersAndLeavesTheOthersAlone() {
-        Bench many = new Bench();
+        EngineTestBench many = new EngineTestBench();
         many.connect(1);
         many.connect(2);
         for (int i = 1; i <= 100; i++) {

@@ -1,7 +1,7 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
-import static io.claviger.engine.Bench.token;
+import static io.claviger.engine.EngineTestBench.key;
+import static io.claviger.engine.EngineTestBench.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class LockMachineTest {
     private static final Duration NO_LEASE = Duration.ZERO;
 
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     @BeforeEach
     void openSessions() {
@@ -56,7 +56,7 @@ class LockMachineTest {
         bench.release(1, 10);
         long second = token(bench.acquire(1, "a", 11));
         long third = token(bench.acquire(2, "b", 20));
-        assertThat(first).isGreaterThan(Bench.START);
+        assertThat(first).isGreaterThan(EngineTestBench.START);
         assertThat(List.of(first, second, third)).isSorted().doesNotHaveDuplicates();
     }
 
@@ -68,7 +68,7 @@ class LockMachineTest {
         bench.release(1, 10);
         assertThat(bench.notices())
                 .extracting(event -> ((Granted) event).token())
-                .containsExactly(Bench.START + 2, Bench.START + 3);
+                .containsExactly(EngineTestBench.START + 2, EngineTestBench.START + 3);
     }
 
     @Test
@@ -117,7 +117,7 @@ class LockMachineTest {
         bench.acquire(2, "a", 20);
         bench.end(1);
         assertThat(bench.grantedKeys()).containsExactly(key(20));
-        assertThat(bench.machine().lastToken()).isEqualTo(Bench.START + 2);
+        assertThat(bench.machine().lastToken()).isEqualTo(EngineTestBench.START + 2);
     }
 
     @Test

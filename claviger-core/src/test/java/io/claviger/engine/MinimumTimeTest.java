@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command.Renewing;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class MinimumTimeTest {
     private static final Duration MINIMUM = Duration.ofSeconds(60);
 
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     @BeforeEach
     void openSessions() {
@@ -34,7 +34,7 @@ class MinimumTimeTest {
 
     @Test
     void S15_aReleasedGrantStaysTakenForTheRest() {
-        long token = Bench.token(acquire(1, 10));
+        long token = EngineTestBench.token(acquire(1, 10));
         bench.advance(Duration.ofSeconds(20));
         assertThat(bench.release(1, 10)).isEqualTo(new Released(1, key(10), "a", token));
         assertThat(bench.notices()).isEmpty();

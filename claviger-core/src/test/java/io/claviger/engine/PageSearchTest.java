@@ -32,11 +32,11 @@ class PageSearchTest {
     }
 
     private void open(long session) {
-        apply(new Command.OpenSession(session, SessionKind.CONNECTION, 0, Bench.SECRET, "client"));
+        apply(new Command.OpenSession(session, SessionKind.CONNECTION, 0, EngineTestBench.SECRET, "client"));
     }
 
     private void acquire(long session, String name, int capacity) {
-        OwnerKey key = Bench.key(++keys);
+        OwnerKey key = EngineTestBench.key(++keys);
         apply(new Command.Acquire(Origin.unnumbered(session), name, key, 1, capacity, 0, Waiting.QUEUE));
     }
 

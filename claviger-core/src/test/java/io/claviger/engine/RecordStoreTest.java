@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests records: growing versions, expected versions, guards, times to live and pages. */
 class RecordStoreTest {
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     @BeforeEach
     void connect() {
@@ -58,12 +58,12 @@ class RecordStoreTest {
 
     @Test
     void S4_aGuardedWriteNeedsTheGrantInForce() {
-        long token = Bench.token(bench.acquire(1, "lock", 10));
+        long token = EngineTestBench.token(bench.acquire(1, "lock", 10));
         assertThat(guarded("a", "lock", token)).isInstanceOf(Event.RecordPut.class);
         assertRefused(guarded("a", "lock", token + 1));
         assertRefused(guarded("a", "other", token));
         bench.release(1, 10);
-        long next = Bench.token(bench.acquire(2, "lock", 11));
+        long next = EngineTestBench.token(bench.acquire(2, "lock", 11));
         assertRefused(guarded("a", "lock", token));
         assertThat(guarded("a", "lock", next)).as("whoever knows it").isInstanceOf(Event.RecordPut.class);
         bench.revoke("lock", Urgency.WHEN_SAFE);

@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command.Renewing;
@@ -14,7 +14,7 @@ class RenewingTest {
     private static final Duration LEASE = Duration.ofSeconds(10);
     private static final Duration TTL = Duration.ofSeconds(60);
 
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     @BeforeEach
     void acquireBoth() {
@@ -32,7 +32,7 @@ class RenewingTest {
 
     @Test
     void S6_anAttachmentRenewsOnlyWhatItMay() {
-        bench.apply(new Command.AttachSession(1, Bench.SECRET, 2));
+        bench.apply(new Command.AttachSession(1, EngineTestBench.SECRET, 2));
         assertOnlyTheOneByKeyEndsInTime();
     }
 

@@ -1,7 +1,7 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.SECRET;
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.SECRET;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command.Urgency;
@@ -15,7 +15,7 @@ class RestartTest {
     private static final long SECOND = 1_000_000_000L;
     private static final Duration TTL = Duration.ofSeconds(10);
 
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     private void keep(long session) {
         bench.apply(new Command.OpenSession(session, SessionKind.KEPT, 0, SECRET, "client"));
@@ -107,11 +107,11 @@ class RestartTest {
         bench.open(1, TTL);
         bench.apply(new Command.RaiseCounters(5_000));
         assertThat(put("a", Duration.ZERO)).isEqualTo(new Event.RecordPut(1, 5_001));
-        assertThat(Bench.token(bench.acquire(1, "a", 10))).isEqualTo(5_001);
+        assertThat(EngineTestBench.token(bench.acquire(1, "a", 10))).isEqualTo(5_001);
         bench.restart();
         bench.apply(new Command.RaiseCounters(4_000));
         assertThat(put("a", Duration.ZERO)).isEqualTo(new Event.RecordPut(1, 5_004));
-        assertThat(Bench.token(bench.acquire(1, "b", 11))).isEqualTo(5_002);
+        assertThat(EngineTestBench.token(bench.acquire(1, "b", 11))).isEqualTo(5_002);
     }
 
     @Test
@@ -131,9 +131,9 @@ class RestartTest {
     void aFloorCannotUseUpTheTokens() {
         bench.open(1, TTL);
         bench.apply(new Command.RaiseCounters(EngineLimits.MAX_FLOOR + 1));
-        assertThat(Bench.token(bench.acquire(1, "a", 10))).isEqualTo(Bench.START + 1);
+        assertThat(EngineTestBench.token(bench.acquire(1, "a", 10))).isEqualTo(EngineTestBench.START + 1);
         bench.apply(new Command.RaiseCounters(EngineLimits.MAX_FLOOR));
-        assertThat(Bench.token(bench.acquire(1, "b", 11))).isEqualTo(EngineLimits.MAX_FLOOR + 1);
+        assertThat(EngineTestBench.token(bench.acquire(1, "b", 11))).isEqualTo(EngineLimits.MAX_FLOOR + 1);
     }
 
     @Test

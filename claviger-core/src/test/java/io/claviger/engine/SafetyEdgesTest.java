@@ -1,7 +1,7 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
-import static io.claviger.engine.Bench.token;
+import static io.claviger.engine.EngineTestBench.key;
+import static io.claviger.engine.EngineTestBench.token;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Rare states in which a small mistake of the engine would give two holders, lose a write, or let replicas differ. */
 class SafetyEdgesTest {
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     private void put(long session, String key, int bytes, Duration ttl) {
         Command put = new Command.PutRecord(
@@ -85,13 +85,13 @@ class SafetyEdgesTest {
         // Sessions end first, by their ids, and then leases, by their tokens.
         assertThat(bench.grantedKeys())
                 .isEqualTo(List.of(31, 32, 33, 34, 35, 36, 23, 26, 21, 25, 22, 24).stream()
-                        .map(Bench::key)
+                        .map(EngineTestBench::key)
                         .toList());
     }
 
     @Test
     void S12_equalStatesHaveEqualSnapshots_inWhateverOrderTheirSessionsBegan() {
-        Bench other = new Bench();
+        EngineTestBench other = new EngineTestBench();
         List.of(1, 2, 3).forEach(bench::connect);
         List.of(3, 1, 2).forEach(other::connect);
 

@@ -1,6 +1,6 @@
 package io.claviger.engine;
 
-import static io.claviger.engine.Bench.key;
+import static io.claviger.engine.EngineTestBench.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,16 +14,16 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a snapshot restores the state of a machine, and that damaged snapshots are refused. */
 class SnapshotTest {
-    private final Bench bench = new Bench();
+    private final EngineTestBench bench = new EngineTestBench();
 
     @Test
     void S3_tokensAndIndicesGoOnAfterASnapshot() {
         bench.connect(1);
-        long before = Bench.token(bench.acquire(1, "a", 10));
+        long before = EngineTestBench.token(bench.acquire(1, "a", 10));
         bench.release(1, 10);
         bench.restart();
-        assertThat(Bench.token(bench.acquire(1, "a", 11))).isEqualTo(before + 1);
-        assertThat(bench.machine().lastIndex()).isEqualTo(Bench.START + 4);
+        assertThat(EngineTestBench.token(bench.acquire(1, "a", 11))).isEqualTo(before + 1);
+        assertThat(bench.machine().lastIndex()).isEqualTo(EngineTestBench.START + 4);
     }
 
     @Test

@@ -157,7 +157,7 @@ class StructuresTest {
     @Test
     void aReplyWindowCountsTheNamesThatItKeeps() {
         RetryReplyWindow window = new RetryReplyWindow();
-        OwnerKey key = Bench.key(1);
+        OwnerKey key = EngineTestBench.key(1);
         window.put(1, new Event.Granted(1, key, "four", 1, 1, 0));
         window.put(2, new Event.Queued(1, key, "four"));
         window.put(3, new Event.NotGranted(1, key, "four"));

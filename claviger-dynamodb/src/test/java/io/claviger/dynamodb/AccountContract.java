@@ -164,7 +164,7 @@ final class AccountContract {
 
     private static ContractBackend space(DynamoLayout kind, LockItemLayout layout) {
         AccountContract account = Objects.requireNonNull(running, "run lab/aws-contract");
-        return new EmulatedSpace(account.sdk.client(), account.table(kind), layout) {
+        return new SdkContractBackend(account.sdk.client(), account.table(kind), layout) {
             @Override
             public Duration lease() {
                 return Duration.ofSeconds(10);

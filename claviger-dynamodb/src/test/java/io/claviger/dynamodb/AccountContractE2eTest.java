@@ -20,7 +20,7 @@ class AccountContractE2eTest {
                 "-cp",
                 System.getProperty("java.class.path"),
                 AccountContract.class.getName(),
-                Emulator.running().endpoint().toString());
+                EmulatorFixture.running().endpoint().toString());
         program.environment().clear();
         program.environment()
                 .putAll(Map.of(
@@ -36,7 +36,7 @@ class AccountContractE2eTest {
     }
 
     private static List<String> tables() {
-        return Emulator.running()
+        return EmulatorFixture.running()
                 .client()
                 .listTables(all -> all.exclusiveStartTableName("claviger"))
                 .join()

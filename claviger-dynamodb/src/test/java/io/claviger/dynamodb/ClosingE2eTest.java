@@ -1,5 +1,6 @@
 package io.claviger.dynamodb;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,10 +25,10 @@ import org.junit.jupiter.api.Test;
 /** Closes the real SDK client while requests are under way. */
 @SuppressWarnings("MemberName")
 class ClosingE2eTest {
-    private static final long PATIENCE_SECONDS = 30;
-    private static final long POLL_NANOS = 10_000_000;
+    private static final long TIMEOUT_SECONDS = 30;
+    
 
-    private final Emulator emulator = Emulator.running();
+    private final EmulatorFixture emulator = EmulatorFixture.running();
     private final String table = emulator.newTable(DynalockRecord.ID, DynalockRecord.NAME);
 
     private LockClient client(URI endpoint) {
@@ -63,13 +64,9 @@ class ClosingE2eTest {
             long version = closing.keyValues().put("key", Value.text("before")).version();
             proxy.hold(Direction.TO_CLIENT);
             CompletableFuture<?> written = closing.keyValues().atomicPutAsync("key", Value.text("after"), version);
-            long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-            while (other.keyValues().get("key").map(Entry::version).orElseThrow() == version) {
-                assertThat(System.nanoTime()).isLessThan(end);
-                LockSupport.parkNanos(POLL_NANOS);
-            }
+            await("the write").until(() -> other.keyValues().get("key").map(Entry::version).orElseThrow() != version);
             closing.close();
-            assertThatThrownBy(() -> written.get(PATIENCE_SECONDS, TimeUnit.SECONDS))
+            assertThatThrownBy(() -> written.get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
                     .isInstanceOf(ExecutionException.class)
                     .hasCauseInstanceOf(IndeterminateException.class);
         }

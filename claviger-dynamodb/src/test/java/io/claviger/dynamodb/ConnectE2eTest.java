@@ -67,12 +67,12 @@ class ConnectE2eTest {
     }
 
     private static String uri(String table, String options) {
-        return "dynamodb:" + table + "?endpoint=" + Emulator.running().endpoint() + options;
+        return "dynamodb:" + table + "?endpoint=" + EmulatorFixture.running().endpoint() + options;
     }
 
     @Test
     void clientOpensByItsAddress() {
-        String table = Emulator.running().newTable();
+        String table = EmulatorFixture.running().newTable();
         LockClient one = LockClient.connect(uri(table, "&region=eu-west-1"));
         try (LockClient two = LockClient.connect(uri(table, "&region=eu-west-1"))) {
             Lease lease = one.lock("x").tryAcquire().orElseThrow();
@@ -87,7 +87,7 @@ class ConnectE2eTest {
 
     @Test
     void clientOfTheCallersIsUsedAndLeftOpen() {
-        Emulator emulator = Emulator.running();
+        EmulatorFixture emulator = EmulatorFixture.running();
         String table = emulator.newTable();
         try (LockClient client =
                 DynamoConfig.builder(table).client(emulator.client()).build().connect()) {
@@ -98,7 +98,7 @@ class ConnectE2eTest {
 
     @Test
     void aGlobalTableIsOpenedWithAWarning() {
-        Emulator emulator = Emulator.running();
+        EmulatorFixture emulator = EmulatorFixture.running();
         String table = emulator.newTable();
         List<String> warnings = new ArrayList<>();
         DynamoConfig.Builder config = DynamoConfig.builder(table).warnings(warnings::add);
@@ -132,7 +132,7 @@ class ConnectE2eTest {
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContainingAll("'us-east-2'", "the option region ('eu-west-1')");
         DynamoConfig withClient =
-                DynamoConfig.builder(arn).client(Emulator.running().client()).build();
+                DynamoConfig.builder(arn).client(EmulatorFixture.running().client()).build();
         assertThatThrownBy(withClient::connect).hasMessageContainingAll("'us-east-2'", "SDK client ('eu-west-1')");
     }
 
@@ -147,11 +147,11 @@ class ConnectE2eTest {
 
     @Test
     void tableWithAnotherKeyIsRefused() {
-        String other = Emulator.running().newTable("id");
+        String other = EmulatorFixture.running().newTable("id");
         assertThatThrownBy(() -> LockClient.connect(uri(other, "&region=eu-west-1")))
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("has the key id (S), but locks in the layout native need the key lockKey (S)");
-        String sorted = Emulator.running().newTable(DynamoLockTable.KEY, "name");
+        String sorted = EmulatorFixture.running().newTable(DynamoLockTable.KEY, "name");
         assertThatThrownBy(() -> LockClient.connect(uri(sorted, "&region=eu-west-1")))
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("lockKey (S), name (sort key, S)");
@@ -159,7 +159,7 @@ class ConnectE2eTest {
 
     @Test
     void tableOfDynalockHasLocksAndRecordsInPartitions() {
-        String table = Emulator.running().newTable(DynalockRecord.ID, DynalockRecord.NAME);
+        String table = EmulatorFixture.running().newTable(DynalockRecord.ID, DynalockRecord.NAME);
         String more = "&region=eu-west-1&layout=dynalock&partition=";
         try (LockClient one = LockClient.connect(uri(table, more + "One"));
                 LockClient two = LockClient.connect(uri(table, more + "Two"));
@@ -174,7 +174,7 @@ class ConnectE2eTest {
                     .containsExactly("x");
             assertThat(other.token().value()).isPositive();
         }
-        String unfit = Emulator.running().newTable();
+        String unfit = EmulatorFixture.running().newTable();
         assertThatThrownBy(() -> LockClient.connect(uri(unfit, more + "One")))
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("but locks in the layout dynalock need the key id (S), name (sort key, S)");
@@ -249,7 +249,7 @@ class ConnectE2eTest {
     /** If the SDK created the network threads, closing would wait two seconds for their end. */
     @Test
     void theSdkRunsOnOurThreads_whichEndAfterTheClose() throws InterruptedException {
-        String table = Emulator.running().newTable();
+        String table = EmulatorFixture.running().newTable();
         Set<Thread> earlier = Thread.getAllStackTraces().keySet();
         LockClient client = LockClient.connect(uri(table, "&region=eu-west-1"));
         List<Thread> network = Thread.getAllStackTraces().keySet().stream()
@@ -268,7 +268,7 @@ class ConnectE2eTest {
                 new AwsOptions(
                         Optional.empty(),
                         Optional.of("eu-west-1"),
-                        Optional.of(Emulator.running().endpoint()),
+                        Optional.of(EmulatorFixture.running().endpoint()),
                         false,
                         line -> {}),
                 1,

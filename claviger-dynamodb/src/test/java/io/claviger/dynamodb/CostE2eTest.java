@@ -35,13 +35,13 @@ class CostE2eTest {
     private static final long HOLD_NANOS = 50_000_000;
     private static final Duration RUN = Duration.ofSeconds(4);
 
-    private Emulator emulator;
+    private EmulatorFixture emulator;
     private String table;
     private final List<CountingTable> tables = new ArrayList<>();
 
     @BeforeEach
     void open() {
-        emulator = Emulator.running();
+        emulator = EmulatorFixture.running();
         table = emulator.newTable();
     }
 
@@ -73,7 +73,7 @@ class CostE2eTest {
     }
 
     private void assertCycleCosts(String what, LockItemLayout layout, int writes) {
-        Bill bill = new Bill();
+        ConsumedCapacityMeter bill = new ConsumedCapacityMeter();
         CountingTable counting = new CountingTable(new SdkLockTable(emulator.billed(bill), table, () -> {}));
         try (LockClient client = client(counting, layout)) {
             for (int i = 0; i < CYCLES; i++) {

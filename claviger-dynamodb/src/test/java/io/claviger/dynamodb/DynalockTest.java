@@ -20,7 +20,7 @@ import io.claviger.dynamodb.Dynalock.KVPair;
 import io.claviger.dynamodb.DynalockLocker.LockAcquireCancelledException;
 import io.claviger.dynamodb.DynalockLocker.LockAcquireFailedException;
 import io.claviger.dynamodb.items.DynalockItemLayout;
-import io.claviger.dynamodb.locks.VirtualSpace;
+import io.claviger.dynamodb.locks.InMemoryContractBackend;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
 import java.math.BigInteger;
@@ -37,7 +37,7 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 class DynalockTest {
     private static final byte[] VALUE = {-1, -2, 0, 63};
 
-    private final VirtualSpace space = new VirtualSpace(time -> new DynalockItemLayout(time, false));
+    private final InMemoryContractBackend space = new InMemoryContractBackend(time -> new DynalockItemLayout(time, false));
     private final Dynalock store = Dynalock.over(space.backend("a"), "Agent");
     private final Dynalock other = Dynalock.over(space.backend("b"), "Agent");
 

@@ -25,7 +25,7 @@ import software.amazon.awssdk.services.dynamodb.model.TimeToLiveDescription;
 /** Creates, lists and deletes tables of an emulated DynamoDB. */
 @org.junit.jupiter.api.Tag("full") // waits for tables of the emulator
 class DynamoTablesE2eTest {
-    private final DynamoDbAsyncClient client = Emulator.running().client();
+    private final DynamoDbAsyncClient client = EmulatorFixture.running().client();
     private final DynamoTables tables = DynamoTables.builder().client(client).open();
 
     @AfterEach
@@ -79,7 +79,7 @@ class DynamoTablesE2eTest {
 
     @Test
     void create_givesATableThatFitsWhatItLacks_andItemsStay() {
-        String name = Emulator.running().newTable();
+        String name = EmulatorFixture.running().newTable();
         client.putItem(item -> item.tableName(name)
                         .item(AttributeValueConverter.of(new DynamoItem(Map.of(DynamoLockTable.KEY, "mine")))))
                 .join();
@@ -98,7 +98,7 @@ class DynamoTablesE2eTest {
 
     @Test
     void create_ofAnotherKeyOrLayout_changesNothing() {
-        String other = Emulator.running().newTable("pk", "sk");
+        String other = EmulatorFixture.running().newTable("pk", "sk");
         assertThat(tables.create(other, TableOptions.of(DynamoLayout.NATIVE)))
                 .isEqualTo(
                         new TableCreation.Unfit(

@@ -12,11 +12,11 @@ class EmulatorContractTest extends LockClientContract {
 
     @BeforeAll
     static void makeTable() {
-        table = Emulator.running().newTable();
+        table = EmulatorFixture.running().newTable();
     }
 
     @Override
     protected ContractBackend openBackend() {
-        return new EmulatedSpace(Emulator.running(), table, new NativeItemLayout(SystemTimeSource.INSTANCE));
+        return new SdkContractBackend(EmulatorFixture.running(), table, new NativeItemLayout(SystemTimeSource.INSTANCE));
     }
 }

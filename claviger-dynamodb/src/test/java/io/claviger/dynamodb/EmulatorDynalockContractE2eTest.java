@@ -18,11 +18,11 @@ class EmulatorDynalockContractE2eTest extends LockClientContract {
 
     @BeforeAll
     static void makeTable() {
-        table = Emulator.running().newTable(DynalockRecord.ID, DynalockRecord.NAME);
+        table = EmulatorFixture.running().newTable(DynalockRecord.ID, DynalockRecord.NAME);
     }
 
     @Override
     protected ContractBackend openBackend() {
-        return new EmulatedSpace(Emulator.running(), table, new DynalockItemLayout(SystemTimeSource.INSTANCE, true));
+        return new SdkContractBackend(EmulatorFixture.running(), table, new DynalockItemLayout(SystemTimeSource.INSTANCE, true));
     }
 }

@@ -14,11 +14,11 @@ class EmulatorLynkContractTest extends LockClientContract {
 
     @BeforeAll
     static void makeTable() {
-        table = Emulator.running().newTable();
+        table = EmulatorFixture.running().newTable();
     }
 
     @Override
     protected ContractBackend openBackend() {
-        return new EmulatedSpace(Emulator.running(), table, new LynkItemLayout(SystemTimeSource.INSTANCE, true));
+        return new SdkContractBackend(EmulatorFixture.running(), table, new LynkItemLayout(SystemTimeSource.INSTANCE, true));
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LockClient;
 import io.claviger.dynamodb.items.LynkItemLayout;
-import io.claviger.dynamodb.locks.VirtualSpace;
+import io.claviger.dynamodb.locks.InMemoryContractBackend;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class LynkTest {
     private static final Duration LEASE = Duration.ofSeconds(10);
 
-    private final VirtualSpace space = new VirtualSpace(time -> new LynkItemLayout(time, false));
+    private final InMemoryContractBackend space = new InMemoryContractBackend(time -> new LynkItemLayout(time, false));
     private final Lynk.Session session = Lynk.over(space.open());
     private final Lynk.Session other = Lynk.over(space.open());
 

@@ -18,7 +18,7 @@ class StaleReadsTest {
 
     @Test
     void K6_staleReadsMisleadNobodyWhoAsksConsistently() {
-        try (RoughWire wire = new RoughWire(DynamoLayout.DYNALOCK, LEASE, true)) {
+        try (FaultyEmulatorTable wire = new FaultyEmulatorTable(DynamoLayout.DYNALOCK, LEASE, true)) {
             KeyValueStore store = wire.rough("a").keyValues();
             KeyValueStore other = wire.smooth().keyValues();
             Entry first = other.put(KEY, Value.text("1"));

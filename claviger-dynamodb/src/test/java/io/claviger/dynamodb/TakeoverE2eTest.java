@@ -1,5 +1,6 @@
 package io.claviger.dynamodb;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.DistributedLock;
@@ -16,7 +17,7 @@ import io.claviger.dynamodb.items.MultiPermitItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.items.PrimaryKeyMapper;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
-import io.claviger.dynamodb.locks.DyingTable;
+import io.claviger.dynamodb.locks.CrashingClientTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
@@ -38,9 +39,9 @@ class TakeoverE2eTest {
     private static final Duration LEASE = Duration.ofSeconds(2);
     private static final LockOptions MINIMUM = LockOptions.atLeast(LEASE);
     private static final int PERMITS = 200;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private final Emulator emulator = Emulator.running();
+    private final EmulatorFixture emulator = EmulatorFixture.running();
     private final String table = emulator.newTable();
 
     private LockClient client(DynamoLockTable wire, LockItemLayout layout) {
@@ -52,13 +53,13 @@ class TakeoverE2eTest {
 
     private void assertFollowed(LockItemLayout layout, Function<LockClient, DistributedLock> lock)
             throws InterruptedException {
-        DyingTable dying = new DyingTable(new SdkLockTable(emulator.client(), table, () -> {}));
+        CrashingClientTable dying = new CrashingClientTable(new SdkLockTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         Lease lost = lock.apply(dead).acquire();
         dying.die();
         long start = System.nanoTime();
         try (LockClient alive = client(new SdkLockTable(emulator.client(), table, () -> {}), layout)) {
-            Lease next = lock.apply(alive).acquire(PATIENCE).orElseThrow();
+            Lease next = lock.apply(alive).acquire(TIMEOUT).orElseThrow();
             assertThat(Duration.ofNanos(System.nanoTime() - start))
                     .as("a whole lease was watched")
                     .isGreaterThanOrEqualTo(LEASE);
@@ -78,12 +79,12 @@ class TakeoverE2eTest {
     @Test
     void L3_deadReaderIsFollowedByAWriter() throws InterruptedException {
         NativeItemLayout layout = new NativeItemLayout(SystemTimeSource.INSTANCE);
-        DyingTable dying = new DyingTable(new SdkLockTable(emulator.client(), table, () -> {}));
+        CrashingClientTable dying = new CrashingClientTable(new SdkLockTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         Lease lost = dead.readWriteLock("x").readLock().acquire();
         dying.die();
         try (LockClient alive = client(new SdkLockTable(emulator.client(), table, () -> {}), layout)) {
-            Lease next = alive.readWriteLock("x").writeLock().acquire(PATIENCE).orElseThrow();
+            Lease next = alive.readWriteLock("x").writeLock().acquire(TIMEOUT).orElseThrow();
             assertThat(lost.isValid()).isFalse();
             assertThat(next.token()).isGreaterThan(lost.token());
         }
@@ -104,7 +105,7 @@ class TakeoverE2eTest {
     @Test
     void L3_aClientThatDiesWithHundredsOfPermitsIsFollowed() throws InterruptedException {
         NativeItemLayout layout = new NativeItemLayout(SystemTimeSource.INSTANCE);
-        DyingTable dying = new DyingTable(new SdkLockTable(emulator.client(), table, () -> {}));
+        CrashingClientTable dying = new CrashingClientTable(new SdkLockTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         for (int i = 0; i < PERMITS; i++) {
             dead.semaphore("x", PERMITS, LockOptions.lease(Duration.ofMinutes(10)))
@@ -115,7 +116,7 @@ class TakeoverE2eTest {
         try (LockClient alive = client(new SdkLockTable(emulator.client(), table, () -> {}), layout)) {
             Lease all = alive.semaphore("x", PERMITS)
                     .permits(PERMITS)
-                    .acquire(PATIENCE)
+                    .acquire(TIMEOUT)
                     .orElseThrow();
             assertThat(alive.holders("x")).hasSize(1);
             all.release();
@@ -170,13 +171,12 @@ class TakeoverE2eTest {
         try (LockClient first = client(wire, layout)) {
             lock.apply(first).tryAcquire().orElseThrow().release();
         }
-        boolean granted = false;
-        while (!granted) {
-            try (LockClient next = client(wire, layout)) {
-                granted = lock.apply(next).tryAcquire().isPresent();
-            }
-            assertThat(System.nanoTime() - start).isLessThan(PATIENCE.toNanos());
-        }
+        await("the takeover").atMost(TIMEOUT).until(() -> {
+try (LockClient next = client(wire, layout)) {
+return lock.apply(next).tryAcquire().isPresent();
+}
+});
+assertThat(System.nanoTime() - start).isLessThan(TIMEOUT.toNanos());
         // The end of the lease is rounded to milliseconds of the wall clock.
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(LEASE.minusMillis(10));
     }

@@ -34,12 +34,12 @@ class WireContractE2eTest extends LockClientContract {
             DynamoFault.OVER_QUOTA,
             DynamoFault.slowAnswer(Duration.ofMillis(50)));
 
-    private static RoughWire wire;
+    private static FaultyEmulatorTable wire;
     private static DynamoDbAsyncClient client;
 
     @BeforeAll
     static void open() {
-        wire = new RoughWire(DynamoLayout.DYNALOCK, Duration.ZERO);
+        wire = new FaultyEmulatorTable(DynamoLayout.DYNALOCK, Duration.ZERO);
         client = wire.callersClient(all -> all.retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
                 .maxAttempts(ATTEMPTS)
                 .circuitBreakerEnabled(false)
@@ -67,8 +67,8 @@ class WireContractE2eTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new EmulatedSpace(
-                PatientClient.of(client, Duration.ofSeconds(30)),
+        return new SdkContractBackend(
+                TimeoutOverridingClient.of(client, Duration.ofSeconds(30)),
                 wire.table,
                 new DynalockItemLayout(SystemTimeSource.INSTANCE, true));
     }

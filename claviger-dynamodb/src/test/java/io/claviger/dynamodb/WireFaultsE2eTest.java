@@ -1,6 +1,6 @@
 package io.claviger.dynamodb;
 
-import static io.claviger.dynamodb.RoughWire.UPDATE;
+import static io.claviger.dynamodb.FaultyEmulatorTable.UPDATE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,7 +12,7 @@ import io.claviger.LossReason;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.dynamodb.FaultyHttpClient.Incident;
-import io.claviger.dynamodb.locks.SideBySide;
+import io.claviger.dynamodb.locks.ParallelTrials;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +39,7 @@ class WireFaultsE2eTest {
     /** For faults that need no time limit. No test waits this long. */
     private static final Duration LONG_LEASE = Duration.ofMinutes(10);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration SOON = Duration.ofMillis(200);
     private static final int AT_A_TIME = 12;
     private static final int MOST_TRIES = 10;
@@ -74,7 +74,7 @@ class WireFaultsE2eTest {
             DynamoFault.duplicated(SOON),
             DynamoFault.TRANSACTION_CONFLICT);
 
-    private static SideBySide<Case> trials;
+    private static ParallelTrials<Case> trials;
 
     /** A fault, and the layout of the table whose clients meet it. */
     record Case(DynamoLayout layout, DynamoFault fault) {}
@@ -87,7 +87,7 @@ class WireFaultsE2eTest {
 
     @BeforeAll
     static void begin() {
-        trials = new SideBySide<>(AT_A_TIME, cases().toList(), each -> new Life(each).run());
+        trials = new ParallelTrials<>(AT_A_TIME, cases().toList(), each -> new Life(each).run());
     }
 
     @AfterAll
@@ -105,7 +105,7 @@ class WireFaultsE2eTest {
     @EnumSource
     void S1_S3_S8_unansweredAttemptsAreNeitherRivalsNorLosses(DynamoLayout layout) {
         List<Case> cases = SLOW.stream().map(fault -> new Case(layout, fault)).toList();
-        try (SideBySide<Case> slow = new SideBySide<>(cases.size(), cases, each -> new Life(each).run())) {
+        try (ParallelTrials<Case> slow = new ParallelTrials<>(cases.size(), cases, each -> new Life(each).run())) {
             cases.forEach(slow::check);
         }
     }
@@ -113,7 +113,7 @@ class WireFaultsE2eTest {
     /** The trial of one case. */
     private static final class Life {
         private final DynamoFault fault;
-        private final RoughWire wire;
+        private final FaultyEmulatorTable wire;
         private final Duration length;
         private int foretold;
         private long newest;
@@ -121,7 +121,7 @@ class WireFaultsE2eTest {
         Life(Case each) {
             this.fault = each.fault();
             this.length = SLOW.contains(fault) ? LEASE : LONG_LEASE;
-            this.wire = new RoughWire(each.layout(), length, !SLOW.contains(fault));
+            this.wire = new FaultyEmulatorTable(each.layout(), length, !SLOW.contains(fault));
         }
 
         void run() throws InterruptedException {
@@ -159,7 +159,7 @@ class WireFaultsE2eTest {
 
         /** Waits until late copies have arrived, and checks that the faults occurred. */
         private void settle() {
-            wire.faults.awaitArrivals(PATIENCE);
+            wire.faults.awaitArrivals(TIMEOUT);
             List<Incident> incidents = wire.faults.incidents();
             assertThat(incidents).hasSize(foretold);
             if (APPLIED_FIRST.contains(fault)) {
@@ -196,7 +196,7 @@ class WireFaultsE2eTest {
             long start = System.nanoTime();
             foretell(wire.acquires());
             Lease lease = client.lock(NAME, LockOptions.manualLease(length))
-                    .acquire(PATIENCE)
+                    .acquire(TIMEOUT)
                     .orElseThrow();
             assertThat(Duration.ofNanos(System.nanoTime() - start))
                     .as("nobody's lease was waited for")
@@ -220,11 +220,11 @@ class WireFaultsE2eTest {
         private void drawUnderTheFault(LockClient client) throws InterruptedException {
             wire.foretellDraw(fault);
             foretold++;
-            Lease first = client.lock("drawn").acquire(PATIENCE).orElseThrow();
+            Lease first = client.lock("drawn").acquire(TIMEOUT).orElseThrow();
             settle();
             first.checkpoint();
             first.release();
-            Lease second = client.lock("drawn").acquire(PATIENCE).orElseThrow();
+            Lease second = client.lock("drawn").acquire(TIMEOUT).orElseThrow();
             assertThat(second.token()).as("S3").isGreaterThan(first.token());
             second.release();
         }
@@ -239,7 +239,7 @@ class WireFaultsE2eTest {
 
         private String handOff(Lease lease) {
             foretell(UPDATE);
-            String text = lease.handOff(PATIENCE);
+            String text = lease.handOff(TIMEOUT);
             settle();
             assertThat(lease.isValid()).isFalse();
             return text;

@@ -1,5 +1,6 @@
 package io.claviger.dynamodb;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
@@ -34,7 +35,7 @@ class WireLikeAwsE2eTest {
     @Test
     void slowAnswersCount_evenIfTheCallersClientHasShorterTimeouts() {
         Duration brief = Duration.ofMillis(500);
-        try (RoughWire wire = new RoughWire(DynamoLayout.DYNALOCK, LEASE);
+        try (FaultyEmulatorTable wire = new FaultyEmulatorTable(DynamoLayout.DYNALOCK, LEASE);
                 DynamoDbAsyncClient own =
                         wire.callersClient(all -> all.apiCallTimeout(brief).apiCallAttemptTimeout(brief));
                 LockClient client =
@@ -66,7 +67,7 @@ class WireLikeAwsE2eTest {
             throws InterruptedException {
         BlockingQueue<String> warnings = new LinkedBlockingQueue<>();
         // With its own retries, this client would let the call time out.
-        try (RoughWire wire = new RoughWire(DynamoLayout.NATIVE, LEASE);
+        try (FaultyEmulatorTable wire = new FaultyEmulatorTable(DynamoLayout.NATIVE, LEASE);
                 DynamoDbAsyncClient own =
                         wire.callersClient(all -> all.retryStrategy(retries -> retries.maxAttempts(100)));
                 LockClient client = wire.open(DynamoConfig.builder(wire.table)
@@ -77,9 +78,7 @@ class WireLikeAwsE2eTest {
             wire.breakAllWrites(fault);
 
             CompletableFuture<Void> renewed = lease.renewAsync();
-            while (lease.renewalFailure().isEmpty()) {
-                Thread.sleep(10);
-            }
+            await().until(() -> lease.renewalFailure().isPresent());
 
             assertThat(lease.renewalFailure().orElseThrow()).contains(words);
             if (warns) {
@@ -93,7 +92,7 @@ class WireLikeAwsE2eTest {
 
     @Test
     void aNewTableIsKnownAsATableOfLocks_evenIfItsTagsArriveLate() {
-        try (RoughWire wire = new RoughWire(DynamoLayout.NATIVE, LEASE);
+        try (FaultyEmulatorTable wire = new FaultyEmulatorTable(DynamoLayout.NATIVE, LEASE);
                 DynamoDbAsyncClient own = wire.callersClient(all -> {});
                 DynamoTables tables = DynamoTables.builder().client(own).open()) {
             wire.faults.next("ListTagsOfResource", DynamoFault.LATE_TAGS);
@@ -109,7 +108,7 @@ class WireLikeAwsE2eTest {
 
     @Test
     void K3_theWritesOfAHolderMeetNoConflict_andItsReleaseWaitsForThem() {
-        try (RoughWire wire = new RoughWire(DynamoLayout.DYNALOCK, LEASE, true)) {
+        try (FaultyEmulatorTable wire = new FaultyEmulatorTable(DynamoLayout.DYNALOCK, LEASE, true)) {
             LockClient client = wire.rough("holder");
             Lease lease = client.lock("import").tryAcquire().orElseThrow();
             wire.breakAllWrites(DynamoFault.conflicts(DynamoFault.TRANSACTION_LENGTH));

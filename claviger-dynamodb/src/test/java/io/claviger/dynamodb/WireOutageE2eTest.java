@@ -7,7 +7,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LossReason;
 import io.claviger.UnavailableException;
-import io.claviger.dynamodb.locks.SideBySide;
+import io.claviger.dynamodb.locks.ParallelTrials;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @SuppressWarnings("MemberName")
 class WireOutageE2eTest {
     private static final Duration LEASE = Duration.ofSeconds(4);
-    private static final Duration PATIENCE = Duration.ofSeconds(40);
+    private static final Duration TIMEOUT = Duration.ofSeconds(40);
     private static final int AT_A_TIME = 15;
 
     /** The slowest faults come first, so that no trial has to wait for them at the end. */
@@ -44,7 +44,7 @@ class WireOutageE2eTest {
             DynamoFault.OVER_CAPACITY,
             DynamoFault.CUT);
 
-    private static SideBySide<Case> trials;
+    private static ParallelTrials<Case> trials;
 
     /** A fault, and the layout of the table whose clients meet it. */
     record Case(DynamoLayout layout, DynamoFault fault) {}
@@ -56,7 +56,7 @@ class WireOutageE2eTest {
 
     @BeforeAll
     static void begin() {
-        trials = new SideBySide<>(AT_A_TIME, cases().toList(), each -> new Outage(each).run());
+        trials = new ParallelTrials<>(AT_A_TIME, cases().toList(), each -> new Outage(each).run());
     }
 
     @AfterAll
@@ -73,11 +73,11 @@ class WireOutageE2eTest {
     /** The trial of one case. */
     private static final class Outage {
         private final Case known;
-        private final RoughWire wire;
+        private final FaultyEmulatorTable wire;
 
         Outage(Case each) {
             this.known = each;
-            this.wire = new RoughWire(each.layout(), LEASE);
+            this.wire = new FaultyEmulatorTable(each.layout(), LEASE);
         }
 
         void run() throws Exception {
@@ -97,7 +97,7 @@ class WireOutageE2eTest {
                 CompletableFuture<?> release = released.releaseAsync();
                 CompletableFuture<?> handOff = handedOff.handOffAsync(LEASE);
                 Records records = hasRecords() ? new Records(rough, smooth) : null;
-                assertThat(toldInTime.get(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                assertThat(toldInTime.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                         .as("S7")
                         .isTrue();
                 assertThat(losses).containsExactly(LossReason.SERVER_UNREACHABLE);
@@ -112,7 +112,7 @@ class WireOutageE2eTest {
                 Lease afterAsked = take(smooth, "asked");
                 assertThat(take(smooth, "released").token()).as("S3").isGreaterThan(released.token());
                 assertThat(take(smooth, "handed-off").token()).as("S3").isGreaterThan(handedOff.token());
-                wire.faults.awaitArrivals(PATIENCE);
+                wire.faults.awaitArrivals(TIMEOUT);
                 // Requests that arrived late have taken no lock away.
                 next.join().renew();
                 afterAsked.renew();
@@ -136,13 +136,13 @@ class WireOutageE2eTest {
         /** Acquires a lock that is free or must become free. */
         private static Lease take(LockClient client, String name) throws InterruptedException {
             return client.lock(name)
-                    .acquire(PATIENCE)
+                    .acquire(TIMEOUT)
                     .orElseThrow(() -> new AssertionError("L3: '" + name + "' is never free"));
         }
 
         private static void assertUncertain(CompletableFuture<?> asked) throws Exception {
             try {
-                throw new AssertionError("answered: " + asked.get(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+                throw new AssertionError("answered: " + asked.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
             } catch (ExecutionException failed) {
                 assertThat(failed.getCause()).isInstanceOfAny(IndeterminateException.class, UnavailableException.class);
             }

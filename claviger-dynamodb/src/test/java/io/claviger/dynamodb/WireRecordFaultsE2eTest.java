@@ -1,13 +1,13 @@
 package io.claviger.dynamodb;
 
 import static io.claviger.dynamodb.DynamoFault.TRANSACTION;
-import static io.claviger.dynamodb.RoughWire.UPDATE;
+import static io.claviger.dynamodb.FaultyEmulatorTable.UPDATE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.Lease;
 import io.claviger.NotHoldingException;
-import io.claviger.dynamodb.locks.SideBySide;
+import io.claviger.dynamodb.locks.ParallelTrials;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
@@ -29,11 +29,11 @@ class WireRecordFaultsE2eTest {
     /** The lease is long, since no test here waits for its end. */
     private static final Duration LEASE = Duration.ofSeconds(60);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int AT_A_TIME = 13;
     private static final String KEY = "key";
 
-    private static SideBySide<DynamoFault> trials;
+    private static ParallelTrials<DynamoFault> trials;
 
     static Stream<DynamoFault> faults() {
         return Stream.concat(WireFaultsE2eTest.FAULTS.stream(), Stream.of(DynamoFault.TRANSACTION_IN_PROGRESS))
@@ -42,7 +42,7 @@ class WireRecordFaultsE2eTest {
 
     @BeforeAll
     static void begin() {
-        trials = new SideBySide<>(AT_A_TIME, faults().toList(), fault -> new Writes(fault).run());
+        trials = new ParallelTrials<>(AT_A_TIME, faults().toList(), fault -> new Writes(fault).run());
     }
 
     @AfterAll
@@ -59,7 +59,7 @@ class WireRecordFaultsE2eTest {
     @Test
     void K2_K3_K4_unansweredAttemptsAreNeitherOthersWritesNorTwoOfOurs() {
         List<DynamoFault> faults = List.copyOf(WireFaultsE2eTest.SLOW);
-        try (SideBySide<DynamoFault> slow = new SideBySide<>(faults.size(), faults, fault -> new Writes(fault).run())) {
+        try (ParallelTrials<DynamoFault> slow = new ParallelTrials<>(faults.size(), faults, fault -> new Writes(fault).run())) {
             faults.forEach(slow::check);
         }
     }
@@ -67,12 +67,12 @@ class WireRecordFaultsE2eTest {
     /** The trial of one fault. */
     private static final class Writes {
         private final DynamoFault fault;
-        private final RoughWire wire;
+        private final FaultyEmulatorTable wire;
         private int foretold;
 
         Writes(DynamoFault fault) {
             this.fault = fault;
-            this.wire = new RoughWire(DynamoLayout.DYNALOCK, LEASE, !WireFaultsE2eTest.SLOW.contains(fault));
+            this.wire = new FaultyEmulatorTable(DynamoLayout.DYNALOCK, LEASE, !WireFaultsE2eTest.SLOW.contains(fault));
         }
 
         void run() {
@@ -119,7 +119,7 @@ class WireRecordFaultsE2eTest {
         }
 
         private void settle() {
-            wire.faults.awaitArrivals(PATIENCE);
+            wire.faults.awaitArrivals(TIMEOUT);
             assertThat(wire.faults.incidents()).as("what really happened").hasSize(foretold);
         }
 

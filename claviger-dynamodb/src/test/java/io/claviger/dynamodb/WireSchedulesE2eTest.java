@@ -2,7 +2,7 @@ package io.claviger.dynamodb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.dynamodb.locks.SideBySide;
+import io.claviger.dynamodb.locks.ParallelTrials;
 import io.claviger.testkit.Effort;
 import io.claviger.testkit.Property;
 import java.time.Duration;
@@ -31,20 +31,20 @@ class WireSchedulesE2eTest {
     /** A busy machine may take longer until there are enough grants. */
     private static final Duration LONGEST = LENGTH.plusSeconds(30);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int PERCENT = 12;
     private static final int ENOUGH = 50;
     private static final int MANY_KINDS = 7;
 
     private static long seed;
-    private static SideBySide<DynamoLayout> trials;
+    private static ParallelTrials<DynamoLayout> trials;
 
     @BeforeAll
     static void begin() {
         seed = Long.getLong(Property.SEED, ThreadLocalRandom.current().nextLong(1L << 40));
         System.out.println("WireSchedulesE2eTest: seed " + seed);
         List<DynamoLayout> layouts = List.of(DynamoLayout.values());
-        trials = new SideBySide<>(layouts.size(), layouts, WireSchedulesE2eTest::run);
+        trials = new ParallelTrials<>(layouts.size(), layouts, WireSchedulesE2eTest::run);
     }
 
     @AfterAll
@@ -67,15 +67,15 @@ class WireSchedulesE2eTest {
     }
 
     private static void run(DynamoLayout layout) throws InterruptedException {
-        try (RoughWire wire = new RoughWire(layout, LEASE)) {
+        try (FaultyEmulatorTable wire = new FaultyEmulatorTable(layout, LEASE)) {
             // Gives each layout its own schedule.
             long own = seed ^ layout.name().hashCode();
-            WireCrowd crowd = new WireCrowd(wire, LEASE, own);
+            ContendingClients crowd = new ContendingClients(wire, LEASE, own);
             wire.faults.always(DynamoFault.random(own, PERCENT, LEASE));
             crowd.run(LENGTH, LONGEST, ENOUGH);
             wire.faults.heal();
-            wire.faults.awaitArrivals(PATIENCE);
-            crowd.judge(wire.smooth(), PATIENCE);
+            wire.faults.awaitArrivals(TIMEOUT);
+            crowd.judge(wire.smooth(), TIMEOUT);
             assertThat(crowd.grants()).as("the schedule comes to something").isGreaterThan(ENOUGH / 2);
             assertThat(wire.faults.incidents().stream()
                             .map(incident -> incident.fault.name())

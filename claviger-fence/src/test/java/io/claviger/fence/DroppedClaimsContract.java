@@ -1,5 +1,6 @@
 package io.claviger.fence;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -83,9 +84,7 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
 
     final void awaitZero(String query) throws SQLException {
         try (Connection connection = plain.getConnection()) {
-            while (number(connection, query) != 0) {
-                LockSupport.parkNanos(5_000_000);
-            }
+            await(query).until(() -> number(connection, query) == 0);
         }
     }
 
@@ -102,7 +101,7 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
 
     /** Lets the lock pass on to another process, which writes 150. */
     final void laterHolderWrites(Lease old) {
-        laterHolder(old, connection -> Database.write(connection, 150)).join();
+        laterHolder(old, connection -> AccountDatabase.write(connection, 150)).join();
     }
 
     final CompletableFuture<Void> laterHolder(Lease old, Use work) {
@@ -397,7 +396,7 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
             CurrentLeases.run(old, lease -> run(connection, WRITE));
             CompletableFuture<Void> later = laterHolder(old, other -> {
                 other.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
-                Database.write(other, Database.balance(other) + 50);
+                AccountDatabase.write(other, AccountDatabase.balance(other) + 50);
             });
             assertThatThrownBy(() -> later.get(300, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
             connection.commit();

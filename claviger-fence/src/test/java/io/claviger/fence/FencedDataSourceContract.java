@@ -38,12 +38,12 @@ abstract class FencedDataSourceContract {
     private static final Pattern DEFINITION = Pattern.compile("CREATE TABLE.*");
 
     LockClient client = LockClient.connect("local:");
-    private Database database;
+    private AccountDatabase database;
     private HikariDataSource pool;
     DataSource plain;
     DataSource fenced;
 
-    abstract Database start();
+    abstract AccountDatabase start();
 
     @BeforeAll
     final void startDatabase() {
@@ -99,7 +99,7 @@ abstract class FencedDataSourceContract {
         void run() throws SQLException;
     }
 
-    final Database database() {
+    final AccountDatabase database() {
         return database;
     }
 
@@ -120,7 +120,7 @@ abstract class FencedDataSourceContract {
 
     final int balance() throws SQLException {
         try (Connection connection = plain.getConnection()) {
-            return Database.balance(connection);
+            return AccountDatabase.balance(connection);
         }
     }
 
@@ -139,7 +139,7 @@ abstract class FencedDataSourceContract {
             public int read() throws SQLException {
                 try (Connection connection = source.getConnection()) {
                     connection.setAutoCommit(false);
-                    int balance = Database.balance(connection);
+                    int balance = AccountDatabase.balance(connection);
                     connection.commit();
                     return balance;
                 }
@@ -149,7 +149,7 @@ abstract class FencedDataSourceContract {
             public void write(int balance) throws SQLException {
                 try (Connection connection = source.getConnection()) {
                     connection.setAutoCommit(false);
-                    Database.write(connection, balance);
+                    AccountDatabase.write(connection, balance);
                     connection.commit();
                 }
             }
@@ -219,11 +219,11 @@ abstract class FencedDataSourceContract {
             connection.setAutoCommit(false);
             Lease first = client.lock("a").acquire();
             Savepoint begin = connection.setSavepoint();
-            CurrentLeases.run(first, lease -> Database.write(connection, 1));
+            CurrentLeases.run(first, lease -> AccountDatabase.write(connection, 1));
             connection.rollback(begin);
             first.close();
             under("a", () -> set(10));
-            assertThatThrownBy(() -> CurrentLeases.run(first, lease -> Database.write(connection, 2)))
+            assertThatThrownBy(() -> CurrentLeases.run(first, lease -> AccountDatabase.write(connection, 2)))
                     .isInstanceOf(SQLException.class);
             connection.rollback();
         }
@@ -248,10 +248,10 @@ abstract class FencedDataSourceContract {
         CurrentLeases.run(old, lease -> {
             try (Connection outer = begin();
                     Connection inner = begin()) {
-                Database.balance(outer);
-                Database.write(inner, 1);
+                AccountDatabase.balance(outer);
+                AccountDatabase.write(inner, 1);
                 inner.commit();
-                Database.write(inner, 2);
+                AccountDatabase.write(inner, 2);
                 outer.commit();
                 // The inner transaction has lost its protection, and a later holder works elsewhere.
                 try (Lease next = next(old);
@@ -272,7 +272,7 @@ abstract class FencedDataSourceContract {
     final void aLockThatIsLostBeforeTheCommitDoesNoHarm() throws Exception {
         Lease old = client.lock("a").acquire();
         try (Connection connection = begin()) {
-            CurrentLeases.run(old, lease -> Database.write(connection, Database.balance(connection) + 7));
+            CurrentLeases.run(old, lease -> AccountDatabase.write(connection, AccountDatabase.balance(connection) + 7));
             CompletableFuture<Void> second = CompletableFuture.runAsync(() -> {
                 try (Lease next = next(old)) {
                     CurrentLeases.run(next, lease -> set(on(fenced).read() + 50));
@@ -293,7 +293,7 @@ abstract class FencedDataSourceContract {
         try (Connection connection = begin();
                 Connection other = begin();
                 Statement limited = other.createStatement()) {
-            CurrentLeases.run(old, lease -> Database.write(connection, 1));
+            CurrentLeases.run(old, lease -> AccountDatabase.write(connection, 1));
             limited.setQueryTimeout(1);
             try (Lease next = next(old)) {
                 assertThatThrownBy(() -> CurrentLeases.run(
@@ -356,8 +356,8 @@ abstract class FencedDataSourceContract {
                     try (Connection connection = readOnly().getConnection()) {
                         connection.setReadOnly(true);
                         connection.setAutoCommit(false);
-                        assertThat(Database.balance(connection)).isEqualTo(PausedHolder.START);
-                        assertThatThrownBy(() -> Database.write(connection, 1)).isInstanceOf(SQLException.class);
+                        assertThat(AccountDatabase.balance(connection)).isEqualTo(PausedHolder.START);
+                        assertThatThrownBy(() -> AccountDatabase.write(connection, 1)).isInstanceOf(SQLException.class);
                         connection.rollback();
                     }
                 });

@@ -110,7 +110,7 @@ class HttpE2eTest {
     @Test
     @Tag("full")
     void aPausedCallerIsRefused_andWithoutTheGuardAnUpdateIsLost() throws Exception {
-        Database database = new Database("postgresql");
+        AccountDatabase database = new AccountDatabase("postgresql");
         opened.add(database);
         try (Connection connection = database.source("").getConnection();
                 Statement statement = connection.createStatement()) {
@@ -132,9 +132,9 @@ class HttpE2eTest {
         assertThat(balance(database)).isEqualTo(PausedHolder.SECOND_IS_LOST);
     }
 
-    private static int balance(Database database) throws SQLException {
+    private static int balance(AccountDatabase database) throws SQLException {
         try (Connection connection = database.source("").getConnection()) {
-            return Database.balance(connection);
+            return AccountDatabase.balance(connection);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.claviger.fence;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -85,10 +86,8 @@ abstract class InnerCommitContract extends DroppedClaimsContract {
                 }
                 pause.before("^commit|setAutoCommit true|COMMIT", () -> {
                     kill(outer);
-                    later.add(laterHolder(old, other -> Database.write(other, (int) number(other, SUM))));
-                    while (!later.get(0).isDone() && number(countWaiters()) == 0) {
-                        LockSupport.parkNanos(5_000_000);
-                    }
+                    later.add(laterHolder(old, other -> AccountDatabase.write(other, (int) number(other, SUM))));
+                    await().until(() -> later.get(0).isDone() || number(countWaiters()) != 0);
                 });
                 switch (how) {
                     case "commit()" -> inner.commit();
@@ -155,7 +154,7 @@ abstract class InnerCommitContract extends DroppedClaimsContract {
                 });
                 inner.commit();
                 outer.abort(Runnable::run);
-                CurrentLeases.run(next, lease -> Database.write(other, (int) number(other, SUM)));
+                CurrentLeases.run(next, lease -> AccountDatabase.write(other, (int) number(other, SUM)));
                 other.commit();
             }
             assertThat(number(countAdvisoryLocks())).isZero();
@@ -210,7 +209,7 @@ abstract class InnerCommitContract extends DroppedClaimsContract {
                 CurrentLeases.run(old, lease -> run(connection, "SAVEPOINT a", READ, "!" + WRITE));
                 blocker.rollback();
             }
-            CompletableFuture<Void> later = laterHolder(old, other -> Database.write(other, 150));
+            CompletableFuture<Void> later = laterHolder(old, other -> AccountDatabase.write(other, 150));
             if (FenceTable.isPostgres(connection)) {
                 later.join();
                 assertThatThrownBy(() -> CurrentLeases.run(old, lease -> run(connection, "ROLLBACK TO a", WRITE)))

@@ -4,8 +4,8 @@ import javax.sql.DataSource;
 
 class MariaDbE2eTest extends MySqlFamilyContract {
     @Override
-    Database start() {
-        return new Database("mariadb");
+    AccountDatabase start() {
+        return new AccountDatabase("mariadb");
     }
 
     @Override

@@ -2,8 +2,8 @@ package io.claviger.fence;
 
 class MySqlE2eTest extends MySqlFamilyContract {
     @Override
-    Database start() {
-        return new Database("mysql");
+    AccountDatabase start() {
+        return new AccountDatabase("mysql");
     }
 
     @Override

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PostgresE2eTest extends InnerCommitContract {
     @Override
-    Database start() {
-        return new Database("postgresql");
+    AccountDatabase start() {
+        return new AccountDatabase("postgresql");
     }
 
     @Override

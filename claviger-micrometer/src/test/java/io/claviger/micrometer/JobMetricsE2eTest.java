@@ -1,5 +1,6 @@
 package io.claviger.micrometer;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
@@ -17,11 +18,9 @@ import org.junit.jupiter.api.Timeout;
 class JobMetricsE2eTest {
     private final MeterRegistry meters = new SimpleMeterRegistry();
 
-    private void await(String meter, Double... values) throws InterruptedException {
-        while (!meters.find(meter).gauges().stream().map(Gauge::value).toList().equals(List.of(values))) {
-            Thread.sleep(5);
-        }
-    }
+    private List<Double> values(String meter) {
+return meters.find(meter).gauges().stream().map(Gauge::value).toList();
+}
 
     @Test
     @Timeout(60)
@@ -30,17 +29,17 @@ class JobMetricsE2eTest {
         try (JobMetrics metrics = new JobMetrics(client, Duration.ofMillis(20))) {
             metrics.bindTo(meters);
             client.onceAt("backup", Instant.EPOCH, Instant.ofEpochSecond(60)).run(attempt -> {});
-            await("claviger.job.overdue", 1.0);
+            await().until(() -> values("claviger.job.overdue"), List.of(1.0)::equals);
             assertThat(meters.get("claviger.job.overdue").gauge().getId().getTag("name"))
                     .isEqualTo("backup");
             client.onceAt("backup", Instant.now(), Instant.now().plusSeconds(9_000))
                     .run(attempt -> {});
-            await("claviger.job.overdue", 0.0);
+            await().until(() -> values("claviger.job.overdue"), List.of(0.0)::equals);
             JobRuns.of(client).forgetAll("backup");
-            await("claviger.job.overdue");
-            await("claviger.jobs.omitted", 0.0);
+            await().until(() -> values("claviger.job.overdue"), List::isEmpty);
+            await().until(() -> values("claviger.jobs.omitted"), List.of(0.0)::equals);
             client.close();
-            await("claviger.jobs.omitted", Double.NaN);
+            await().until(() -> values("claviger.jobs.omitted"), List.of(Double.NaN)::equals);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.claviger.micrometer;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.DeadlockException;
@@ -64,9 +65,7 @@ class MetricsPageTest {
                     .acquire();
             expiring.renewAsync(Duration.ofMillis(10));
             // Listeners of a loss run side by side, so another one cannot tell that it is counted.
-            while (registry.find("claviger.lock.lost").counter() == null) {
-                Thread.sleep(1);
-            }
+            await().until(() -> registry.find("claviger.lock.lost").counter() != null);
         }
         return registry.getMeters();
     }

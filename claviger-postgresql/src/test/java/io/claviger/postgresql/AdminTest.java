@@ -1,5 +1,6 @@
 package io.claviger.postgresql;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class AdminTest {
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
     private final String schema = server.install();
 
     @Test
@@ -25,7 +26,7 @@ class AdminTest {
                 RemoteAdmin admin = server.config(schema).build().connectAdmin()) {
             Lease held = holder.lock("a").acquire();
             CompletableFuture<Lease> next = waiter.lock("a").acquireAsync();
-            server.await("SELECT count(*) = 2 FROM " + schema + ".locks");
+            server.awaitTrue("SELECT count(*) = 2 FROM " + schema + ".locks");
 
             RemoteAdmin.Lock lock = admin.lock("a").orElseThrow().lock();
             assertThat(lock.available()).isZero();
@@ -41,7 +42,7 @@ class AdminTest {
             assertThat(admin.unlock("a", Grants.ofToken(held.token().value() + 1), Urgency.NOW))
                     .isZero();
             assertThat(admin.unlock("a", Grants.all(), Urgency.WHEN_SAFE)).isEqualTo(1);
-            TestServer.await("the loss", () -> !held.isValid());
+            await("the loss").until(() -> !held.isValid());
             held.close();
             assertThat(next.get().token()).isGreaterThan(held.token());
         }

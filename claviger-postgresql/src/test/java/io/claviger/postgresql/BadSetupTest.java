@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BadSetupTest {
     private static final String PASSWORD = "s3cr+t &/?@";
 
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
 
     private static void assertRefused(ThrowingCallable call, ConnectFailure reason, String... words) {
         assertThatThrownBy(call)
@@ -57,7 +57,7 @@ class BadSetupTest {
         try (LockClient client = server.config("late").lazy(true).build().connect()) {
             CompletableFuture<Lease> lease = client.lock("a").acquireAsync();
             server.sql(PostgresSchema.sql("late"));
-            assertThat(lease).succeedsWithin(TestServer.PATIENCE);
+            assertThat(lease).succeedsWithin(TestPostgres.TIMEOUT);
         }
     }
 
@@ -74,7 +74,7 @@ class BadSetupTest {
     void needsNoSuperuserAndOnlyTheRightsThatItNames() throws Exception {
         server.sql("CREATE ROLE owner LOGIN; CREATE ROLE app LOGIN; CREATE SCHEMA rights AUTHORIZATION owner");
         server.sql("SET ROLE owner; " + PostgresSchema.sql("rights"));
-        PostgresConfig app = TestServer.config(urlOf("app"), "rights").build();
+        PostgresConfig app = TestPostgres.config(urlOf("app"), "rights").build();
         assertRefused(app::connect, ConnectFailure.RIGHTS, "GRANT USAGE ON SCHEMA \"rights\"");
         server.sql("GRANT USAGE ON SCHEMA rights TO app");
         assertRefused(app::connect, ConnectFailure.RIGHTS, "GRANT EXECUTE");
@@ -100,7 +100,7 @@ class BadSetupTest {
     void aRoleThatMayNotConnectIsToldTheRight() {
         server.sql("CREATE ROLE guest LOGIN");
         server.sql("REVOKE CONNECT ON DATABASE template1 FROM PUBLIC");
-        PostgresConfig guest = TestServer.config(urlOf("guest").replaceFirst("/postgres$", "/template1"), "any")
+        PostgresConfig guest = TestPostgres.config(urlOf("guest").replaceFirst("/postgres$", "/template1"), "any")
                 .build();
         assertRefused(guest::connect, ConnectFailure.RIGHTS, "GRANT CONNECT");
     }
@@ -122,10 +122,10 @@ class BadSetupTest {
     @Test
     void namesAMissingDatabaseOrRole() {
         assertRefused(
-                TestServer.config(server.url() + "x", "x").build()::connect,
+                TestPostgres.config(server.url() + "x", "x").build()::connect,
                 ConnectFailure.UNKNOWN_DATABASE,
                 "postgresx");
-        assertRefused(TestServer.config(urlOf("stranger"), "x").build()::connect, ConnectFailure.RIGHTS, "stranger");
+        assertRefused(TestPostgres.config(urlOf("stranger"), "x").build()::connect, ConnectFailure.RIGHTS, "stranger");
     }
 
     @Test
@@ -155,7 +155,7 @@ class BadSetupTest {
     @Test
     @Tag("full")
     void takesThePasswordFromEachSourceAndNeverShowsIt(@TempDir Path folder) throws Exception {
-        try (TestServer own = TestServer.start()) {
+        try (TestPostgres own = TestPostgres.start()) {
             String schema = own.install();
             own.sql("ALTER ROLE test PASSWORD '" + PASSWORD + "'");
             Files.writeString(own.folder().resolve("data/pg_hba.conf"), "host all all 127.0.0.1/32 scram-sha-256\n");
@@ -208,7 +208,7 @@ class BadSetupTest {
     @Tag("full")
     void namesAReadOnlyDefault() {
         server.sql("CREATE ROLE reporter LOGIN SUPERUSER; ALTER ROLE reporter SET default_transaction_read_only = on");
-        assertThatThrownBy(TestServer.config(urlOf("reporter"), server.install())
+        assertThatThrownBy(TestPostgres.config(urlOf("reporter"), server.install())
                         .connectTimeout(Duration.ofSeconds(3))
                         .build()::connect)
                 .hasMessageContaining("default_transaction_read_only")

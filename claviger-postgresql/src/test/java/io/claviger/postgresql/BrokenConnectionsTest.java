@@ -1,5 +1,6 @@
 package io.claviger.postgresql;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
@@ -26,7 +27,7 @@ class BrokenConnectionsTest {
     private static final int CLIENTS = 4;
     private static final int CUTS = 70;
 
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
     private final String schema = server.install();
 
     private FaultProxy proxy() {
@@ -34,7 +35,7 @@ class BrokenConnectionsTest {
     }
 
     private PostgresConfig.Builder through(FaultProxy proxy) {
-        return TestServer.config(
+        return TestPostgres.config(
                 "postgresql://test@127.0.0.1:" + proxy.address().getPort() + "/postgres", schema);
     }
 
@@ -73,9 +74,7 @@ class BrokenConnectionsTest {
                 int before = cycles.get();
                 proxy.cutAfter(
                         cut % 2 == 0 ? Direction.TO_SERVER : Direction.TO_CLIENT, 1 + 13L * cut, FaultProxy.Ending.RST);
-                TestServer.await(
-                        "progress",
-                        () -> cycles.get() > before + 2 || workers.stream().anyMatch(Future::isDone));
+                await("progress").until(() -> cycles.get() > before + 2 || workers.stream().anyMatch(Future::isDone));
             }
             proxy.heal();
             done.complete(null);
@@ -113,14 +112,14 @@ class BrokenConnectionsTest {
             Lease held = client.lock("a").acquire();
             String listener = " FROM pg_stat_activity WHERE query = (SELECT 'LISTEN claviger_' || id FROM " + schema
                     + ".session)";
-            server.await("SELECT count(*) = 1" + listener);
+            server.awaitTrue("SELECT count(*) = 1" + listener);
             String pid = server.sql("SELECT pid" + listener);
             server.sql("SELECT pg_terminate_backend(" + pid + ")");
-            server.await("SELECT count(*) = 1" + listener + " AND pid <> " + pid);
+            server.awaitTrue("SELECT count(*) = 1" + listener + " AND pid <> " + pid);
 
             server.sql("SELECT " + schema + ".unlock('a')");
 
-            TestServer.await("the loss", () -> !held.isValid());
+            await("the loss").until(() -> !held.isValid());
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.claviger.postgresql;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -26,7 +27,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 @Tag("full") // waits for connect timeouts
 @SuppressWarnings("MemberName")
 class BusyPoolTest {
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
     private final String schema = server.install();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final HikariDataSource pool = new HikariDataSource();
@@ -53,9 +54,9 @@ class BusyPoolTest {
                 .connect();
     }
 
-    private void awaitQueue(int length) throws Exception {
-        TestServer.await("the queue", () -> pool.getHikariPoolMXBean().getThreadsAwaitingConnection() >= length);
-    }
+    private int queueLength() {
+return pool.getHikariPoolMXBean().getThreadsAwaitingConnection();
+}
 
     /** Returns why a query fails; empty if it works. */
     private static String trouble(LockClient client) {
@@ -72,16 +73,16 @@ class BusyPoolTest {
         Connection first = pool.getConnection();
         try (Connection second = pool.getConnection();
                 LockClient client = connect(pool)) {
-            awaitQueue(1);
+            await().until(() -> queueLength() >= 1);
             Future<Connection> later = threads.submit(() -> pool.getConnection());
-            awaitQueue(2);
+            await().until(() -> queueLength() >= 2);
             for (int attempt = 0; attempt < 2; attempt++) {
                 assertThat(trouble(client)).contains("the data source does not answer");
             }
 
             first.close();
 
-            TestServer.await("the session", () -> trouble(client).isEmpty());
+            await("the session").until(() -> trouble(client).isEmpty());
             assertThat(later).isNotDone();
             assertThat(second.isClosed()).isFalse();
         }
@@ -100,9 +101,9 @@ class BusyPoolTest {
             }
         };
         try (LockClient client = connect(hanging)) {
-            TestServer.await("the session", () -> trouble(client).isEmpty());
+            await("the session").until(() -> trouble(client).isEmpty());
             late.complete(server.connect());
-            TestServer.await("the return of the late connection", late.join()::isClosed);
+            await("the return of the late connection").until(late.join()::isClosed);
         }
     }
 
@@ -111,9 +112,9 @@ class BusyPoolTest {
         try (Connection first = pool.getConnection();
                 Connection second = pool.getConnection()) {
             LockClient client = connect(pool);
-            awaitQueue(1);
+            await().until(() -> queueLength() >= 1);
             client.close();
-            TestServer.await("an empty queue", () -> pool.getHikariPoolMXBean().getThreadsAwaitingConnection() == 0);
+            await("an empty queue").until(() -> queueLength() == 0);
             assertThat(first).isNotSameAs(second);
         }
         assertThat(pool.getHikariPoolMXBean().getActiveConnections()).isZero();
@@ -123,7 +124,7 @@ class BusyPoolTest {
     void L16_callersThatWaitForTheEndOfAPauseDoNotGetTheConnectionOfTheClient() throws Exception {
         server.sql("UPDATE " + schema + ".setting SET pause = '1 h'; SELECT " + schema + ".restored()");
         try (LockClient client = connect(pool)) {
-            TestServer.await("the pause", () -> trouble(client).contains("the locks pause"));
+            await("the pause").until(() -> trouble(client).contains("the locks pause"));
             List<Future<Boolean>> callers = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
                 callers.add(threads.submit(() -> {
@@ -133,7 +134,7 @@ class BusyPoolTest {
                     }
                 }));
             }
-            awaitQueue(2);
+            await().until(() -> queueLength() >= 2);
             for (int attempt = 0; attempt < 2; attempt++) {
                 assertThat(trouble(client)).contains("the locks pause");
             }
@@ -144,6 +145,6 @@ class BusyPoolTest {
                 assertThat(caller.get()).isTrue();
             }
         }
-        TestServer.await("the connection", () -> pool.getHikariPoolMXBean().getActiveConnections() == 0);
+        await("the connection").until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 0);
     }
 }

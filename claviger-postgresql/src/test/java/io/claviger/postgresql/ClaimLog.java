@@ -2,10 +2,10 @@ package io.claviger.postgresql;
 
 /** Records the procedure and the settings of each call that inserts or deletes a claim. */
 final class ClaimLog {
-    private final TestServer server;
+    private final TestPostgres server;
     private final String schema;
 
-    ClaimLog(TestServer server, String schema) {
+    ClaimLog(TestPostgres server, String schema) {
         this.server = server;
         this.schema = schema;
         server.sql("""

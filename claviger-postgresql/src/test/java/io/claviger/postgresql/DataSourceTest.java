@@ -1,5 +1,6 @@
 package io.claviger.postgresql;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
 class DataSourceTest {
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
     private final String schema = server.install();
 
     private HikariDataSource pool(int size) {
@@ -31,7 +32,7 @@ class DataSourceTest {
     }
 
     private PostgresConfig.Builder config(DataSource source) {
-        return PostgresConfig.of(source).toBuilder().schema(schema).connectTimeout(TestServer.PATIENCE);
+        return PostgresConfig.of(source).toBuilder().schema(schema).connectTimeout(TestPostgres.TIMEOUT);
     }
 
     @Test
@@ -39,7 +40,7 @@ class DataSourceTest {
         try (HikariDataSource pool = pool(2);
                 Connection application = pool.getConnection();
                 LockClient client = config(pool).build().connect()) {
-            TestServer.sql(application, "SELECT 1");
+            TestPostgres.sql(application, "SELECT 1");
             Lease held = client.lock("a").acquire();
             String until = server.sql("SELECT until FROM " + schema + ".session");
             CompletableFuture<Lease> next = client.lock("a").acquireAsync();
@@ -52,7 +53,7 @@ class DataSourceTest {
             assertThat(server.sql("SELECT count(token) FROM " + schema + ".locks"))
                     .isEqualTo("1");
             held.release();
-            assertThat(next).succeedsWithin(TestServer.PATIENCE);
+            assertThat(next).succeedsWithin(TestPostgres.TIMEOUT);
         }
     }
 
@@ -61,9 +62,9 @@ class DataSourceTest {
         ClaimLog log = new ClaimLog(server, schema);
         try (HikariDataSource pool = pool(2)) {
             pool.addDataSourceProperty("options", "-c synchronous_commit=off -c search_path=nowhere");
-            try (LockClient client = TestServer.connectQuietly(config(pool).sessionTtl(Duration.ofMinutes(10)))) {
+            try (LockClient client = TestPostgres.connectQuietly(config(pool).sessionTtl(Duration.ofMinutes(10)))) {
                 client.lock("a").acquire().release();
-                var unused = client.lock("a", LockOptions.atLeast(TestServer.PATIENCE))
+                var unused = client.lock("a", LockOptions.atLeast(TestPostgres.TIMEOUT))
                         .acquire();
 
                 assertThat(log.take("routine || '=' || settings"))
@@ -123,7 +124,7 @@ class DataSourceTest {
             @Override
             public Connection getConnection() throws SQLException {
                 Connection real = server.connect();
-                TestServer.sql(real, "SET synchronous_commit = off");
+                TestPostgres.sql(real, "SET synchronous_commit = off");
                 real.setAutoCommit(false);
                 real.setNetworkTimeout(Runnable::run, 77_000);
                 return (Connection) Proxy.newProxyInstance(
@@ -135,19 +136,19 @@ class DataSourceTest {
         };
         try (LockClient client = config(source).build().connect()) {
             client.lock("a").acquire().release();
-            server.await("SELECT count(*) = 1 FROM pg_stat_activity, " + schema
+            server.awaitTrue("SELECT count(*) = 1 FROM pg_stat_activity, " + schema
                     + ".session WHERE query = 'LISTEN claviger_' || id");
         }
 
-        TestServer.await("both connections", () -> returned.size() == 2);
+        await("both connections").until(() -> returned.size() == 2);
         for (Connection each : returned) {
             try (each) {
                 assertThat(each.getAutoCommit()).isFalse();
                 assertThat(each.getNetworkTimeout()).isEqualTo(77_000);
-                assertThat(TestServer.sql(each, "SELECT pg_listening_channels()"))
+                assertThat(TestPostgres.sql(each, "SELECT pg_listening_channels()"))
                         .isEmpty();
-                assertThat(TestServer.sql(each, "SHOW synchronous_commit")).isEqualTo("off");
-                assertThat(TestServer.sql(each, "SHOW enable_seqscan")).isEqualTo("on");
+                assertThat(TestPostgres.sql(each, "SHOW synchronous_commit")).isEqualTo("off");
+                assertThat(TestPostgres.sql(each, "SHOW enable_seqscan")).isEqualTo("on");
             }
         }
     }

@@ -18,28 +18,28 @@ abstract class DatabaseContract extends LockClientContract {
     private String schema;
     private Connection connection;
 
-    abstract TestServer database();
+    abstract TestPostgres database();
 
     /** Returns the server that the clients connect to. */
-    TestServer entrance(TestServer database) {
+    TestPostgres entrance(TestPostgres database) {
         return database;
     }
 
-    String install(TestServer database) {
+    String install(TestPostgres database) {
         return database.install();
     }
 
-    final TestServer closedAtEnd(TestServer server) {
+    final TestPostgres closedAtEnd(TestPostgres server) {
         opened.push(server);
         return server;
     }
 
     @BeforeAll
     void start() throws SQLException {
-        TestServer database = database();
+        TestPostgres database = database();
         url = entrance(database).url();
         schema = install(database);
-        connection = DatabaseSpace.prepare(database, schema);
+        connection = PostgresContractBackend.prepare(database, schema);
         opened.push(connection);
     }
 
@@ -52,6 +52,6 @@ abstract class DatabaseContract extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new DatabaseSpace(url, schema, connection);
+        return new PostgresContractBackend(url, schema, connection);
     }
 }

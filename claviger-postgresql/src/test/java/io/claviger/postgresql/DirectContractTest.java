@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("full")
 class DirectContractTest extends DatabaseContract {
     @Override
-    TestServer database() {
-        return TestServer.shared();
+    TestPostgres database() {
+        return TestPostgres.shared();
     }
 }

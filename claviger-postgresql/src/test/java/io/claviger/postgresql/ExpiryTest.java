@@ -1,5 +1,6 @@
 package io.claviger.postgresql;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
@@ -22,31 +23,31 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests clients that stop, with the polls and notifications of real time. The database's clock is a table. */
 class ExpiryTest {
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
     private final String schema = server.install();
 
     /** Opens a session that lives for 10 s and has no client. Returns the call that takes the lock {@code a} for it. */
     private String acquireOfSilentSession(Connection connection) {
         UUID secret = UUID.randomUUID();
-        String id = TestServer.sql(connection, "CALL commit_open('" + secret + "', 10000000000, 'silent', false)");
+        String id = TestPostgres.sql(connection, "CALL commit_open('" + secret + "', 10000000000, 'silent', false)");
         return "CALL %s.commit_exchange(%s, '%s', 1, 0, '', '{\"(1,acquire,%s,a,1,1,t,,t,,,,,,,,)\"}', '{}', '{}')"
                 .formatted(schema, id, secret, UUID.randomUUID());
     }
 
     private static void advance(Connection connection, String interval) {
-        TestServer.sql(connection, "UPDATE now SET now = now + '" + interval + "'");
+        TestPostgres.sql(connection, "UPDATE now SET now = now + '" + interval + "'");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void P5_aWaiterFindsAnExpiredHolderWithoutAnyOtherCall(boolean listens) throws Exception {
-        try (Connection connection = DatabaseSpace.prepare(server, schema);
+        try (Connection connection = PostgresContractBackend.prepare(server, schema);
                 LockClient waiter = server.config(schema)
                         .listen(listens)
                         .sessionTtl(Duration.ofMinutes(10))
                         .build()
                         .connect()) {
-            TestServer.sql(connection, acquireOfSilentSession(connection));
+            TestPostgres.sql(connection, acquireOfSilentSession(connection));
             CompletableFuture<Lease> next = waiter.lock("a").acquireAsync();
             advance(connection, "9 s");
             assertThat(waiter.lock("a").tryAcquire()).isEmpty();
@@ -69,7 +70,7 @@ class ExpiryTest {
 
             client.lock("b").acquire().renew();
 
-            assertThat(lost).succeedsWithin(TestServer.PATIENCE).isEqualTo(LossReason.REVOKED);
+            assertThat(lost).succeedsWithin(TestPostgres.TIMEOUT).isEqualTo(LossReason.REVOKED);
         }
     }
 
@@ -79,17 +80,17 @@ class ExpiryTest {
                 LockClient waiter = server.config(schema).build().connect()) {
             var unused = holder.lock("a").acquire();
             CompletableFuture<Lease> next = waiter.lock("a").acquireAsync();
-            server.await("SELECT count(*) = 2 FROM " + schema + ".locks");
+            server.awaitTrue("SELECT count(*) = 2 FROM " + schema + ".locks");
 
             server.sql("SELECT " + schema + ".unlock('a', at_once => true) FROM generate_series(1, 2)");
 
-            assertThat(next).succeedsWithin(TestServer.PATIENCE).matches(Lease::isValid);
+            assertThat(next).succeedsWithin(TestPostgres.TIMEOUT).matches(Lease::isValid);
         }
     }
 
     @Test
     void P4_aStepOfTheDatabasesClockEndsALeaseEarly() throws Exception {
-        try (Connection connection = DatabaseSpace.prepare(server, schema);
+        try (Connection connection = PostgresContractBackend.prepare(server, schema);
                 LockClient client = server.config(schema).build().connect()) {
             Lease early = client.lock("a", LockOptions.manualLease(Duration.ofSeconds(100)))
                     .acquire();
@@ -102,13 +103,13 @@ class ExpiryTest {
 
     @Test
     void P6_aRenewalThatIsBeingCommittedIsMissedByAReadButNotByARequest() throws Exception {
-        try (Connection connection = DatabaseSpace.prepare(server, schema);
+        try (Connection connection = PostgresContractBackend.prepare(server, schema);
                 Connection renewal = server.connect();
                 LockClient client = server.config(schema).build().connect()) {
-            TestServer.sql(connection, acquireOfSilentSession(connection));
+            TestPostgres.sql(connection, acquireOfSilentSession(connection));
             advance(connection, "9 s");
             renewal.setAutoCommit(false);
-            TestServer.sql(
+            TestPostgres.sql(
                     renewal,
                     ("SELECT %s.exchange(id, secret, 1, 1, 'heartbeat', '{}', '{}', '{}')"
                                     + " FROM %s.session WHERE label = 'silent'")
@@ -124,7 +125,7 @@ class ExpiryTest {
 
     @Test
     void aClientThatStopsBeforeTheLastMessageOfItsCallKeepsNoGate() throws Exception {
-        try (Connection connection = DatabaseSpace.prepare(server, schema);
+        try (Connection connection = PostgresContractBackend.prepare(server, schema);
                 Socket frozen = new Socket(InetAddress.getLoopbackAddress(), server.port());
                 LockClient other = server.config(schema).build().connect()) {
             DataOutputStream out = new DataOutputStream(frozen.getOutputStream());
@@ -134,7 +135,7 @@ class ExpiryTest {
             send(out, "B", "\0".repeat(8));
             send(out, "E", "\0".repeat(5));
 
-            TestServer.await("the commit", () -> !other.holders("a").isEmpty());
+            await("the commit").until(() -> !other.holders("a").isEmpty());
             assertThat(other.lock("a").tryAcquire()).isEmpty();
             advance(connection, "11 s");
             assertThat(other.lock("a").tryAcquire()).isPresent();
@@ -149,8 +150,8 @@ class ExpiryTest {
 
     @Test
     void L8_aNewClientDeletesExpiredRowsThatNoRequestTouches() throws Exception {
-        try (Connection connection = DatabaseSpace.prepare(server, schema)) {
-            TestServer.sql(connection, acquireOfSilentSession(connection));
+        try (Connection connection = PostgresContractBackend.prepare(server, schema)) {
+            TestPostgres.sql(connection, acquireOfSilentSession(connection));
             try (LockClient client = server.config(schema).build().connect()) {
                 for (int i = 0; i < 150; i++) {
                     client.lock("kept" + i, LockOptions.atLeast(Duration.ofSeconds(5)))
@@ -160,13 +161,11 @@ class ExpiryTest {
                 }
                 var unused = client.keyValues().put("k", Value.text("v"), PutOptions.timeToLive(Duration.ofSeconds(5)));
             }
-            assertThat(TestServer.sql(connection, "SELECT count(*) FROM claim")).isEqualTo("151");
+            assertThat(TestPostgres.sql(connection, "SELECT count(*) FROM claim")).isEqualTo("151");
             advance(connection, "11 s");
 
             try (LockClient client = server.config(schema).build().connect()) {
-                TestServer.await(
-                        "the sweep",
-                        () -> TestServer.sql(
+                await("the sweep").until(() -> TestPostgres.sql(
                                         connection,
                                         "SELECT ARRAY[(SELECT count(*) FROM claim), (SELECT count(*) FROM record), (SELECT count(*) FROM session)]")
                                 .equals("{0,0,1}"));
@@ -178,15 +177,15 @@ class ExpiryTest {
     @ParameterizedTest
     @ValueSource(strings = {"exchange(id, secret, 1, 1, 'heartbeat', '{}', '{}', '{}') FROM session", "sweep()"})
     void P4_afterAStepBackASessionEndsWithinItsTimeToLive(String call) throws Exception {
-        try (Connection connection = DatabaseSpace.prepare(server, schema)) {
-            TestServer.sql(connection, acquireOfSilentSession(connection));
+        try (Connection connection = PostgresContractBackend.prepare(server, schema)) {
+            TestPostgres.sql(connection, acquireOfSilentSession(connection));
             advance(connection, "-1 h");
-            TestServer.sql(connection, "SELECT " + call);
+            TestPostgres.sql(connection, "SELECT " + call);
 
             advance(connection, "9 s");
-            assertThat(TestServer.sql(connection, "SELECT count(*) FROM locks")).isEqualTo("1");
+            assertThat(TestPostgres.sql(connection, "SELECT count(*) FROM locks")).isEqualTo("1");
             advance(connection, "2 s");
-            assertThat(TestServer.sql(connection, "SELECT count(*) FROM locks")).isEqualTo("0");
+            assertThat(TestPostgres.sql(connection, "SELECT count(*) FROM locks")).isEqualTo("0");
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.claviger.postgresql;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class FailoverTest {
     private static final Duration STEP = Duration.ofSeconds(1);
 
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
     private final String schema = server.install();
 
     @Test
@@ -31,7 +32,7 @@ class FailoverTest {
         VirtualTime time = new VirtualTime();
         try (FaultProxy proxy = FaultProxy.to(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()));
                 LockClient holder = server.config(schema).build().connect()) {
-            PostgresConfig config = TestServer.config(
+            PostgresConfig config = TestPostgres.config(
                             "postgresql://test@127.0.0.1:" + proxy.address().getPort() + "/postgres", schema)
                     .build();
             try (LockClient waiter = LockClient.over(config.connectBackend(time, config.newConnector(false)))) {
@@ -74,7 +75,7 @@ class FailoverTest {
     }
 
     private static void pass(VirtualTime time, Duration step, CompletableFuture<?> until) throws Exception {
-        TestServer.await("the outcome", () -> {
+        await("the outcome").pollInterval(Duration.ofMillis(10)).until(() -> {
             time.advance(step);
             return until.isDone();
         });
@@ -99,7 +100,7 @@ class FailoverTest {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             String url = server.url().replace("@", "@127.0.0.1:" + silent.getLocalPort() + ",")
                     + "?sslmode=disable&socketTimeout=0";
-            try (LockClient client = TestServer.config(url, schema).build().connect()) {
+            try (LockClient client = TestPostgres.config(url, schema).build().connect()) {
                 assertThat(client.lock("a").tryAcquire()).isPresent();
             }
         }
@@ -107,7 +108,7 @@ class FailoverTest {
 
     @Test
     void P3_aStandbyThatStartsAsAPrimaryAtAnotherAddressPauses() {
-        try (TestServer standby = server.startStandby()) {
+        try (TestPostgres standby = server.startStandby()) {
             standby.control("shutdown");
             standby.shell("rm data/standby.signal");
             standby.control("restart");
@@ -117,7 +118,7 @@ class FailoverTest {
 
     @Test
     void P8_withoutTheSynchronousStandbyNoWaiterStarts_andOneNewSessionWaits() throws Exception {
-        try (TestServer own = TestServer.start();
+        try (TestPostgres own = TestPostgres.start();
                 Connection local = own.connect()) {
             String locks = own.install();
             PostgresConfig config =
@@ -136,15 +137,13 @@ class FailoverTest {
                         own.sql(open);
                     }
                 });
-                own.await("SELECT count(*) = 1" + stuck + " AND query LIKE '%commit_open%'");
+                own.awaitTrue("SELECT count(*) = 1" + stuck + " AND query LIKE '%commit_open%'");
                 assertThatThrownBy(() -> own.sql(open)).hasMessageContaining("lock timeout");
 
                 // This commit is like one whose wait was cancelled.
-                TestServer.sql(
+                TestPostgres.sql(
                         local, "SET synchronous_commit = local; SELECT " + locks + ".unlock('a', at_once => true)");
-                TestServer.await(
-                        "the waiter's call",
-                        () -> next.isDone()
+                await("the waiter's call").until(() -> next.isDone()
                                 || own.sql("SELECT count(*) > 0" + stuck
                                                 + " AND backend_xid = (SELECT s.xmax FROM %s.session s JOIN %s.claim ON id = session)"
                                                         .formatted(locks, locks))
@@ -153,7 +152,7 @@ class FailoverTest {
 
                 String cancelled = own.sql("SELECT array_agg(pid)" + stuck + " AND query LIKE '%commit_exchange%'");
                 own.sql("SELECT pg_cancel_backend(unnest('" + cancelled + "'::int[]))");
-                own.await("SELECT count(*) = 0 FROM pg_stat_activity WHERE pid = ANY ('" + cancelled + "')");
+                own.awaitTrue("SELECT count(*) = 0 FROM pg_stat_activity WHERE pid = ANY ('" + cancelled + "')");
                 assertThat(next).isNotDone();
 
                 setStandby(own, "");
@@ -163,7 +162,7 @@ class FailoverTest {
         }
     }
 
-    private static void setStandby(TestServer primary, String name) {
+    private static void setStandby(TestPostgres primary, String name) {
         primary.sql("ALTER SYSTEM SET synchronous_standby_names = '" + name + "'");
         primary.sql("SELECT pg_reload_conf()");
     }

@@ -17,11 +17,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("full")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LikePsqlTest {
-    private TestServer server;
+    private TestPostgres server;
 
     @BeforeAll
     void start() {
-        server = TestServer.start();
+        server = TestPostgres.start();
         server.sql("CREATE ROLE web LOGIN; CREATE ROLE plain LOGIN; CREATE ROLE scram LOGIN PASSWORD 'example'");
         server.shell("""
                 umask 077
@@ -110,7 +110,7 @@ class LikePsqlTest {
 
         UrlConnectionSource source = new UrlConnectionSource(PostgresUrl.parse(url, environment), Optional.empty());
         DatabaseConnection.Settings settings =
-                new DatabaseConnection.Settings(source, "unused", Optional.empty(), TestServer.PATIENCE, false);
+                new DatabaseConnection.Settings(source, "unused", Optional.empty(), TestPostgres.TIMEOUT, false);
         assertThat(Optional.ofNullable(catchThrowable(
                                 () -> DatabaseConnection.open(settings).close()))
                         .map(failure -> PostgresErrorClassifier.describe(failure, settings)

@@ -23,7 +23,7 @@ class ListingTest {
 
     private static final String LONG = "z".repeat(2_050);
 
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
     private final String schema = server.install();
     private Connection connection;
 
@@ -70,7 +70,7 @@ class ListingTest {
     }
 
     private String sql(String sql) {
-        return TestServer.sql(connection, sql);
+        return TestPostgres.sql(connection, sql);
     }
 
     private long rowsRead() {

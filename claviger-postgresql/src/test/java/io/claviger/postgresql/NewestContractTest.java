@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("full")
 class NewestContractTest extends DatabaseContract {
     @Override
-    TestServer database() {
-        return closedAtEnd(TestServer.startNewest());
+    TestPostgres database() {
+        return closedAtEnd(TestPostgres.startNewest());
     }
 }

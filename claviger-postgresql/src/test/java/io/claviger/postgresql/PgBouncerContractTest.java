@@ -6,12 +6,12 @@ import org.junit.jupiter.api.Tag;
 @Tag("full")
 class PgBouncerContractTest extends DatabaseContract {
     @Override
-    TestServer database() {
-        return TestServer.shared();
+    TestPostgres database() {
+        return TestPostgres.shared();
     }
 
     @Override
-    TestServer entrance(TestServer database) {
+    TestPostgres entrance(TestPostgres database) {
         return closedAtEnd(database.startPgBouncer());
     }
 }

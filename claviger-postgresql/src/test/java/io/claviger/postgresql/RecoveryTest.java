@@ -1,5 +1,6 @@
 package io.claviger.postgresql;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RecoveryTest {
     @Test
     void P2_aCrashKeepsTheHolderAndTheQueue() throws Exception {
-        try (TestServer server = TestServer.start()) {
+        try (TestPostgres server = TestPostgres.start()) {
             String schema = server.install();
             // This default must not make a confirmed grant volatile.
             server.sql("ALTER ROLE test SET synchronous_commit = off");
@@ -30,9 +31,9 @@ class RecoveryTest {
                     LockClient second = server.config(schema).build().connect()) {
                 Lease held = holder.lock("a").acquire();
                 CompletableFuture<Lease> next = first.lock("a").acquireAsync();
-                server.await("SELECT count(*) = 2 FROM " + schema + ".locks");
+                server.awaitTrue("SELECT count(*) = 2 FROM " + schema + ".locks");
                 CompletableFuture<Lease> last = second.lock("a").acquireAsync();
-                server.await("SELECT count(*) = 3 FROM " + schema + ".locks");
+                server.awaitTrue("SELECT count(*) = 3 FROM " + schema + ".locks");
 
                 server.control("crash");
                 server.control("restart");
@@ -52,9 +53,9 @@ class RecoveryTest {
 
     @Test
     void P3_aPromotedStandbyThatLacksAGrantPausesUntilItsHolderHasStopped() throws Exception {
-        try (TestServer primary = TestServer.start()) {
+        try (TestPostgres primary = TestPostgres.start()) {
             String schema = primary.install();
-            try (TestServer standby = primary.startStandby()) {
+            try (TestPostgres standby = primary.startStandby()) {
                 assertUnavailable(standby, schema, ConnectFailure.STANDBY, "Connect to the primary");
                 standby.control("crash");
                 try (LockClient client = ofBoth(primary, standby, schema).connect()) {
@@ -66,7 +67,7 @@ class RecoveryTest {
                     assertUnavailable(standby, schema, ConnectFailure.PAUSED, "Try again in");
                     assertThat(standby.sql("SELECT paused_until >= started + '30 s' FROM " + schema + ".setting"))
                             .isEqualTo("t");
-                    TestServer.await("the loss", () -> !unreplicated.isValid());
+                    await("the loss").until(() -> !unreplicated.isValid());
 
                     standby.sql("UPDATE " + schema + ".setting SET paused_until = now()");
                     assertThat(client.lock("a").acquire().token()).isGreaterThan(unreplicated.token());
@@ -77,13 +78,13 @@ class RecoveryTest {
 
     @Test
     void P3_withoutAPauseAFailOverKeepsTheLocks() throws Exception {
-        try (TestServer primary = TestServer.start()) {
+        try (TestPostgres primary = TestPostgres.start()) {
             String schema = primary.install();
             primary.sql("UPDATE " + schema + ".setting SET pause = '0'");
-            try (TestServer standby = primary.startStandby();
+            try (TestPostgres standby = primary.startStandby();
                     LockClient client = ofBoth(primary, standby, schema).connect()) {
                 Lease held = client.lock("a").acquire();
-                standby.await("SELECT count(*) = 1 FROM " + schema + ".claim");
+                standby.awaitTrue("SELECT count(*) = 1 FROM " + schema + ".claim");
                 primary.control("crash");
                 standby.control("promote");
 
@@ -96,7 +97,7 @@ class RecoveryTest {
 
     @Test
     void P1_tokensAndVersionsGrowOverTheRestoreOfAnOlderDump(@TempDir Path folder) throws Exception {
-        TestServer server = TestServer.shared();
+        TestPostgres server = TestPostgres.shared();
         String schema = server.install();
         String dump = folder.resolve("dump.sql").toString();
         try (LockClient client = server.config(schema).build().connect()) {
@@ -120,7 +121,7 @@ class RecoveryTest {
 
     @Test
     void P3_thePauseCoversTheLongestSession_evenIfTheBackupHasNone(@TempDir Path folder) throws Exception {
-        TestServer server = TestServer.shared();
+        TestPostgres server = TestPostgres.shared();
         String schema = server.install();
         String dump = folder.resolve("dump.sql").toString();
         server.config(schema)
@@ -128,7 +129,7 @@ class RecoveryTest {
                 .build()
                 .connect()
                 .close();
-        server.await("SELECT count(*) = 0 FROM " + schema + ".session");
+        server.awaitTrue("SELECT count(*) = 0 FROM " + schema + ".session");
         server.client("pg_dump", "--schema", schema, "--file", dump);
 
         server.client("psql", "-X1", "-v", "ON_ERROR_STOP=1", "-c", "DROP SCHEMA " + schema + " CASCADE", "-f", dump);
@@ -138,12 +139,12 @@ class RecoveryTest {
                 .isEqualTo("t");
     }
 
-    private static PostgresConfig ofBoth(TestServer first, TestServer second, String schema) {
+    private static PostgresConfig ofBoth(TestPostgres first, TestPostgres second, String schema) {
         String url = "postgresql://test@127.0.0.1:" + first.port() + ",127.0.0.1:" + second.port() + "/postgres";
-        return TestServer.config(url, schema).build();
+        return TestPostgres.config(url, schema).build();
     }
 
-    private static void assertUnavailable(TestServer server, String schema, ConnectFailure reason, String advice) {
+    private static void assertUnavailable(TestPostgres server, String schema, ConnectFailure reason, String advice) {
         assertThatThrownBy(server.config(schema)
                         .connectTimeout(Duration.ofSeconds(3))
                         .build()::connect)

@@ -1,5 +1,6 @@
 package io.claviger.postgresql;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
@@ -40,15 +41,15 @@ class RestoreTest {
     /** Calls the database as a new client does. It fails while the schema is incomplete. */
     private static final String VISIT = "; sql shop -c 'CALL claviger.commit_sweep()' || true; ";
 
-    private final List<TestServer> others = new ArrayList<>();
-    private TestServer server;
+    private final List<TestPostgres> others = new ArrayList<>();
+    private TestPostgres server;
 
     /** @param early whether a new client may ask before a running one has */
     private record Way(Runnable backUp, Runnable restore, boolean early) {}
 
     @BeforeAll
     void start() throws IOException {
-        server = TestServer.start();
+        server = TestPostgres.start();
         Files.writeString(server.folder().resolve("schema.sql"), PostgresSchema.sql());
         server.sql("ALTER SYSTEM SET wal_level = logical");
         server.control("restart");
@@ -57,7 +58,7 @@ class RestoreTest {
     @AfterEach
     void returnToTheFirstServer() {
         if (!others.isEmpty()) {
-            others.forEach(TestServer::close);
+            others.forEach(TestPostgres::close);
             others.clear();
             server.control("restart");
         }
@@ -147,7 +148,7 @@ class RestoreTest {
                 Named.of("logical replication", new Way(this::subscribe, () -> switchTo(other -> {}), true)),
                 Named.of(
                         "pg_upgrade",
-                        new Way(() -> others.add(TestServer.startNewest()), () -> switchTo(this::upgrade), true)));
+                        new Way(() -> others.add(TestPostgres.startNewest()), () -> switchTo(this::upgrade), true)));
         return Effort.times(1) >= 10 ? Stream.concat(usual, more) : usual;
     }
 
@@ -184,7 +185,7 @@ class RestoreTest {
     }
 
     private void subscribe() {
-        TestServer replica = TestServer.start();
+        TestPostgres replica = TestPostgres.start();
         others.add(replica);
         server.shell("sql shop -c 'CREATE PUBLICATION everything FOR ALL TABLES'");
         assertThat(replica.shell("""
@@ -194,21 +195,21 @@ class RestoreTest {
                   [ $SECONDS -lt 120 ]; sleep 0.2
                 done
                 sql shop -c 'CALL claviger.commit_sweep()' || true""".formatted(server.folder(), url()))).contains("is a logical replica");
-        TestServer.config(url().replace("@", "@127.0.0.1:" + replica.port() + ","), "claviger")
+        TestPostgres.config(url().replace("@", "@127.0.0.1:" + replica.port() + ","), "claviger")
                 .build()
                 .connect()
                 .close();
         replica.shell("sql shop -c 'DROP SUBSCRIPTION copy'");
     }
 
-    private void upgrade(TestServer newest) {
+    private void upgrade(TestPostgres newest) {
         newest.control("shutdown");
         newest.shell("""
                 if '%1$s/bin/pg_controldata' '%1$s/data' | grep -q 'checksum version: *0'; then $AS pg_checksums -d -N data || true; fi
                 $AS pg_upgrade -b '%1$s/bin' -d '%1$s/data' -B bin -D data --no-sync""".formatted(server.folder()));
     }
 
-    private void switchTo(Consumer<TestServer> prepare) {
+    private void switchTo(Consumer<TestPostgres> prepare) {
         server.control("shutdown");
         prepare.accept(others.get(0));
         others.get(0).replace(server);
@@ -219,7 +220,7 @@ class RestoreTest {
     }
 
     private LockClient connect() {
-        return TestServer.config(url(), "claviger").lazy(true).build().connect();
+        return TestPostgres.config(url(), "claviger").lazy(true).build().connect();
     }
 
     private String sql(String statement) {
@@ -248,13 +249,13 @@ class RestoreTest {
             CompletableFuture<Void> restore = CompletableFuture.runAsync(way.restore());
             if (!way.early()) {
                 restore.get();
-                TestServer.await("the loss", () -> !unknown.isValid());
+                await("the loss").until(() -> !unknown.isValid());
             }
             try (LockClient newcomer = connect()) {
                 CompletableFuture<Long> asked = tokenOf(newcomer);
                 restore.get();
                 CompletableFuture<Lease> again = holder.lock("released").acquireAsync();
-                TestServer.await("the loss", () -> !unknown.isValid());
+                await("the loss").until(() -> !unknown.isValid());
                 assertThat(sql("SELECT claviger.recover() > '0'")).isEqualTo("t");
                 assertThat(List.of(waiting, asked, again)).noneMatch(CompletableFuture::isDone);
 
@@ -280,7 +281,7 @@ class RestoreTest {
 
     @Test
     void P3_anUpgradeNoticesThatVersion1WasCopiedFromATemplate() throws IOException {
-        Files.writeString(server.folder().resolve("first.sql"), TestServer.released(1, "claviger"));
+        Files.writeString(server.folder().resolve("first.sql"), TestPostgres.released(1, "claviger"));
         assertThat(
                         server.shell(
                                 "createdb first; sql first -f first.sql; createdb -T first second; sql second -f schema.sql -c 'SELECT claviger.recover()'"))

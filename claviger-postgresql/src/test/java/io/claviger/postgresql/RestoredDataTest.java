@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests what the schema does once it has noticed a restore or a failover. {@link RestoreTest} has the ways to cause one. */
 class RestoredDataTest {
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
     private final String schema = server.install();
 
     private LockClient connect() {
@@ -20,7 +20,7 @@ class RestoredDataTest {
     @Test
     void P3_noSessionOpensWhileOneThatTheDataLacksMayStillHoldALock() throws Exception {
         connect().close();
-        server.await("SELECT count(*) = 0 FROM " + schema + ".session");
+        server.awaitTrue("SELECT count(*) = 0 FROM " + schema + ".session");
 
         server.sql("SELECT " + schema + ".restored()");
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the installation, the upgrade, the repair and the views. */
 class SchemaTest {
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
@@ -30,7 +30,7 @@ class SchemaTest {
                 CREATE SCHEMA %1$s AUTHORIZATION %1$s_owner; SET ROLE %1$s_owner; %2$s
                 GRANT USAGE ON SCHEMA %1$s TO %1$s_worker, %1$s_viewer; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %1$s TO %1$s_worker;
                 GRANT ALL ON ALL TABLES IN SCHEMA %1$s TO %1$s_worker; GRANT ALL ON %1$s.counter TO %1$s_worker;
-                GRANT SELECT ON %1$s.locks TO %1$s_viewer; GRANT EXECUTE ON FUNCTION %1$s.clock, %1$s.nanos TO %1$s_viewer""".formatted(schema, TestServer.released(version, schema)));
+                GRANT SELECT ON %1$s.locks TO %1$s_viewer; GRANT EXECUTE ON FUNCTION %1$s.clock, %1$s.nanos TO %1$s_viewer""".formatted(schema, TestPostgres.released(version, schema)));
         PostgresConfig config = server.config(schema).user(schema + "_worker").build();
         try (LockClient holder = config.connect();
                 LockClient waiter = config.connect()) {
@@ -41,7 +41,7 @@ class SchemaTest {
             server.sql(PostgresSchema.sql(schema));
             // Replicas run either version at their start, with their own role.
             server.sql("SET ROLE " + schema + "_worker; " + PostgresSchema.sql(schema)
-                    + TestServer.released(version, schema));
+                    + TestPostgres.released(version, schema));
 
             held.renew();
             assertThat(server.sql("SELECT version || ' ' || addresses::text FROM %1$s.setting, %1$s.origin"
@@ -49,8 +49,8 @@ class SchemaTest {
                     .startsWith("3 ")
                     .contains(":" + server.port());
             try (Connection viewer = server.connect()) {
-                TestServer.sql(viewer, "SET ROLE " + schema + "_viewer");
-                assertThat(TestServer.sql(viewer, "SELECT count(*) FROM " + schema + ".locks"))
+                TestPostgres.sql(viewer, "SET ROLE " + schema + "_viewer");
+                assertThat(TestPostgres.sql(viewer, "SELECT count(*) FROM " + schema + ".locks"))
                         .isEqualTo("2");
             }
             assertThat(next).isNotDone();
@@ -63,7 +63,7 @@ class SchemaTest {
             }
         }
         ClaimLog log = new ClaimLog(server, schema);
-        try (LockClient client = TestServer.connectQuietly(config.toBuilder())) {
+        try (LockClient client = TestPostgres.connectQuietly(config.toBuilder())) {
             client.lock("b").acquire().release();
             assertThat(log.take("routine")).isEqualTo("acquire release");
         }
@@ -75,9 +75,9 @@ class SchemaTest {
         // A copy of this row has another xmin.
         server.sql("UPDATE " + schema + ".origin SET writer = writer");
         try (Connection dump = server.connect()) {
-            TestServer.sql(dump, "SET search_path = " + schema);
-            TestServer.sql(dump, "BEGIN; LOCK setting, origin, session, claim, record IN ACCESS SHARE MODE");
-            TestServer.sql(dump, "SELECT count(*) FROM runs");
+            TestPostgres.sql(dump, "SET search_path = " + schema);
+            TestPostgres.sql(dump, "BEGIN; LOCK setting, origin, session, claim, record IN ACCESS SHARE MODE");
+            TestPostgres.sql(dump, "SELECT count(*) FROM runs");
             server.sql(PostgresSchema.sql(schema));
         }
         assertThat(server.sql("SELECT " + schema + ".recover() > '0'")).isEqualTo("t");
@@ -91,11 +91,11 @@ class SchemaTest {
                 Connection second = server.connect()) {
             first.setAutoCommit(false);
             second.setTransactionIsolation(isolation);
-            TestServer.sql(second, "SELECT to_regnamespace('" + schema + "')");
-            TestServer.sql(first, PostgresSchema.sql(schema));
+            TestPostgres.sql(second, "SELECT to_regnamespace('" + schema + "')");
+            TestPostgres.sql(first, PostgresSchema.sql(schema));
             CompletableFuture<String> later =
-                    CompletableFuture.supplyAsync(() -> TestServer.sql(second, PostgresSchema.sql(schema)));
-            server.await("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted");
+                    CompletableFuture.supplyAsync(() -> TestPostgres.sql(second, PostgresSchema.sql(schema)));
+            server.awaitTrue("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted");
             first.commit();
             later.get();
         }
@@ -114,11 +114,11 @@ class SchemaTest {
                   FROM pg_class c LEFT JOIN pg_constraint ON conindid = c.oid, pg_identify_object(c.tableoid, c.oid, 0)
                   WHERE relnamespace = '%1$s'::regnamespace) drops (statement)""".formatted(schema);
         try (Connection connection = server.connect()) {
-            String all = TestServer.sql(connection, drops);
+            String all = TestPostgres.sql(connection, drops);
             for (String drop : all.split(";", -1)) {
-                TestServer.sql(connection, drop + " CASCADE");
-                TestServer.sql(connection, PostgresSchema.sql(schema));
-                assertThat(TestServer.sql(connection, drops)).as(drop).isEqualTo(all);
+                TestPostgres.sql(connection, drop + " CASCADE");
+                TestPostgres.sql(connection, PostgresSchema.sql(schema));
+                assertThat(TestPostgres.sql(connection, drops)).as(drop).isEqualTo(all);
             }
         }
     }
@@ -161,7 +161,7 @@ class SchemaTest {
             server.sql("SELECT setval('%s.counter', %d)"
                     .formatted(schema, held.token().value() - 100_000));
             try (Connection maintenance = server.connect()) {
-                TestServer.sql(maintenance, "BEGIN; LOCK " + schema + ".record");
+                TestPostgres.sql(maintenance, "BEGIN; LOCK " + schema + ".record");
                 held.renew();
             }
             assertThat(client.lock("b").acquire().token()).isGreaterThan(held.token());

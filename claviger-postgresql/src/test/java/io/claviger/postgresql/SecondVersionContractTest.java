@@ -8,12 +8,12 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 @EnabledIfSystemProperty(named = "claviger.effort", matches = "\\d\\d+", disabledReason = "needs -Dclaviger.effort=10")
 class SecondVersionContractTest extends DatabaseContract {
     @Override
-    TestServer database() {
-        return TestServer.shared();
+    TestPostgres database() {
+        return TestPostgres.shared();
     }
 
     @Override
-    String install(TestServer database) {
+    String install(TestPostgres database) {
         return database.install(2);
     }
 }

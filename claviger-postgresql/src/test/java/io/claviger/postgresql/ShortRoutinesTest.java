@@ -1,5 +1,6 @@
 package io.claviger.postgresql;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Bytes;
@@ -39,7 +40,7 @@ class ShortRoutinesTest {
                                      (SELECT string_agg(c::text, E'\\n' ORDER BY key) FROM claim c),
                                      (SELECT string_agg(r::text, E'\\n' ORDER BY key) FROM record r))""";
 
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
     private final String schema = server.install();
     private Connection connection;
     private DatabaseConnection database;
@@ -53,7 +54,7 @@ class ShortRoutinesTest {
 
     @BeforeAll
     void open() throws SQLException {
-        connection = DatabaseSpace.prepare(server, schema);
+        connection = PostgresContractBackend.prepare(server, schema);
         sql("PREPARE tables AS " + TABLES);
         database = DatabaseConnection.open(server.settings(schema));
         database.check();
@@ -72,7 +73,7 @@ class ShortRoutinesTest {
     }
 
     private String sql(String sql) {
-        return TestServer.sql(connection, sql);
+        return TestPostgres.sql(connection, sql);
     }
 
     private CallingSession openSession() {
@@ -340,9 +341,7 @@ class ShortRoutinesTest {
         try {
             var unused = exchange(general);
             new Thread(reply).start();
-            TestServer.await(
-                    "the wait for the gate",
-                    () -> reply.isDone()
+            await("the wait for the gate").until(() -> reply.isDone()
                             || !sql("SELECT pid FROM pg_locks WHERE NOT granted AND classid = 'claim'::regclass")
                                     .isEmpty());
         } finally {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests when a client calls the short routines, and that it works without them. */
 class UncontendedFastPathTest {
-    private final TestServer server = TestServer.shared();
+    private final TestPostgres server = TestPostgres.shared();
     private final String schema = server.install();
 
     private static void cycles(LockClient client, int count) throws InterruptedException {
@@ -22,8 +22,8 @@ class UncontendedFastPathTest {
     @Test
     void P12_aThreadUsesThem_alsoBetweenWrites_andAgainSoonAfterABusyLock() throws Exception {
         ClaimLog log = new ClaimLog(server, schema);
-        try (LockClient client = TestServer.connectQuietly(server.config(schema));
-                LockClient other = TestServer.connectQuietly(server.config(schema))) {
+        try (LockClient client = TestPostgres.connectQuietly(server.config(schema));
+                LockClient other = TestPostgres.connectQuietly(server.config(schema))) {
             Lease held = client.lock("a").acquire();
             var unused = client.keyValues().put("k", Value.text("v"));
             held.release();
@@ -31,7 +31,7 @@ class UncontendedFastPathTest {
 
             held = client.lock("a").acquire();
             CompletableFuture<Lease> next = other.lock("a").acquireAsync();
-            server.await("SELECT count(*) = 2 FROM " + schema + ".claim");
+            server.awaitTrue("SELECT count(*) = 2 FROM " + schema + ".claim");
             held.release();
             assertThat(next.get().token()).isGreaterThan(held.token());
             cycles(client, 17);
@@ -47,8 +47,8 @@ class UncontendedFastPathTest {
                 GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %1$s TO %2$s;
                 REVOKE EXECUTE ON FUNCTION %1$s.short_acquire FROM %2$s""".formatted(schema, role));
         try (LockClient forbidden =
-                        TestServer.connectQuietly(server.config(schema).user(role));
-                LockClient client = TestServer.connectQuietly(server.config(schema))) {
+                        TestPostgres.connectQuietly(server.config(schema).user(role));
+                LockClient client = TestPostgres.connectQuietly(server.config(schema))) {
             Lease held = client.lock("a").acquire();
             cycles(forbidden, 2);
             // Enough calls for the driver to prepare its statements.

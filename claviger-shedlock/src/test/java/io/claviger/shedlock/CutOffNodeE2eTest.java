@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("full") // waits for a session to expire
 class CutOffNodeE2eTest {
     @RegisterExtension
-    final Warnings warnings = new Warnings("export");
+    final WarningCollector warnings = new WarningCollector("export");
 
     private static LockConfiguration job(String name) {
         return new LockConfiguration(Instant.now(), name, Duration.ofHours(1), Duration.ZERO);

@@ -32,7 +32,7 @@ class LostLockTest {
     final TestLocks locks = new TestLocks();
 
     @RegisterExtension
-    final Warnings warnings = new Warnings(NAME);
+    final WarningCollector warnings = new WarningCollector(NAME);
 
     private static LockConfiguration job(String name, Duration atLeast) {
         return new LockConfiguration(Instant.now(), name, HOUR, atLeast);

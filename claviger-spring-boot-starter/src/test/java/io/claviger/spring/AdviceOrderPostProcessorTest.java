@@ -1,5 +1,6 @@
 package io.claviger.spring;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,7 +36,7 @@ import org.aspectj.lang.ProceedingJoinPoint;
 import org.aspectj.lang.annotation.Around;
 import org.aspectj.lang.annotation.Aspect;
 import org.aspectj.lang.annotation.Before;
-import org.awaitility.Awaitility;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -408,7 +409,7 @@ class AdviceOrderPostProcessorTest {
             int before = REQUESTS.get();
             Lease taken = CLIENT.lock(NAME).tryAcquire().orElseThrow();
             CompletableFuture<Void> call = CompletableFuture.runAsync(method);
-            Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> call.isDone() || REQUESTS.get() > before + 2);
+            await().until(() -> call.isDone() || REQUESTS.get() > before + 2);
             taken.close();
             call.join();
         }

@@ -1,5 +1,6 @@
 package io.claviger.spring;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -56,9 +57,7 @@ class AutoConfigurationTest {
                 assertThat(Objects.requireNonNull(health.health()).getStatus()).isEqualTo(Status.DOWN);
                 network.heal();
                 // The pause before the next attempt to connect may be longer than the connect timeout.
-                while (!Objects.requireNonNull(health.health()).getStatus().equals(Status.UP)) {
-                    LockSupport.parkNanos(10_000_000);
-                }
+                await().until(() -> Objects.requireNonNull(health.health()).getStatus().equals(Status.UP));
                 try (Lease lease = context.getBean(LockClient.class).lock("a").acquire()) {
                     assertThat(lease.isValid()).isTrue();
                 }

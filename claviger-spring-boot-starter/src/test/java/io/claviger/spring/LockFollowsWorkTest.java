@@ -1,5 +1,6 @@
 package io.claviger.spring;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -371,9 +372,7 @@ class LockFollowsWorkTest {
         requested.join();
         Thread sender = new Thread(() -> value.tryEmitValue("first"));
         sender.start();
-        while (sender.isAlive() && sender.getState() != Thread.State.WAITING) {
-            Thread.onSpinWait();
-        }
+        await().until(() -> !sender.isAlive() || sender.getState() == Thread.State.WAITING);
         first.gate.complete("done");
         assertThat(result.join()).isEqualTo("done");
         assertThat(faults).hasValue(0);

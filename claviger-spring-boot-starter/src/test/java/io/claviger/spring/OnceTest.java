@@ -1,5 +1,6 @@
 package io.claviger.spring;
 
+import static io.claviger.fixtures.Await.await;
 import static io.claviger.once.JobRun.State.FAILED;
 import static io.claviger.once.JobRun.State.RUNNING;
 import static io.claviger.once.JobRun.State.SUCCEEDED;
@@ -29,7 +30,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
-import org.awaitility.Awaitility;
+
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -170,7 +171,8 @@ class OnceTest {
         return CompletableFuture.runAsync(call, task -> {
             Thread thread = new Thread(task);
             thread.start();
-            Awaitility.await().forever().until(() -> thread.getState() == Thread.State.WAITING);
+            // The delay skips the short waits on the way to the lock.
+await().pollDelay(Duration.ofMillis(100)).until(() -> thread.getState() == Thread.State.WAITING);
         });
     }
 

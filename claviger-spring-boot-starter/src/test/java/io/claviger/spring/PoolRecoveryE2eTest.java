@@ -1,5 +1,6 @@
 package io.claviger.spring;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -98,9 +99,9 @@ class PoolRecoveryE2eTest {
         }
 
         /** Waits for the success of a request that has not begun yet. */
-        void awaitSuccess() throws InterruptedException {
+        void awaitSuccess() {
             long begun = NAMES.get();
-            await(() -> newestSuccess.get() > begun);
+            await().forever().until(() -> newestSuccess.get() > begun);
         }
 
         @Override
@@ -115,11 +116,7 @@ class PoolRecoveryE2eTest {
         }
     }
 
-    private static void await(BooleanSupplier condition) throws InterruptedException {
-        while (!condition.getAsBoolean()) {
-            Thread.sleep(10);
-        }
-    }
+    
 
     private static Request inTransaction(ApplicationContext context, Request request) {
         TransactionTemplate transaction = context.getBean(TransactionTemplate.class);
@@ -186,7 +183,7 @@ class PoolRecoveryE2eTest {
         network.refuse();
         runner.run(context -> {
             try (Load load = new Load(reserve(context))) {
-                await(() -> load.failures.get() > 0);
+                await().forever().until(() -> load.failures.get() > 0);
                 network.heal();
                 load.awaitSuccess();
             }
@@ -204,7 +201,7 @@ class PoolRecoveryE2eTest {
                     network.cut(FaultProxy.Ending.RST);
                     try (Load load = new Load(reserve(context))) {
                         // Calls that each wait for the connect timeout would need longer than the test.
-                        await(() -> load.failures.get() > 3_000);
+                        await().forever().until(() -> load.failures.get() > 3_000);
                         try (Connection other = pool.getConnection()) {
                             assertThat(other.isValid(0)).isTrue();
                         }
@@ -222,7 +219,7 @@ class PoolRecoveryE2eTest {
                         "claviger.url=claviger://127.0.0.1:" + network.address().getPort() + "?connect-timeout=1s")
                 .run(context -> {
                     try (Load load = new Load(reserve(context))) {
-                        await(() -> load.failures.get() > 3_000);
+                        await().forever().until(() -> load.failures.get() > 3_000);
                         assertThat(load.newestSuccess).hasValue(0);
                     }
                 });

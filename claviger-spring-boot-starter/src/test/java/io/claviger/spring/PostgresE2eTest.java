@@ -1,5 +1,6 @@
 package io.claviger.spring;
 
+import static io.claviger.fixtures.Await.await;
 import static io.claviger.spring.DatabaseSettingsTest.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -140,9 +141,7 @@ class PostgresE2eTest {
                         "spring.datasource.hikari.maximum-pool-size=3", "claviger.url=datasource:?session-ttl=15s")
                 .run(context -> {
                     HikariDataSource pool = context.getBean(HikariDataSource.class);
-                    while (pool.getHikariPoolMXBean().getActiveConnections() < 2) {
-                        Thread.sleep(10);
-                    }
+                    await().until(() -> pool.getHikariPoolMXBean().getActiveConnections() >= 2);
                     try (Connection last = pool.getConnection();
                             LockClient other = LockClient.connect(url)) {
                         last.setAutoCommit(false);
@@ -157,7 +156,8 @@ class PostgresE2eTest {
                         Lease first = other.lock("report").acquire();
                         CompletableFuture<Void> report = CompletableFuture.runAsync(
                                 () -> context.getBean(Orders.class).report("a", () -> {}));
-                        awaitRenewal(last);
+                        String before = endOfSession(last);
+await("a renewal of the session").pollInterval(Duration.ofMillis(50)).until(() -> !endOfSession(last).equals(before));
                         assertThat(other.lock("job").tryAcquire()).isEmpty();
                         first.release();
                         report.join();
@@ -168,15 +168,8 @@ class PostgresE2eTest {
                 });
     }
 
-    /** Waits until the application has renewed its session, which has the longest time to live. */
-    private static void awaitRenewal(Connection connection) throws SQLException, InterruptedException {
-        String before = endOfSession(connection);
-        while (endOfSession(connection).equals(before)) {
-            Thread.sleep(50);
-        }
-    }
-
-    private static String endOfSession(Connection connection) throws SQLException {
+    /** Returns the end of the application's session, which has the longest time to live. */
+private static String endOfSession(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet row =
                         statement.executeQuery("SELECT until FROM claviger.session ORDER BY ttl DESC LIMIT 1")) {
@@ -252,9 +245,7 @@ class PostgresE2eTest {
                         assertThat(down.getStatus()).isEqualTo(Status.DOWN);
                         assertThat(down.toString()).doesNotContain("s3cret");
                         network.heal();
-                        while (!health(context).getStatus().equals(Status.UP)) {
-                            Thread.sleep(10);
-                        }
+                        await().until(() -> health(context).getStatus().equals(Status.UP));
                         context.getBean(Orders.class).charge(1);
                         assertThat(charges(context)).containsExactly(1);
                     });
@@ -284,19 +275,11 @@ class PostgresE2eTest {
                         other.lock("order").acquire();
                         CompletableFuture<Void> charged = CompletableFuture.runAsync(
                                 () -> context.getBean(Orders.class).charge(1));
-                        while (database.sql("SELECT name FROM claviger.locks")
-                                        .query()
-                                        .listOfRows()
-                                        .size()
-                                < 2) {
-                            Thread.sleep(10);
-                        }
+                        await().until(() -> database.sql("SELECT name FROM claviger.locks").query().listOfRows().size() >= 2);
                         database.sql(
                                         "UPDATE claviger.setting SET pause = '1 h'; DO 'BEGIN PERFORM claviger.restored(); END'")
                                 .update();
-                        while (health(context).getStatus().equals(Status.UP)) {
-                            Thread.sleep(10);
-                        }
+                        await().until(() -> !health(context).getStatus().equals(Status.UP));
                         // This check takes a further connect timeout.
                         assertThat(health(context).toString()).contains("the locks pause");
                         assertThat(charged).isNotDone();

@@ -2,7 +2,7 @@ package io.claviger.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.claviger.fixtures.Await.await;
 
 import io.claviger.IndeterminateException;
 import io.claviger.LockClient;
@@ -145,7 +145,7 @@ class ScheduledStartsTest {
 
     private void endOutage() {
         outage = Optional.empty();
-        await().until(() -> {
+        await().pollInterval(Duration.ofMillis(100)).until(() -> {
             pass(Duration.ofSeconds(10));
             return beans.calls.get() > 0 || !scheduler.errors.isEmpty();
         });

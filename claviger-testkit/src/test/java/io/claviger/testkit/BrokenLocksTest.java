@@ -71,7 +71,7 @@ class BrokenLocksTest {
     }
 
     private static ContractBackend farAway(FaultySpace near) {
-        return new FarAway(near, SEED, wire -> new FaultyBackend(near, wire.listeners()));
+        return new DelayedLockSpace(near, SEED, wire -> new FaultyBackend(near, wire.listeners()));
     }
 
     private static DiscoverySelector wholeContract() {

@@ -17,11 +17,11 @@ import java.util.concurrent.Executor;
 /** A client of a local space that behaves as if the space were remote. Requests and answers arrive late, on another thread. */
 final class DelayedBackend implements LockBackend {
     private final LockBackend near;
-    private final DelayedWire wire;
-    private final DelayedWire.Lane requests;
-    private final DelayedWire.Lane responses;
+    private final DelayedNetwork wire;
+    private final DelayedNetwork.Lane requests;
+    private final DelayedNetwork.Lane responses;
 
-    DelayedBackend(LockBackend near, DelayedWire wire) {
+    DelayedBackend(LockBackend near, DelayedNetwork wire) {
         this.near = near;
         this.wire = wire;
         this.requests = wire.new Lane();

@@ -15,6 +15,6 @@ class DelayedContractTest extends LockClientContract {
     @Override
     protected ContractBackend openBackend() {
         LocalContract near = new LocalContract();
-        return new FarAway(near, SEED, wire -> new LocalBackend(near.space, wire.listeners(), () -> {}));
+        return new DelayedLockSpace(near, SEED, wire -> new LocalBackend(near.space, wire.listeners(), () -> {}));
     }
 }

@@ -14,10 +14,10 @@ import java.util.function.Supplier;
 /** The records of a local space that behaves as if it were remote. */
 final class DelayedKeyValues implements KeyValueBackend {
     private final Supplier<KeyValueBackend> near;
-    private final DelayedWire.Lane requests;
-    private final DelayedWire.Lane responses;
+    private final DelayedNetwork.Lane requests;
+    private final DelayedNetwork.Lane responses;
 
-    DelayedKeyValues(Supplier<KeyValueBackend> near, DelayedWire.Lane requests, DelayedWire.Lane responses) {
+    DelayedKeyValues(Supplier<KeyValueBackend> near, DelayedNetwork.Lane requests, DelayedNetwork.Lane responses) {
         this.near = near;
         this.requests = requests;
         this.responses = responses;

@@ -13,11 +13,11 @@ import java.util.function.Supplier;
 /** A lease of a {@link DelayedBackend}. A close only sends the request; a release also waits for the answer. */
 final class DelayedLease implements Lease {
     private final Lease near;
-    private final DelayedWire.Lane requests;
-    private final DelayedWire.Lane responses;
+    private final DelayedNetwork.Lane requests;
+    private final DelayedNetwork.Lane responses;
     private volatile boolean givenBack;
 
-    DelayedLease(Lease near, DelayedWire.Lane requests, DelayedWire.Lane responses) {
+    DelayedLease(Lease near, DelayedNetwork.Lane requests, DelayedNetwork.Lane responses) {
         this.near = near;
         this.requests = requests;
         this.responses = responses;

@@ -1,5 +1,6 @@
 package io.claviger.testkit;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests the proxy between plain sockets. */
 @Timeout(60)
 class FaultProxyTest {
-    private static final int PATIENCE_MILLIS = 20_000;
+    private static final int TIMEOUT_MILLIS = 20_000;
     private static final int A_MOMENT_MILLIS = 50;
     private static final int MORE_THAN_SYSTEMS_BUFFER = 256 << 20;
     private static final int READ_BUFFER = 1 << 16;
@@ -45,7 +46,7 @@ class FaultProxyTest {
     @BeforeEach
     void open() throws IOException {
         server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        server.setSoTimeout(PATIENCE_MILLIS);
+        server.setSoTimeout(TIMEOUT_MILLIS);
         proxy = FaultProxy.to((InetSocketAddress) server.getLocalSocketAddress());
     }
 
@@ -74,8 +75,8 @@ class FaultProxyTest {
 
     private Socket connect() throws IOException {
         Socket client = new Socket();
-        client.connect(proxy.address(), PATIENCE_MILLIS);
-        client.setSoTimeout(PATIENCE_MILLIS);
+        client.connect(proxy.address(), TIMEOUT_MILLIS);
+        client.setSoTimeout(TIMEOUT_MILLIS);
         client.setTcpNoDelay(true);
         return client;
     }
@@ -83,7 +84,7 @@ class FaultProxyTest {
     private Pair pair() throws IOException {
         Socket client = connect();
         Socket accepted = server.accept();
-        accepted.setSoTimeout(PATIENCE_MILLIS);
+        accepted.setSoTimeout(TIMEOUT_MILLIS);
         accepted.setTcpNoDelay(true);
         return new Pair(client, accepted);
     }
@@ -101,16 +102,10 @@ class FaultProxyTest {
     private static void assertNothingArrives(Socket at) throws IOException {
         at.setSoTimeout(A_MOMENT_MILLIS);
         assertThatThrownBy(() -> at.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
-        at.setSoTimeout(PATIENCE_MILLIS);
+        at.setSoTimeout(TIMEOUT_MILLIS);
     }
 
-    private static void eventually(Callable<Boolean> condition) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
-        while (!condition.call()) {
-            assertThat(System.nanoTime() - deadline).as("waited in vain").isNegative();
-            Thread.onSpinWait();
-        }
-    }
+    
 
     @Test
     void passesEverythingOnWhileAllIsWell() throws Exception {
@@ -133,7 +128,7 @@ class FaultProxyTest {
             assertThat(proxy.passedOn(Direction.TO_CLIENT)).isEqualTo(1000);
             writer.join();
         }
-        eventually(() -> proxy.connections() == 0);
+        await().until(() -> proxy.connections() == 0);
     }
 
     @ParameterizedTest
@@ -144,7 +139,7 @@ class FaultProxyTest {
             pair.from(direction).close();
             assertThatThrownBy(() -> pair.to(direction).getInputStream().read()).isInstanceOf(SocketException.class);
         }
-        eventually(() -> proxy.connections() == 0);
+        await().until(() -> proxy.connections() == 0);
     }
 
     @ParameterizedTest
@@ -155,7 +150,7 @@ class FaultProxyTest {
             long sentNanos = System.nanoTime();
             byte[] sent = bytes(10_000);
             pair.from(direction).getOutputStream().write(sent, 0, 5_000);
-            eventually(() -> proxy.waitingBytes(direction) + proxy.passedOn(direction) == 5_000);
+            await().until(() -> proxy.waitingBytes(direction) + proxy.passedOn(direction) == 5_000);
             proxy.delay(direction, Duration.ZERO);
             pair.from(direction).getOutputStream().write(sent, 5_000, 5_000);
             pair.from(direction).shutdownOutput();
@@ -189,7 +184,7 @@ class FaultProxyTest {
             assertArrives(sent, other.to(direction));
             assertThat(proxy.passedOn(direction)).isEqualTo(bytes + sent.length);
         }
-        eventually(() -> proxy.connections() == 0);
+        await().until(() -> proxy.connections() == 0);
     }
 
     @Test
@@ -204,7 +199,7 @@ class FaultProxyTest {
             assertThat(cut.client().getInputStream().readAllBytes()).isEqualTo(Arrays.copyOf(sent, 700_001));
             cut.client().close();
             // The rest is read and dropped, so the writer does not hang.
-            assertThat(writer.result.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+            assertThat(writer.result.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
                     .isTrue();
         }
     }
@@ -228,7 +223,7 @@ class FaultProxyTest {
                 assertEnd(pair.accepted(), ending);
             }
             // The proxy closes a connection after a while, even if a peer never closes its side.
-            eventually(() -> proxy.connections() == 0);
+            await().until(() -> proxy.connections() == 0);
         }
     }
 
@@ -254,10 +249,10 @@ class FaultProxyTest {
         try (Pair pair = pair()) {
             proxy.delay(Direction.TO_SERVER, Duration.ofSeconds(1));
             pair.client().getOutputStream().write(bytes(1000));
-            eventually(() -> proxy.waitingBytes(Direction.TO_SERVER) == 1000);
+            await().until(() -> proxy.waitingBytes(Direction.TO_SERVER) == 1000);
             long seenNanos = System.nanoTime();
             proxy.hold(Direction.TO_SERVER);
-            eventually(() -> System.nanoTime() - seenNanos > 1_100_000_000L);
+            await().until(() -> System.nanoTime() - seenNanos > 1_100_000_000L);
             assertNothingArrives(pair.accepted());
             proxy.heal();
             assertArrives(bytes(1000), pair.accepted());
@@ -343,11 +338,11 @@ class FaultProxyTest {
             client.getOutputStream().write(bytes(100));
             server.setSoTimeout(A_MOMENT_MILLIS);
             assertThatThrownBy(() -> server.accept()).isInstanceOf(SocketTimeoutException.class);
-            server.setSoTimeout(PATIENCE_MILLIS);
+            server.setSoTimeout(TIMEOUT_MILLIS);
             assertThat(proxy.connections()).isEqualTo(1);
             proxy.heal();
             try (Socket accepted = server.accept()) {
-                accepted.setSoTimeout(PATIENCE_MILLIS);
+                accepted.setSoTimeout(TIMEOUT_MILLIS);
                 assertArrives(bytes(100), accepted);
             }
         }
@@ -364,7 +359,7 @@ class FaultProxyTest {
                 })
                 .isInstanceOf(SocketException.class)
                 .isNotInstanceOf(ConnectException.class);
-        eventually(() -> proxy.connections() == 0);
+        await().until(() -> proxy.connections() == 0);
     }
 
     /** Writes until the channel accepts no more bytes, and returns the number of written bytes. */
@@ -392,7 +387,7 @@ class FaultProxyTest {
             long written = writeAllThatIsTaken(client);
             assertThat(proxy.waitingBytes(Direction.TO_SERVER)).isLessThanOrEqualTo(READ_BUFFER);
             client.shutdownOutput();
-            accepted.setSoTimeout(PATIENCE_MILLIS);
+            accepted.setSoTimeout(TIMEOUT_MILLIS);
             assertThat(accepted.getInputStream().skip(written)).isEqualTo(written);
             assertThat(accepted.getInputStream().read()).isEqualTo(-1);
         }
@@ -436,10 +431,10 @@ class FaultProxyTest {
         try (Socket client = connect()) {
             client.setSoLinger(true, 0);
         }
-        eventually(() -> proxy.connections() == 1);
+        await().until(() -> proxy.connections() == 1);
         proxy.heal();
         server.accept().close();
-        eventually(() -> proxy.connections() == 0);
+        await().until(() -> proxy.connections() == 0);
     }
 
     @Test

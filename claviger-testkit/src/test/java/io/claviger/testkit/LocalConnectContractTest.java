@@ -1,5 +1,6 @@
 package io.claviger.testkit;
 
+import static io.claviger.fixtures.Await.await;
 import io.claviger.Capability;
 import io.claviger.LockClient;
 import io.claviger.local.LocalBackend;
@@ -15,7 +16,7 @@ import java.util.concurrent.locks.LockSupport;
  * skipped.
  */
 class LocalConnectContractTest extends LockClientContract {
-    private static final long POLL_NANOS = 20_000;
+    
 
     @Override
     protected ContractBackend openBackend() {
@@ -41,10 +42,7 @@ class LocalConnectContractTest extends LockClientContract {
             @Override
             public void settle() {
                 // A stage submits the next task before it ends, so the executor is never idle in between.
-                long deadline = System.nanoTime() + patience().toNanos();
-                while (!executor.isIdle() && System.nanoTime() - deadline < 0) {
-                    LockSupport.parkNanos(POLL_NANOS);
-                }
+                await("an idle executor").until(executor::isIdle);
             }
         };
     }

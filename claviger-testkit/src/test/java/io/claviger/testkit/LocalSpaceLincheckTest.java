@@ -29,7 +29,7 @@ public class LocalSpaceLincheckTest {
     private static final long START = 1;
 
     /** After this time, Lincheck reports a hang. Its own default is too short for a busy machine, and it has no public option. */
-    private static final long PATIENCE_MILLIS = 300_000;
+    private static final long TIMEOUT_MILLIS = 300_000;
 
     private static final Origin ORIGIN = Origin.unnumbered(1);
     private static final Command OPEN =
@@ -76,7 +76,7 @@ public class LocalSpaceLincheckTest {
     @Test
     void S2_answersAreThoseOfSomeOrder_inAllInterleavings() {
         new ModelCheckingOptions()
-                .invocationTimeout$lincheck(PATIENCE_MILLIS)
+                .invocationTimeout$lincheck(TIMEOUT_MILLIS)
                 .iterations(4)
                 .invocationsPerIteration(60)
                 .threads(2)
@@ -90,7 +90,7 @@ public class LocalSpaceLincheckTest {
     @Test
     void S2_answersAreThoseOfSomeOrder_underStress() {
         new StressOptions()
-                .invocationTimeout$lincheck(PATIENCE_MILLIS)
+                .invocationTimeout$lincheck(TIMEOUT_MILLIS)
                 .iterations(10)
                 .invocationsPerIteration(1_000)
                 .threads(3)

@@ -25,7 +25,7 @@ class LocalStressTest {
     private static final int THREADS = 6;
     private static final int NAMES = 3;
     private static final int GRANTS_PER_THREAD = 2_000;
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /** Selects the lock that a worker uses next. */
     private interface Kind {
@@ -74,7 +74,7 @@ class LocalStressTest {
                 thread.start();
             }
             for (FutureTask<Integer> worker : workers) {
-                assertThat(worker.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isPositive();
+                assertThat(worker.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isPositive();
             }
             for (int name = 0; name < NAMES; name++) {
                 Wanted all = kind.pick(first, "n" + name, new SplittableRandom(0));

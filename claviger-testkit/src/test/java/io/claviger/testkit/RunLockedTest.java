@@ -187,7 +187,8 @@ class RunLockedTest {
         AtomicBoolean returned = new AtomicBoolean();
         assertThatThrownBy(() -> withThreads.runLocked(NAME, lease -> {
                     lease.onLost(reason -> {
-                        // The caller waits for this listener, and for nothing else.
+                        // The caller waits for this listener, and for nothing else. It does so for only a second,
+                        // which the loading of Awaitility could use up on a busy machine.
                         while (caller.getState() != Thread.State.TIMED_WAITING) {
                             Thread.onSpinWait();
                         }

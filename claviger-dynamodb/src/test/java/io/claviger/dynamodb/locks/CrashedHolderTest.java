@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.locks;
 
-import static io.claviger.dynamodb.locks.VirtualFixture.done;
-import static io.claviger.dynamodb.locks.VirtualFixture.queue;
-import static io.claviger.dynamodb.locks.VirtualFixture.take;
+import static io.claviger.dynamodb.locks.VirtualTimeFixture.done;
+import static io.claviger.dynamodb.locks.VirtualTimeFixture.queue;
+import static io.claviger.dynamodb.locks.VirtualTimeFixture.take;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
@@ -35,7 +35,7 @@ class CrashedHolderTest {
     /** The table connection of the process that is killed. */
     private @Nullable ScriptedTable network;
 
-    private LockClient victim(VirtualSpace space) {
+    private LockClient victim(InMemoryContractBackend space) {
         network = new ScriptedTable(space.items);
         return LockClient.over(space.backend("victim", network));
     }
@@ -45,7 +45,7 @@ class CrashedHolderTest {
     }
 
     /** Whether a single try of a new process is granted the lock. The process releases it at once. */
-    private static boolean isFree(VirtualSpace space) {
+    private static boolean isFree(InMemoryContractBackend space) {
         try (LockClient process = LockClient.over(space.backend("new"))) {
             return process.lock("x")
                     .tryAcquire()
@@ -57,7 +57,7 @@ class CrashedHolderTest {
         }
     }
 
-    private static void assertFreeOnlyAfter(VirtualSpace space, Duration time) {
+    private static void assertFreeOnlyAfter(InMemoryContractBackend space, Duration time) {
         space.advance(time);
         assertThat(isFree(space)).as("after " + time).isFalse();
         space.advance(LATER);
@@ -68,27 +68,27 @@ class CrashedHolderTest {
     @ParameterizedTest
     @EnumSource
     void L3_killedHolderIsFollowedByTheFirstTryOfANewProcess(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
         take(victim(space), "x");
         kill();
-        assertFreeOnlyAfter(space, VirtualFixture.LEASE);
+        assertFreeOnlyAfter(space, VirtualTimeFixture.LEASE);
     }
 
     @ParameterizedTest
     @EnumSource
     void L3_leaseCountsFromTheLastRenewal(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
-        Lease lease = take(victim(space), "x", LockOptions.manualLease(VirtualFixture.LEASE));
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
+        Lease lease = take(victim(space), "x", LockOptions.manualLease(VirtualTimeFixture.LEASE));
         space.advance(Duration.ofSeconds(15));
         lease.renew();
         kill();
-        assertFreeOnlyAfter(space, VirtualFixture.LEASE);
+        assertFreeOnlyAfter(space, VirtualTimeFixture.LEASE);
     }
 
     @ParameterizedTest
     @EnumSource
     void L3_S15_killedHolderWithAMinimumTimeIsFollowedByOneTryAfterIt(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
         take(victim(space), "x", TEN_MINUTES);
         kill();
         space.advance(Duration.ofSeconds(599));
@@ -101,7 +101,7 @@ class CrashedHolderTest {
     @ParameterizedTest
     @EnumSource
     void L3_lockThatNobodyAdoptsIsFreeForOneTry(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
         take(victim(space), "x").handOff(Duration.ofMinutes(1));
         kill();
         // Writing the hand-off may take up to 10 s, and its lease counts from the end of that time.
@@ -111,25 +111,25 @@ class CrashedHolderTest {
     @ParameterizedTest
     @EnumSource
     void L3_killedAdopterIsFollowedByOneTry(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
         String text;
         try (LockClient first = LockClient.over(space.backend("first"))) {
             text = take(first, "x").handOff(Duration.ofMinutes(1));
         }
         victim(space).adopt(text);
         kill();
-        assertFreeOnlyAfter(space, VirtualFixture.LEASE);
+        assertFreeOnlyAfter(space, VirtualTimeFixture.LEASE);
     }
 
     @Test
     void L3_permitsOfAKilledHolderAreFreeForOneTry() {
-        VirtualSpace space = new VirtualSpace(DynamoLayout.NATIVE);
+        InMemoryContractBackend space = new InMemoryContractBackend(DynamoLayout.NATIVE);
         LockClient killed = victim(space);
         done(killed.readWriteLock("rw").readLock().acquireAsync());
         done(killed.semaphore("s", 2).permits(2).acquireAsync());
         space.advance(Duration.ofSeconds(30));
         kill();
-        space.advance(VirtualFixture.LEASE.plus(LATER));
+        space.advance(VirtualTimeFixture.LEASE.plus(LATER));
         try (LockClient process = LockClient.over(space.backend("new"))) {
             assertThat(process.readWriteLock("rw").writeLock().tryAcquire()).isPresent();
             assertThat(process.semaphore("s", 2).permits(2).tryAcquire()).isPresent();
@@ -140,7 +140,7 @@ class CrashedHolderTest {
     @ParameterizedTest
     @EnumSource
     void S6_holderThatRenewsIsNeverFollowed(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
         LockClient holder = victim(space);
         space.advance(Duration.ofHours(10));
         Lease lease = take(holder, "x");
@@ -182,7 +182,7 @@ class CrashedHolderTest {
     @ParameterizedTest
     @EnumSource
     void S7_grantOfAMachineWhoseClocksStoodStillIsNotTakenAway(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
         StoppedClocks clocks = new StoppedClocks(space.time);
         LockClient resumed = LockClient.over(space.backend("resumed", new ScriptedTable(space.items), clocks));
         String text;
@@ -209,8 +209,8 @@ class CrashedHolderTest {
 
     @Test
     void S6_lockThatAClientOfLynkHasAdoptedIsWatchedForAWholeLease() {
-        VirtualSpace space = new VirtualSpace(DynamoLayout.LYNK);
-        take(victim(space), "x").handOff(VirtualFixture.LEASE);
+        InMemoryContractBackend space = new InMemoryContractBackend(DynamoLayout.LYNK);
+        take(victim(space), "x").handOff(VirtualTimeFixture.LEASE);
         kill();
         // A refresh of lynk changes these two attributes.
         DynamoItem parked = space.items.peek("x").orElseThrow();
@@ -219,7 +219,7 @@ class CrashedHolderTest {
         assertThat(isFree(space)).isFalse();
         try (LockClient process = LockClient.over(space.backend("new"))) {
             CompletableFuture<Lease> waiting = queue(process, "x");
-            space.advance(VirtualFixture.LEASE.minusSeconds(1));
+            space.advance(VirtualTimeFixture.LEASE.minusSeconds(1));
             assertThat(waiting).isNotDone();
             space.advance(Duration.ofSeconds(2));
             assertThat(done(waiting).isValid()).isTrue();

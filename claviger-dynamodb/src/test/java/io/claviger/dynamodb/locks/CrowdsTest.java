@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Names with so many grants and requests that they do not fit into one DynamoDB expression. */
 @SuppressWarnings("MemberName")
-class CrowdsTest extends VirtualFixture {
+class CrowdsTest extends VirtualTimeFixture {
     private static final int MANY = 1_000;
     private static final Duration DEAD_LEASE = Duration.ofSeconds(10);
 
@@ -129,7 +129,7 @@ class CrowdsTest extends VirtualFixture {
                 leases.stream().map(Lease::releaseAsync).toList();
         tableOfA.arrive();
         passSeconds(5);
-        released.forEach(VirtualFixture::done);
+        released.forEach(VirtualTimeFixture::done);
         assertThat(b.semaphore("x", 300).permits(300).tryAcquire()).isPresent();
     }
 

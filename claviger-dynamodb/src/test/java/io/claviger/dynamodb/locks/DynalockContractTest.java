@@ -8,6 +8,6 @@ import io.claviger.testkit.LockClientContract;
 class DynalockContractTest extends LockClientContract {
     @Override
     protected ContractBackend openBackend() {
-        return new VirtualSpace(time -> new DynalockItemLayout(time, true));
+        return new InMemoryContractBackend(time -> new DynalockItemLayout(time, true));
     }
 }

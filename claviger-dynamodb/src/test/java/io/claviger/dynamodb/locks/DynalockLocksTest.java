@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Locks in the layout dynalock, together with dynalock's own clients. */
 @SuppressWarnings("MemberName")
-class DynalockLocksTest extends VirtualFixture {
+class DynalockLocksTest extends VirtualTimeFixture {
 
     DynalockLocksTest() {
         super(time -> new DynalockItemLayout(time, true));

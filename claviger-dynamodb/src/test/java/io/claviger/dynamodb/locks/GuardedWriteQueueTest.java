@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Lease;
 import io.claviger.NotHoldingException;
 import io.claviger.dynamodb.DynamoLayout;
-import io.claviger.dynamodb.locks.RoughFixture.Party;
+import io.claviger.dynamodb.locks.UnreliableTableFixture.Party;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GuardedWriteQueueTest {
     private static final int THREADS = 64;
 
-    private final RoughFixture world = new RoughFixture(DynamoLayout.DYNALOCK);
+    private final UnreliableTableFixture world = new UnreliableTableFixture(DynamoLayout.DYNALOCK);
     private final List<Throwable> failures = new ArrayList<>();
     private int written;
     private boolean stopped;
@@ -136,7 +136,7 @@ class GuardedWriteQueueTest {
         assertThat(writes)
                 .filteredOn(CompletableFuture::isCompletedExceptionally)
                 .hasSize(THREADS - done)
-                .allMatch(write -> VirtualFixture.failure(write) instanceof NotHoldingException);
+                .allMatch(write -> VirtualTimeFixture.failure(write) instanceof NotHoldingException);
     }
 
     @Test
@@ -146,7 +146,7 @@ class GuardedWriteQueueTest {
         party.table().silent(true);
         List<CompletableFuture<Entry>> writes = write(party.client().keyValues().ifHolding(lease), THREADS);
 
-        world.pass(RoughFixture.LEASE.multipliedBy(2));
+        world.pass(UnreliableTableFixture.LEASE.multipliedBy(2));
 
         assertThat(writes).allMatch(CompletableFuture::isCompletedExceptionally);
     }

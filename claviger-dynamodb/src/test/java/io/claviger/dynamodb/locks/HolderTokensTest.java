@@ -1,7 +1,7 @@
 package io.claviger.dynamodb.locks;
 
-import static io.claviger.dynamodb.locks.VirtualFixture.done;
-import static io.claviger.dynamodb.locks.VirtualFixture.take;
+import static io.claviger.dynamodb.locks.VirtualTimeFixture.done;
+import static io.claviger.dynamodb.locks.VirtualTimeFixture.take;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Holder;
@@ -35,7 +35,7 @@ class HolderTokensTest {
     private static final String LABEL = "host";
 
     private final DynamoLayout layout;
-    private final VirtualSpace space;
+    private final InMemoryContractBackend space;
     private final ScriptedTable tableOfNext;
     private final ScriptedTable tableOfObserver;
     private final LockClient first;
@@ -44,7 +44,7 @@ class HolderTokensTest {
 
     HolderTokensTest(DynamoLayout layout) {
         this.layout = layout;
-        space = new VirtualSpace(layout);
+        space = new InMemoryContractBackend(layout);
         tableOfNext = new ScriptedTable(space.items);
         tableOfObserver = new ScriptedTable(space.items);
         first = LockClient.over(space.backend(LABEL));
@@ -133,7 +133,7 @@ class HolderTokensTest {
         LockItemLayout withoutTokens = layout == DynamoLayout.LYNK
                 ? new LynkItemLayout(space.time, false)
                 : new DynalockItemLayout(space.time, false);
-        VirtualSpace other = new VirtualSpace(time -> withoutTokens);
+        InMemoryContractBackend other = new InMemoryContractBackend(time -> withoutTokens);
         try (LockClient client = LockClient.over(other.backend("other", new ScriptedTable(space.items)))) {
             take(client, "x");
             assertThat(holders()).containsExactly(new Holder(earlier.token(), 1, Optional.empty(), "other"));

@@ -26,15 +26,15 @@ class LeaseLengthTest {
     void S7_renewalWithoutAnAnswerNeverLengthensTheLeaseAndMayShortenIt(DynamoLayout layout) {
         for (Duration length : List.of(LEASE.dividedBy(2), LEASE.multipliedBy(2))) {
             for (Accident accident : List.of(Accident.DONE_UNANSWERED, Accident.LOST)) {
-                VirtualSpace space = new VirtualSpace(layout);
+                InMemoryContractBackend space = new InMemoryContractBackend(layout);
                 ScriptedTable table = new ScriptedTable(space.items);
                 try (LockClient a = LockClient.over(space.backend("a", table));
                         LockClient b = LockClient.over(space.backend("b"))) {
-                    Lease lease = VirtualFixture.take(a, "x", LockOptions.manualLease(LEASE));
+                    Lease lease = VirtualTimeFixture.take(a, "x", LockOptions.manualLease(LEASE));
                     List<LossReason> losses = new CopyOnWriteArrayList<>();
                     lease.onLost(losses::add);
                     CompletableFuture<Boolean> overlap =
-                            VirtualFixture.queue(b, "x").thenApply(next -> losses.isEmpty() || lease.isValid());
+                            VirtualTimeFixture.queue(b, "x").thenApply(next -> losses.isEmpty() || lease.isValid());
                     table.expect(accident);
                     table.expect(Collections.nCopies(200, Accident.LOST).toArray(Accident[]::new));
                     lease.renewAsync(length);

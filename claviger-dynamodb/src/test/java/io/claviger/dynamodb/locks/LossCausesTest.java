@@ -11,7 +11,7 @@ import io.claviger.RejectedException;
 import io.claviger.Watch;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.locks.RoughFixture.Party;
+import io.claviger.dynamodb.locks.UnreliableTableFixture.Party;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Losses and watches name the reason why the table refuses. */
 @SuppressWarnings("MemberName")
 class LossCausesTest {
-    private final RoughFixture world = new RoughFixture(DynamoLayout.DYNALOCK);
+    private final UnreliableTableFixture world = new UnreliableTableFixture(DynamoLayout.DYNALOCK);
     private final Party party = world.party();
 
     @AfterEach
@@ -35,11 +35,11 @@ class LossCausesTest {
     @Test
     void aRefusalIsReportedAtOnceAndOnce_andTheRenewalsGoOn() {
         List<Lease> leases = List.of(world.take(party, "a"), world.take(party, "b"));
-        party.table().refuse(RoughTable.EXPIRED);
+        party.table().refuse(UnreliableLockTable.EXPIRED);
 
         world.passSeconds(11);
         assertThat(world.warnings).singleElement().asString().contains("cannot be renewed", "ExpiredTokenException");
-        assertThat(leases.get(0).renewalFailure()).contains(RoughTable.EXPIRED.message());
+        assertThat(leases.get(0).renewalFailure()).contains(UnreliableLockTable.EXPIRED.message());
 
         world.passSeconds(10);
         party.table().refuse(null);
@@ -52,7 +52,7 @@ class LossCausesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void S7_aLossNamesItsCause_evenIfTheLastRenewalTimesOut(boolean throttled) {
-        DynamoOutcome.Failed cause = throttled ? RoughTable.THROTTLED : RoughTable.EXPIRED;
+        DynamoOutcome.Failed cause = throttled ? UnreliableLockTable.THROTTLED : UnreliableLockTable.EXPIRED;
         Lease lease = world.await(party.client()
                 .withListener(request -> new LockListener.Use() {})
                 .lock("job", LockOptions.DEFAULT.withAtMost(Duration.ofHours(1)))
@@ -74,7 +74,7 @@ class LossCausesTest {
     void anUnconfirmedReleaseOrHandOffNamesItsCause() {
         Lease released = world.take(party, "a");
         Lease handedOff = world.take(party, "b");
-        party.table().refuse(RoughTable.EXPIRED);
+        party.table().refuse(UnreliableLockTable.EXPIRED);
 
         assertThat(world.awaitFailure(released.releaseAsync())).hasMessageContaining("ExpiredTokenException");
         assertThat(world.awaitFailure(handedOff.handOffAsync(Duration.ofMinutes(1))))
@@ -97,11 +97,11 @@ class LossCausesTest {
         Watch watch = watch(kind, events);
         world.passSeconds(2);
 
-        party.table().refuse(RoughTable.THROTTLED);
+        party.table().refuse(UnreliableLockTable.THROTTLED);
         world.passSeconds(120);
         assertThat(world.warnings).singleElement().asString().contains("a watch", "ThrottlingException");
 
-        party.table().refuse(RoughTable.EXPIRED);
+        party.table().refuse(UnreliableLockTable.EXPIRED);
         world.passSeconds(3);
         assertThat(world.warnings).hasSize(2).last().asString().contains("a watch", "ExpiredTokenException");
 
@@ -110,23 +110,23 @@ class LossCausesTest {
         world.passSeconds(60);
         assertThat(events).hasSizeGreaterThan(1);
 
-        party.table().refuse(RoughTable.EXPIRED);
+        party.table().refuse(UnreliableLockTable.EXPIRED);
         world.passSeconds(29);
         assertThat(watch.ended()).isNotDone();
         world.passSeconds(5);
-        assertThat(VirtualFixture.failure(watch.ended()))
+        assertThat(VirtualTimeFixture.failure(watch.ended()))
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("ExpiredTokenException");
     }
 
     @Test
     void aWatchThatIsRefusedFromTheStartEndsAtOnce() {
-        party.table().refuse(RoughTable.EXPIRED);
+        party.table().refuse(UnreliableLockTable.EXPIRED);
         Watch watch = watch("lock", new ArrayList<>());
 
         world.passSeconds(1);
 
-        assertThat(VirtualFixture.failure(watch.ended())).hasMessageContaining("ExpiredTokenException");
+        assertThat(VirtualTimeFixture.failure(watch.ended())).hasMessageContaining("ExpiredTokenException");
         assertThat(world.warnings).isEmpty();
     }
 }

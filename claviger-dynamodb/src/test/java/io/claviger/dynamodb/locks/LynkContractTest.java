@@ -8,6 +8,6 @@ import io.claviger.testkit.LockClientContract;
 class LynkContractTest extends LockClientContract {
     @Override
     protected ContractBackend openBackend() {
-        return new VirtualSpace(time -> new LynkItemLayout(time, true));
+        return new InMemoryContractBackend(time -> new LynkItemLayout(time, true));
     }
 }

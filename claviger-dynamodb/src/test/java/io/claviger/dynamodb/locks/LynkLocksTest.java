@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** The layout lynk: its items, and the tokens from separate items. */
 @SuppressWarnings("MemberName")
-class LynkLocksTest extends VirtualFixture {
+class LynkLocksTest extends VirtualTimeFixture {
     LynkLocksTest() {
         super(time -> new LynkItemLayout(time, true));
     }
@@ -57,7 +57,7 @@ class LynkLocksTest extends VirtualFixture {
         assertThat(tableOfA.writes).hasSize(3);
         assertThat(tableOfA.reads).isEmpty();
         ScriptedTable table = new ScriptedTable(space.items);
-        VirtualSpace other = new VirtualSpace(time -> new LynkItemLayout(time, false));
+        InMemoryContractBackend other = new InMemoryContractBackend(time -> new LynkItemLayout(time, false));
         try (LockClient client = LockClient.over(other.backend("c", table))) {
             Lease lease = take(client, "x");
             assertThatThrownBy(lease::token)
@@ -227,7 +227,7 @@ class LynkLocksTest extends VirtualFixture {
     @Test
     void textOfAnotherTableIsRefused() {
         String text = take(a, "x").handOff(Duration.ofSeconds(5));
-        VirtualSpace other = new VirtualSpace(time -> new LynkItemLayout(time, true));
+        InMemoryContractBackend other = new InMemoryContractBackend(time -> new LynkItemLayout(time, true));
         try (LockClient client = LockClient.over(other.backend("c"))) {
             assertThatThrownBy(() -> client.adopt(text))
                     .isInstanceOf(RejectedException.class)

@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.locks;
 
-import static io.claviger.dynamodb.locks.VirtualFixture.done;
-import static io.claviger.dynamodb.locks.VirtualFixture.queue;
-import static io.claviger.dynamodb.locks.VirtualFixture.take;
+import static io.claviger.dynamodb.locks.VirtualTimeFixture.done;
+import static io.claviger.dynamodb.locks.VirtualTimeFixture.queue;
+import static io.claviger.dynamodb.locks.VirtualTimeFixture.take;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,7 +30,7 @@ class MinimumTimeTest {
      * Runs the job if a single try is granted, as {@code claviger run --no-wait} does. The machine's clock is ahead by
      * the given time. Returns the number of runs.
      */
-    private static int runs(VirtualSpace space, Duration clockAhead) {
+    private static int runs(InMemoryContractBackend space, Duration clockAhead) {
         SkewedTime clock = new SkewedTime(space.time, 1, 0, clockAhead.toMillis());
         try (LockClient process = LockClient.over(space.backend("host", new ScriptedTable(space.items), clock))) {
             Optional<Lease> lease = process.lock("job", TEN_MINUTES).tryAcquire();
@@ -45,7 +45,7 @@ class MinimumTimeTest {
     @ParameterizedTest
     @EnumSource
     void S15_jobThatThreeHostsStartRunsOncePerTick(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
         for (int tick = 0; tick < 3; tick++) {
             int runs = 0;
             for (int ahead : List.of(3, 0, -2)) {
@@ -61,7 +61,7 @@ class MinimumTimeTest {
     @ParameterizedTest
     @EnumSource
     void S15_newProcessTakesTheLockWithOneTryAsSoonAsTheTimeHasPassed(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
         assertThat(runs(space, Duration.ZERO)).isEqualTo(1);
         space.advance(Duration.ofSeconds(599));
         assertThat(runs(space, Duration.ZERO)).isZero();
@@ -73,7 +73,7 @@ class MinimumTimeTest {
     @ParameterizedTest
     @EnumSource
     void S15_lockOfAKilledHolderIsTakenOverWhenTheTimeHasPassed(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
         ScriptedTable network = new ScriptedTable(space.items);
         LockClient killed = LockClient.over(space.backend("killed", network));
         take(killed, "job", TEN_MINUTES);
@@ -93,7 +93,7 @@ class MinimumTimeTest {
     void S15_releaseThatIsNotAnsweredIsRepeatedAndKeepsTheLockTaken(DynamoLayout layout) {
         for (Accident accident :
                 List.of(Accident.REPEATED, Accident.DONE_UNANSWERED, Accident.LOST, Accident.THROTTLED)) {
-            VirtualSpace space = new VirtualSpace(layout);
+            InMemoryContractBackend space = new InMemoryContractBackend(layout);
             ScriptedTable table = new ScriptedTable(space.items);
             LockClient client = LockClient.over(space.backend("a", table));
             Lease lease = take(client, "job", TEN_MINUTES);
@@ -112,7 +112,7 @@ class MinimumTimeTest {
     @ParameterizedTest
     @EnumSource
     void S15_grantThatNobodyUsedIsFreeAtOnce(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
         ScriptedTable table = new ScriptedTable(space.items);
         try (LockClient client = LockClient.over(space.backend("a", table))) {
             table.expect(Accident.DONE_UNANSWERED);
@@ -131,7 +131,7 @@ class MinimumTimeTest {
     @ParameterizedTest
     @EnumSource
     void holderIsToldUntilTheTimeHasPassed(DynamoLayout layout) {
-        VirtualSpace space = new VirtualSpace(layout);
+        InMemoryContractBackend space = new InMemoryContractBackend(layout);
         runs(space, Duration.ZERO);
         try (LockClient observer = LockClient.over(space.backend("observer"))) {
             CompletableFuture<List<Holder>> holders = observer.holdersAsync("job");

@@ -8,6 +8,6 @@ import io.claviger.testkit.LockClientContract;
 class NativeContractTest extends LockClientContract {
     @Override
     protected ContractBackend openBackend() {
-        return new VirtualSpace(NativeItemLayout::new);
+        return new InMemoryContractBackend(NativeItemLayout::new);
     }
 }

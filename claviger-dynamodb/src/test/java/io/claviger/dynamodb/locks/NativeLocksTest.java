@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** The layout native: the requests to the table, their timing, and the effects of failures. */
 @SuppressWarnings("MemberName")
-class NativeLocksTest extends VirtualFixture {
+class NativeLocksTest extends VirtualTimeFixture {
     private static final BigDecimal ZERO = BigDecimal.ZERO;
 
     NativeLocksTest() {

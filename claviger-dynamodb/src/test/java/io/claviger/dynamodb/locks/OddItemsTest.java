@@ -28,7 +28,7 @@ class OddItemsTest {
                 Map.of("versionNumber", "v", "leaseDuration", ZERO, "grantKey", "k", "fencingToken", token));
     }
 
-    private static void assertLeftAlone(VirtualSpace space, Map<String, Object> odd) {
+    private static void assertLeftAlone(InMemoryContractBackend space, Map<String, Object> odd) {
         for (String seen : List.of("never", "before")) {
             DynamoItem item = new DynamoItem(odd);
             space.items.put("x", item);
@@ -36,7 +36,7 @@ class OddItemsTest {
             try (LockClient client = LockClient.over(space.backend(seen))) {
                 CompletableFuture<?> waiting = client.lock("x").acquireAsync();
                 space.advance(Duration.ofSeconds(2));
-                assertThat(VirtualFixture.failure(waiting))
+                assertThat(VirtualTimeFixture.failure(waiting))
                         .as(odd.toString())
                         .isInstanceOf(RejectedException.class)
                         .hasMessageContaining("left alone");
@@ -51,7 +51,7 @@ class OddItemsTest {
     @Test
     void tokensThatNoneCanBe() {
         for (Object token : List.of(ZERO, BigDecimal.ONE.negate(), HUGE, LAST, "seven")) {
-            assertLeftAlone(new VirtualSpace(NativeItemLayout::new), tombstone(token));
+            assertLeftAlone(new InMemoryContractBackend(NativeItemLayout::new), tombstone(token));
         }
     }
 
@@ -59,16 +59,16 @@ class OddItemsTest {
     void versionsOfRecordsThatNoneCanBe() {
         for (Object version : List.of(HUGE, LAST, ZERO, BigDecimal.ONE.negate(), "seven")) {
             Map<String, Object> odd = Map.of("version", version, "expires", BigDecimal.ONE);
-            assertLeftAlone(new VirtualSpace(time -> new DynalockItemLayout(time, true)), odd);
+            assertLeftAlone(new InMemoryContractBackend(time -> new DynalockItemLayout(time, true)), odd);
         }
         assertLeftAlone(
-                new VirtualSpace(time -> new DynalockItemLayout(time, true)), Map.of("expires", BigDecimal.ONE));
+                new InMemoryContractBackend(time -> new DynalockItemLayout(time, true)), Map.of("expires", BigDecimal.ONE));
     }
 
     @Test
     void itemsOfTokensThatHaveNone() {
         for (Object token : List.of(ZERO, HUGE, "seven")) {
-            VirtualSpace space = new VirtualSpace(time -> new LynkItemLayout(time, true));
+            InMemoryContractBackend space = new InMemoryContractBackend(time -> new LynkItemLayout(time, true));
             space.items.put("lynk-fence/x", new DynamoItem(Map.of("fencingToken", token)));
             DynamoItem before = space.items.peek("lynk-fence/x").orElseThrow();
             try (LockClient client = LockClient.over(space.backend("a"))) {
@@ -77,7 +77,7 @@ class OddItemsTest {
                         .hasMessageContaining("left alone");
                 CompletableFuture<?> waiting = client.lock("x").acquireAsync();
                 space.advance(Duration.ofSeconds(2));
-                assertThat(VirtualFixture.failure(waiting)).isInstanceOf(RejectedException.class);
+                assertThat(VirtualTimeFixture.failure(waiting)).isInstanceOf(RejectedException.class);
                 space.items.put(
                         "x",
                         new DynamoItem(Map.of(

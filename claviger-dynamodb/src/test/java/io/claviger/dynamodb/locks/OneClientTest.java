@@ -22,10 +22,10 @@ import org.junit.jupiter.api.Test;
 
 /** The inside of a client: its thread, its names, and closing it. */
 @SuppressWarnings("MemberName")
-class OneClientTest extends VirtualFixture {
+class OneClientTest extends VirtualTimeFixture {
     private static final int NAMES = 300;
 
-    private final DirectLoop loop = new DirectLoop();
+    private final SameThreadEventLoop loop = new SameThreadEventLoop();
     private final ScriptedTable table = new ScriptedTable(space.items);
     private final DynamoBackend backend = new DynamoBackend(
             new DynamoSettings("c", LEASE.toNanos(), DynamoConfig.DEFAULT_REQUESTS_PER_SECOND, Runnable::run),
@@ -104,7 +104,7 @@ class OneClientTest extends VirtualFixture {
     @Test
     void aClientWithASmallBudgetRestsNoLongerThanItsTurnIsWorth() {
         DynamoSettings thrifty = new DynamoSettings("d", LEASE.toNanos(), 0.01, Runnable::run);
-        DirectLoop alone = new DirectLoop();
+        SameThreadEventLoop alone = new SameThreadEventLoop();
         try (LockClient d = LockClient.over(
                 new DynamoBackend(thrifty, table, space.layout, space.time, alone, new SeededRandom(4)))) {
             Lease held = take(d, "x");

@@ -7,7 +7,7 @@ import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.records.DynamoKeyValueBackend;
-import io.claviger.dynamodb.records.MemoryRecords;
+import io.claviger.dynamodb.records.InMemoryKeyValueTable;
 import io.claviger.kv.Value;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -27,7 +27,7 @@ class PrefixWatchIntervalTest {
     void prefixWatchesPollAtTheirInterval_andOtherWatchesAsUsual() {
         List<Object> records = new ArrayList<>();
         List<Object> one = new ArrayList<>();
-        try (VirtualSpace space = new VirtualSpace(DynamoLayout.DYNALOCK);
+        try (InMemoryContractBackend space = new InMemoryContractBackend(DynamoLayout.DYNALOCK);
                 LockClient holder = space.open();
                 LockClient watcher = watcher(space, Duration.ofMinutes(1))) {
             watcher.watchPrefix("job/", change -> {});
@@ -46,7 +46,7 @@ class PrefixWatchIntervalTest {
         }
     }
 
-    private LockClient watcher(VirtualSpace space, Duration interval) {
+    private LockClient watcher(InMemoryContractBackend space, Duration interval) {
         DynamoLockTable items = new ScriptedTable(space.items);
         InvocationHandler countingScans = (proxy, method, arguments) -> {
             if (!method.getName().equals("list")) {
@@ -63,8 +63,8 @@ class PrefixWatchIntervalTest {
                 table,
                 space.layout,
                 space.time,
-                new DirectLoop(),
+                new SameThreadEventLoop(),
                 new SeededRandom(2),
-                Optional.of(DynamoKeyValueBackend.over(new MemoryRecords(space.items, table)))));
+                Optional.of(DynamoKeyValueBackend.over(new InMemoryKeyValueTable(space.items, table)))));
     }
 }

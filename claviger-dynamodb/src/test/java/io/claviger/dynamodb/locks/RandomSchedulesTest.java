@@ -7,9 +7,9 @@ import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
-import io.claviger.dynamodb.locks.RoughTable.Fate;
-import io.claviger.dynamodb.locks.SimulatedWorld.Client;
-import io.claviger.dynamodb.locks.SimulatedWorld.Name;
+import io.claviger.dynamodb.locks.UnreliableLockTable.Fate;
+import io.claviger.dynamodb.locks.LockSimulation.Client;
+import io.claviger.dynamodb.locks.LockSimulation.Name;
 import io.claviger.spi.TimeSource;
 import io.claviger.testkit.Effort;
 import io.claviger.testkit.Gen;
@@ -113,7 +113,7 @@ class RandomSchedulesTest {
         AtomicLong grants = new AtomicLong();
         Map<Fate, Integer> accidents = new EnumMap<>(Fate.class);
         Property.of(RandomSchedulesTest.class, STEPS.lists(5, 40)).check(runs, steps -> {
-            SimulatedWorld world = new SimulatedWorld(
+            LockSimulation world = new LockSimulation(
                     layout, names, steps.isEmpty() ? 0 : steps.get(0).salt());
             steps.forEach(step -> run(step, world));
             world.judge();
@@ -126,7 +126,7 @@ class RandomSchedulesTest {
         }
     }
 
-    static void run(Step step, SimulatedWorld world) {
+    static void run(Step step, LockSimulation world) {
         Client client = world.clients.get(step.client());
         Name name = world.name(step.name());
         int permits = permits(name, step.amount());
@@ -164,7 +164,7 @@ class RandomSchedulesTest {
 
     private static LockOptions options(Step step) {
         LockOptions options =
-                step.amount() % 5 == 0 ? LockOptions.manualLease(SimulatedWorld.LEASE) : LockOptions.DEFAULT;
-        return step.amount() % 11 == 0 ? options.withAtLeast(SimulatedWorld.MINIMUM) : options;
+                step.amount() % 5 == 0 ? LockOptions.manualLease(LockSimulation.LEASE) : LockOptions.DEFAULT;
+        return step.amount() % 11 == 0 ? options.withAtLeast(LockSimulation.MINIMUM) : options;
     }
 }

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Other clients that constantly acquire and release the lock, so that requests lose the race for free permits. */
-class RivalsTest extends VirtualFixture {
+class RivalsTest extends VirtualTimeFixture {
     RivalsTest() {
         super(NativeItemLayout::new);
     }

@@ -3,7 +3,7 @@ package io.claviger.dynamodb.locks;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.MemoryItems;
+import io.claviger.dynamodb.items.InMemoryItemStore;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,11 +32,11 @@ public final class ScriptedTable implements DynamoLockTable {
     final List<String> reads = new ArrayList<>();
     private final Queue<Accident> accidents = new ArrayDeque<>();
     private final Queue<Runnable> heldUp = new ArrayDeque<>();
-    private final MemoryItems items;
+    private final InMemoryItemStore items;
     private boolean silent;
     private Runnable afterRead = () -> {};
 
-    ScriptedTable(MemoryItems items) {
+    ScriptedTable(InMemoryItemStore items) {
         this.items = items;
     }
 

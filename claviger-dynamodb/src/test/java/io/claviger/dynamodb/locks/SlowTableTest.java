@@ -6,7 +6,7 @@ import io.claviger.Lease;
 import io.claviger.LockOptions;
 import io.claviger.UnavailableException;
 import io.claviger.dynamodb.DynamoLayout;
-import io.claviger.dynamodb.locks.RoughFixture.Party;
+import io.claviger.dynamodb.locks.UnreliableTableFixture.Party;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
@@ -28,7 +28,7 @@ class SlowTableTest {
     @ParameterizedTest
     @CsvSource({"NATIVE,0,5", "NATIVE,5,0", "LYNK,0,5", "LYNK,5,0", "DYNALOCK,0,5", "DYNALOCK,5,0", "DYNALOCK,3,2"})
     void S7_locksAreKeptGrantedAndReleasedWhileEveryCallTakesFiveSeconds(DynamoLayout layout, int there, int back) {
-        try (RoughFixture world = new RoughFixture(layout)) {
+        try (UnreliableTableFixture world = new UnreliableTableFixture(layout)) {
             Party holder = world.party();
             Party newcomer = world.party();
             Lease held = world.take(holder, "held");
@@ -56,20 +56,20 @@ class SlowTableTest {
 
     @Test
     void S7_validityCountsFromTheSending_notFromTheSlowAnswer() {
-        try (RoughFixture world = new RoughFixture(DynamoLayout.NATIVE)) {
+        try (UnreliableTableFixture world = new UnreliableTableFixture(DynamoLayout.NATIVE)) {
             Party party = world.party();
             party.table().slow(Duration.ZERO, SLOW);
 
             Lease lease = world.take(party, "job");
 
-            assertThat(lease.validity()).isLessThan(RoughFixture.LEASE.minus(SLOW));
+            assertThat(lease.validity()).isLessThan(UnreliableTableFixture.LEASE.minus(SLOW));
         }
     }
 
     @ParameterizedTest
     @CsvSource({"NATIVE,2", "LYNK,3", "DYNALOCK,3"})
     void aCycleOnATableThatStaysSlowCostsNoMoreWrites(DynamoLayout layout, int writes) {
-        try (RoughFixture world = new RoughFixture(layout)) {
+        try (UnreliableTableFixture world = new UnreliableTableFixture(layout)) {
             Party party = world.party();
             party.table().slow(Duration.ZERO, SLOW);
             world.await(world.take(party, "first").releaseAsync());
@@ -83,7 +83,7 @@ class SlowTableTest {
 
     @Test
     void recordsAndListingsAreServedWhileEveryAnswerTakesFiveSeconds() {
-        try (RoughFixture world = new RoughFixture(DynamoLayout.DYNALOCK)) {
+        try (UnreliableTableFixture world = new UnreliableTableFixture(DynamoLayout.DYNALOCK)) {
             Party party = world.party();
             KeyValueStore store = party.client().keyValues();
             party.table().slow(Duration.ZERO, SLOW);
@@ -102,7 +102,7 @@ class SlowTableTest {
 
     @Test
     void aTableThatIsTooSlowForTheLeaseIsNamed_andALongerLeaseHelps() {
-        try (RoughFixture world = new RoughFixture(DynamoLayout.DYNALOCK)) {
+        try (UnreliableTableFixture world = new UnreliableTableFixture(DynamoLayout.DYNALOCK)) {
             Party party = world.party();
             party.table().slow(Duration.ZERO, Duration.ofSeconds(9));
 
@@ -121,7 +121,7 @@ class SlowTableTest {
 
     @Test
     void aWaitThatEndsWhileTheTableIsSilentDoesNotSayThatTheLockIsTaken() {
-        try (RoughFixture world = new RoughFixture(DynamoLayout.NATIVE)) {
+        try (UnreliableTableFixture world = new UnreliableTableFixture(DynamoLayout.NATIVE)) {
             Party party = world.party();
             party.table().silent(true);
 

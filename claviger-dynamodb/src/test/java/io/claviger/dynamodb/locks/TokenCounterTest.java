@@ -6,7 +6,7 @@ import io.claviger.Holder;
 import io.claviger.Lease;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.items.LockItemLayout;
-import io.claviger.dynamodb.locks.RoughFixture.Party;
+import io.claviger.dynamodb.locks.UnreliableTableFixture.Party;
 import io.claviger.kv.Value;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +22,7 @@ class TokenCounterTest {
     @ParameterizedTest
     @CsvSource({"LYNK,1", "DYNALOCK,1", "LYNK,400", "DYNALOCK,400"})
     void S2_theCounterOutlivesItsLock_andExpiresAfterIt(DynamoLayout layout, int leaseDays) {
-        try (RoughFixture world = new RoughFixture(layout)) {
+        try (UnreliableTableFixture world = new UnreliableTableFixture(layout)) {
             Party party = world.party(Duration.ofDays(leaseDays));
             Lease lease = world.take(party, "leader");
 
@@ -42,7 +42,7 @@ class TokenCounterTest {
 
     @Test
     void K3_aLeaseThatIsMadeLongerKeepsItsCounter_evenIfTheFirstWriteFails() {
-        try (RoughFixture world = new RoughFixture(DynamoLayout.DYNALOCK)) {
+        try (UnreliableTableFixture world = new UnreliableTableFixture(DynamoLayout.DYNALOCK)) {
             Party party = world.party();
             Lease lease = world.take(party, "leader");
             world.items.beginTransaction(List.of(COUNTER));
@@ -60,7 +60,7 @@ class TokenCounterTest {
         }
     }
 
-    private static void passDays(RoughFixture world, int days) {
+    private static void passDays(UnreliableTableFixture world, int days) {
         for (int day = 0; day < days; day++) {
             world.pass(Duration.ofDays(1));
             world.items.deleteExpired(world.wallMillis());

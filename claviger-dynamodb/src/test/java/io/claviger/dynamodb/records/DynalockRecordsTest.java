@@ -10,7 +10,7 @@ import io.claviger.RejectedException;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
-import io.claviger.dynamodb.locks.VirtualFixture;
+import io.claviger.dynamodb.locks.VirtualTimeFixture;
 import io.claviger.engine.Bytes;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Records in the layout dynalock, as dynalock's own clients write and read them. */
 @SuppressWarnings("MemberName")
-class DynalockRecordsTest extends VirtualFixture {
+class DynalockRecordsTest extends VirtualTimeFixture {
     private final KeyValueStore store = a.keyValues();
     private final KeyValueStore other = b.keyValues();
 

@@ -8,11 +8,11 @@ import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
-import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.locks.DirectLoop;
+import io.claviger.dynamodb.items.InMemoryItemStore;
+import io.claviger.dynamodb.locks.SameThreadEventLoop;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
-import io.claviger.dynamodb.locks.RoughTable;
+import io.claviger.dynamodb.locks.UnreliableLockTable;
 import io.claviger.dynamodb.locks.SeededRandom;
 import io.claviger.kv.Value;
 import io.claviger.test.VirtualTime;
@@ -28,7 +28,7 @@ class RecordRetryTest {
     @Test
     void S7_aRetryCallsTheSdkOnTheLoop_andNotInTheThreadOfTheTimers() {
         VirtualTime time = new VirtualTime();
-        DirectLoop loop = new DirectLoop();
+        SameThreadEventLoop loop = new SameThreadEventLoop();
         List<Boolean> onLoop = new ArrayList<>();
         KeyValueTable throttled = (KeyValueTable) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {KeyValueTable.class}, (proxy, method, arguments) -> {
@@ -38,7 +38,7 @@ class RecordRetryTest {
                 });
         try (LockClient client = LockClient.over(new DynamoBackend(
                 new DynamoSettings("client", DynamoConfig.DEFAULT_LEASE.toNanos(), 5, Runnable::run),
-                new RoughTable(new MemoryItems(DynalockRecord.ID), time),
+                new UnreliableLockTable(new InMemoryItemStore(DynalockRecord.ID), time),
                 new DynalockItemLayout(time, true),
                 time,
                 loop,

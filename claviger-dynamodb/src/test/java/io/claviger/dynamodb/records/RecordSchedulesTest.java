@@ -6,12 +6,12 @@ import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoConfig;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
-import io.claviger.dynamodb.items.MemoryItems;
-import io.claviger.dynamodb.locks.DirectLoop;
+import io.claviger.dynamodb.items.InMemoryItemStore;
+import io.claviger.dynamodb.locks.SameThreadEventLoop;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
-import io.claviger.dynamodb.locks.RoughTable;
-import io.claviger.dynamodb.locks.RoughTable.Fate;
+import io.claviger.dynamodb.locks.UnreliableLockTable;
+import io.claviger.dynamodb.locks.UnreliableLockTable.Fate;
 import io.claviger.dynamodb.locks.SeededRandom;
 import io.claviger.test.VirtualTime;
 import io.claviger.testkit.Effort;
@@ -55,12 +55,12 @@ class RecordSchedulesTest {
     private List<RecordWriter> run(long seed) {
         VirtualTime time = new VirtualTime();
         time.suspend(Duration.ofDays(20_454));
-        MemoryItems items = new MemoryItems(DynalockRecord.ID).datedBy(time);
+        InMemoryItemStore items = new InMemoryItemStore(DynalockRecord.ID).datedBy(time);
         List<RecordWriter> writers = new ArrayList<>();
-        List<RoughTable> tables = new ArrayList<>();
+        List<UnreliableLockTable> tables = new ArrayList<>();
         for (int i = 0; i < CLIENTS_OF_A_KIND; i++) {
             for (int kind = 0; kind < 4; kind++) {
-                RoughTable table = new RoughTable(items, time).readingConsistently();
+                UnreliableLockTable table = new UnreliableLockTable(items, time).readingConsistently();
                 table.rough(ROUGH_PERCENT, seed * 100 + i * 10L + kind);
                 tables.add(table);
                 LockClient client = client(table, items, time, seed * 100 + i * 10L + kind);
@@ -89,16 +89,16 @@ class RecordSchedulesTest {
         return writers;
     }
 
-    private static LockClient client(RoughTable table, MemoryItems items, VirtualTime time, long seed) {
+    private static LockClient client(UnreliableLockTable table, InMemoryItemStore items, VirtualTime time, long seed) {
         DynamoSettings settings = new DynamoSettings("client", DynamoConfig.DEFAULT_LEASE.toNanos(), 5, Runnable::run);
         return LockClient.over(new DynamoBackend(
                 settings,
                 table,
                 new DynalockItemLayout(time, true),
                 time,
-                new DirectLoop(),
+                new SameThreadEventLoop(),
                 new SeededRandom(seed),
-                Optional.of(DynamoKeyValueBackend.over(new RoughRecords(table, items)))));
+                Optional.of(DynamoKeyValueBackend.over(new UnreliableKeyValueTable(table, items)))));
     }
 
     private static int confirmed(List<RecordWriter> writers, Class<? extends RecordWriter> kind) {
@@ -108,7 +108,7 @@ class RecordSchedulesTest {
                 .sum();
     }
 
-    private static void check(long seed, MemoryItems items, List<RecordWriter> writers) {
+    private static void check(long seed, InMemoryItemStore items, List<RecordWriter> writers) {
         for (Class<? extends RecordWriter> counting :
                 List.of(RecordWriter.Counting.class, RecordWriter.Guarded.class)) {
             List<RecordWriter> these =

@@ -31,7 +31,7 @@ import org.springframework.jdbc.datasource.init.ScriptUtils;
 final class TwoInstances {
     static final String EXPECTED = "charges: 1, pages: 10, different pages: 10, written by 2 instances";
 
-    private static final int PATIENCE_SECONDS = 60;
+    private static final int TIMEOUT_SECONDS = 60;
 
     private final BlockingQueue<String> output = new LinkedBlockingQueue<>();
 
@@ -125,9 +125,9 @@ final class TwoInstances {
 
     private String await(String text) throws InterruptedException {
         while (true) {
-            String line = output.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            String line = output.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             if (line == null) {
-                throw new IllegalStateException("no instance " + text + " within " + PATIENCE_SECONDS + " s");
+                throw new IllegalStateException("no instance " + text + " within " + TIMEOUT_SECONDS + " s");
             }
             if (line.contains(text)) {
                 return line;

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("full")
 @SuppressWarnings("NullAway.Init") // The fields are set before each test.
 abstract class BrowserTest {
-    private static final double PATIENCE_MILLIS = 60_000;
+    private static final double TIMEOUT_MILLIS = 60_000;
 
     /** A name for loopback that the browser treats like that of another machine. */
     static final String NAMED_HOST = "locks.test";
@@ -58,7 +58,7 @@ abstract class BrowserTest {
     static void launch() {
         Optional<Path> chromium = find("chromium", "chromium-browser", "google-chrome");
         assumeTrue(chromium.isPresent(), "skipped: there is no chromium in PATH");
-        PlaywrightAssertions.setDefaultAssertionTimeout(PATIENCE_MILLIS);
+        PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
         playwright = Playwright.create(
                 new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
         browser = playwright
@@ -108,7 +108,7 @@ abstract class BrowserTest {
     Page open(Browser.NewContextOptions options) {
         BrowserContext context = browser.newContext(options);
         open.add(context);
-        context.setDefaultTimeout(PATIENCE_MILLIS);
+        context.setDefaultTimeout(TIMEOUT_MILLIS);
         return newTab(context);
     }
 

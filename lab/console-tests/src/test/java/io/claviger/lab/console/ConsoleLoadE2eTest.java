@@ -13,7 +13,7 @@ class ConsoleLoadE2eTest extends BrowserTest {
 
     @Test
     void aHundredThousandLocksWithAThousandChangesASecond() {
-        try (BusyServer busy = new BusyServer(client("bulk", "host"), client("checkout", "shop"))) {
+        try (BackgroundLoad busy = new BackgroundLoad(client("bulk", "host"), client("checkout", "shop"))) {
             visit("");
             // The load holds up to ten locks more.
             assertThat(main()).containsText(Pattern.compile("100,0(0\\d|10) locks are held\\. 2 sessions are open"));

@@ -14,7 +14,7 @@ class ConsoleTimes extends BrowserTest {
 
     @Test
     void longestFrame() {
-        try (BusyServer busy = new BusyServer(client("bulk", "host"), client("checkout", "shop"))) {
+        try (BackgroundLoad busy = new BackgroundLoad(client("bulk", "host"), client("checkout", "shop"))) {
             page.navigate(bareText());
             double bare = longestFrameBeside(busy);
             visit("");
@@ -39,7 +39,7 @@ class ConsoleTimes extends BrowserTest {
                 }).observe({type: 'paint', buffered: true}))""");
     }
 
-    private double longestFrameBeside(BusyServer busy) {
+    private double longestFrameBeside(BackgroundLoad busy) {
         page.evaluate("""
                 () => {
                     const watch = window.watch = {longest: 0, last: performance.now()};

@@ -1,0 +1,318 @@
+package io.claviger.dynamodb.locks;
+
+import io.claviger.Lease;
+import io.claviger.LockOptions;
+import io.claviger.dynamodb.items.DynalockItemLayout;
+import io.claviger.dynamodb.items.DynalockRecord;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.InMemoryItemStore;
+import io.claviger.spi.AcquireRequest;
+import io.claviger.spi.SendTime;
+import io.claviger.spi.TimeSource;
+import io.claviger.test.VirtualTime;
+import io.claviger.testkit.HistoryChecker;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/** Clients that are slow, paused or crashed, on an unreliable network with one table. It checks the rules from the view of all clients. */
+public final class LockSimulation {
+    static final Duration LEASE = Duration.ofSeconds(2);
+    private static final int CLIENTS = 3;
+    private static final double SKEW = 0.004;
+
+    /** Less than the time after which a table deletes released items. In production that is 30 days. */
+    private static final long WALL_SKEW_MILLIS = 2_000;
+
+    static final Duration MINIMUM = Duration.ofSeconds(10);
+
+    /**
+     * The shortest time for which a minimum time must be seen. It is reduced by the difference of two clocks, and by
+     * the time until the answer to the grant arrives.
+     */
+    private static final Duration MINIMUM_SEEN =
+            MINIMUM.minusMillis(2 * WALL_SKEW_MILLIS).minus(LEASE.dividedBy(2));
+
+    final VirtualTime time = new VirtualTime();
+    final InMemoryItemStore items;
+    private final HistoryChecker history = new HistoryChecker();
+    private final List<Held> held = new ArrayList<>();
+    private final List<Lasting> lasting = new ArrayList<>();
+    private final List<String> violations = new ArrayList<>();
+    private final Function<TimeSource, LockItemLayout> layout;
+    private final List<Name> names;
+    final List<Client> clients = new ArrayList<>();
+    private final List<UnreliableLockTable> tables = new ArrayList<>();
+    private int opened;
+    int grants;
+
+    /** A name with its number of permits. */
+    record Name(String text, int capacity) {}
+
+    /** Permits with a minimum time, and the time until which no other client may be granted them. */
+    private record Lasting(Name name, int permits, long untilNanos) {}
+
+    /** A lease that a client was granted and has not released. */
+    private static final class Held {
+        final Client client;
+        final Name name;
+        final int permits;
+        final Lease lease;
+        boolean told;
+        boolean over;
+
+        Held(Client client, Name name, int permits, Lease lease) {
+            this.client = client;
+            this.name = name;
+            this.permits = permits;
+            this.lease = lease;
+            lease.onLost(reason -> told = true);
+        }
+    }
+
+    /** A client process. */
+    final class Client {
+        final SameThreadEventLoop loop = new SameThreadEventLoop();
+        final UnreliableLockTable table = new UnreliableLockTable(items, time);
+        final DynamoBackend backend;
+        final List<CompletableFuture<Optional<Lease>>> waiting = new ArrayList<>();
+        boolean dead;
+
+        Client(long salt) {
+            int number = opened++;
+            tables.add(table);
+            SkewedTime clock = new SkewedTime(
+                    new ProcessTime(time, loop),
+                    1 + SKEW * (number % 3 - 1),
+                    number * 1_000_000_007L,
+                    WALL_SKEW_MILLIS * (number % 3 - 1));
+            DynamoSettings settings = new DynamoSettings("client-" + number, LEASE.toNanos(), 5, Runnable::run);
+            backend = new DynamoBackend(
+                    settings, table, layout.apply(clock), clock, loop, new SeededRandom(salt + number));
+            // A real client also gets DynamoDB's time when it describes the table.
+            backend.serviceClock().addSample(items.dateMillis(), SendTime.now(clock));
+        }
+    }
+
+    /** The timers of a process that can be paused. */
+    private record ProcessTime(TimeSource real, SameThreadEventLoop loop) implements TimeSource {
+        @Override
+        public long nanoTime() {
+            return real.nanoTime();
+        }
+
+        @Override
+        public long wallMillis() {
+            return real.wallMillis();
+        }
+
+        @Override
+        public Timer schedule(Runnable task, long delayNanos) {
+            return real.schedule(() -> loop.ring(task), delayNanos);
+        }
+    }
+
+    LockSimulation(Function<TimeSource, LockItemLayout> layout, List<Name> names, long salt) {
+        time.suspend(Duration.ofDays(20_454));
+        this.layout = layout;
+        this.items = layout.apply(time) instanceof DynalockItemLayout
+                ? new InMemoryItemStore(DynalockRecord.ID)
+                : new InMemoryItemStore();
+        items.datedBy(time);
+        this.names = names;
+        for (int i = 0; i < CLIENTS; i++) {
+            clients.add(new Client(salt));
+        }
+    }
+
+    /** Reports how often each fate of a request has occurred. */
+    void tellAccidents(BiConsumer<UnreliableLockTable.Fate, Integer> told) {
+        tables.forEach(table -> table.happened.forEach(told));
+    }
+
+    Name name(int number) {
+        return names.get(number % names.size());
+    }
+
+    // ------------------------------------------------------------------------------------------ steps of the clients
+
+    void ask(Client client, Name name, int permits, Duration limit, LockOptions options) {
+        long asked = time.nanoTime();
+        Optional<Duration> wait = limit.isNegative() ? Optional.empty() : Optional.of(limit);
+        AcquireRequest request = new AcquireRequest(name.text(), permits, name.capacity(), options, wait);
+        CompletableFuture<Optional<Lease>> outcome = client.backend.acquire(request);
+        client.waiting.add(outcome);
+        outcome.thenAccept(lease -> lease.ifPresent(granted -> {
+            checkMinimumTimes(name, permits);
+            if (options.atLeast().isPresent()) {
+                lasting.add(new Lasting(name, permits, time.nanoTime() + MINIMUM_SEEN.toNanos()));
+            }
+            granted(client, name, permits, granted, asked);
+        }));
+    }
+
+    private void checkMinimumTimes(Name name, int permits) {
+        lasting.removeIf(grant -> time.nanoTime() >= grant.untilNanos);
+        long taken = lasting.stream()
+                .filter(grant -> grant.name.equals(name))
+                .mapToLong(Lasting::permits)
+                .sum();
+        if (taken + permits > name.capacity()) {
+            violations.add("S15: " + name + " granted before a minimum time had passed");
+        }
+    }
+
+    private void granted(Client client, Name name, int permits, Lease lease, long asked) {
+        grants++;
+        long now = time.nanoTime();
+        for (Held other : held) {
+            boolean runs = !other.client.loop.isFrozen() && !other.client.dead;
+            if (other.name.equals(name) && name.capacity() == 1 && !other.over && runs && !other.told) {
+                violations.add("S7: " + name + " granted before its holder was told of the loss");
+            }
+        }
+        held.add(new Held(client, name, permits, lease));
+        history.add(new HistoryChecker.Grant(
+                name.text(), permits, name.capacity(), lease.token().value(), asked, now, now, now));
+        check();
+    }
+
+    void cancel(Client client) {
+        client.waiting.stream()
+                .filter(outcome -> !outcome.isDone())
+                .findFirst()
+                .ifPresent(outcome -> outcome.cancel(true));
+    }
+
+    void release(Client client) {
+        first(client).ifPresent(mine -> {
+            mine.over = true;
+            mine.lease.releaseAsync();
+        });
+    }
+
+    void renew(Client client) {
+        first(client).ifPresent(mine -> mine.lease.renewAsync());
+    }
+
+    /** Hands the oldest lease of a client off to another client. */
+    void handOver(Client from, Client to) {
+        first(from).ifPresent(mine -> {
+            mine.over = true;
+            mine.lease.handOffAsync(LEASE).thenAccept(text -> {
+                long asked = time.nanoTime();
+                to.backend.adopt(text).thenAccept(lease -> granted(to, mine.name, mine.permits, lease, asked));
+            });
+        });
+    }
+
+    private Optional<Held> first(Client client) {
+        return held.stream().filter(mine -> mine.client == client && !mine.over).findFirst();
+    }
+
+    void freeze(Client client, boolean freeze) {
+        if (!client.dead) {
+            client.loop.freeze(freeze);
+        }
+    }
+
+    /** Kills a client process and starts a new one in its place. Requests that the old one has sent still arrive. */
+    void crash(int number, long salt) {
+        Client client = clients.get(number);
+        client.loop.freeze(true);
+        client.dead = true;
+        clients.set(number, new Client(salt));
+    }
+
+    void pass(Duration by) {
+        time.advance(by);
+        check();
+    }
+
+    // ------------------------------------------------------------------------------------------ checks
+
+    /** Checks that the valid leases of a name never have more permits than the name. */
+    private void check() {
+        for (Name name : names) {
+            long valid = held.stream()
+                    .filter(mine -> mine.name.equals(name) && mine.lease.isValid())
+                    .mapToLong(mine -> mine.permits)
+                    .sum();
+            if (valid > name.capacity()) {
+                violations.add("S1: " + valid + " permits of " + name + " are held");
+            }
+        }
+        held.removeIf(mine -> mine.over || (mine.told && !mine.lease.isValid()));
+    }
+
+    private void releaseAll() {
+        held.forEach(mine -> {
+            if (!mine.client.dead) {
+                mine.over = true;
+                mine.lease.releaseAsync();
+            }
+        });
+    }
+
+    /** Kills a process that holds all names. Later the first try of a new process must be granted each of them. */
+    private Client killAndTry(Client holder) {
+        holder.loop.freeze(true);
+        holder.dead = true;
+        pass(LEASE.plusMillis(DynamoClockEstimator.MARGIN_MILLIS + 6_000));
+        Client single = new Client(1_099);
+        for (Name name : names) {
+            ask(single, name, name.capacity(), Duration.ZERO, LockOptions.DEFAULT);
+        }
+        pass(LEASE);
+        if (!single.waiting.stream()
+                .allMatch(outcome -> outcome.isDone() && outcome.join().isPresent())) {
+            violations.add("L3: a single try does not take over from a crashed holder");
+        }
+        return single;
+    }
+
+    /** Ends all failures and releases all locks. Then each name must be free for a new client, and no rule may have been broken. */
+    void judge() {
+        clients.forEach(client -> {
+            freeze(client, false);
+            client.table.rough(0, 1);
+            client.waiting.forEach(outcome -> outcome.cancel(true));
+        });
+        releaseAll();
+        // Lets the last hand-offs be adopted.
+        pass(Duration.ofSeconds(5));
+        releaseAll();
+        // Lets late writes arrive, and grants without a holder expire.
+        pass(Duration.ofSeconds(15));
+        Client fresh = new Client(99);
+        List<CompletableFuture<Optional<Lease>>> last = new ArrayList<>();
+        for (Name name : names) {
+            ask(fresh, name, name.capacity(), Duration.ofSeconds(10), LockOptions.DEFAULT);
+            last.add(fresh.waiting.get(fresh.waiting.size() - 1));
+        }
+        pass(LEASE.multipliedBy(2));
+        for (int i = 0; i < names.size(); i++) {
+            if (!last.get(i).isDone() || last.get(i).join().isEmpty()) {
+                violations.add("L3: " + names.get(i) + " is never free again: "
+                        + items.peek(names.get(i).text()));
+            }
+        }
+        Client single = killAndTry(fresh);
+        // On the loop, close() does not wait.
+        single.loop.execute(single.backend::close);
+        clients.forEach(client -> client.loop.execute(client.backend::close));
+        pass(LEASE);
+        violations.addAll(items.violations());
+        violations.addAll(history.violations());
+        List<Client> all = new ArrayList<>(clients);
+        all.addAll(List.of(fresh, single));
+        all.forEach(client -> client.loop.check());
+        if (!violations.isEmpty()) {
+            throw new AssertionError(String.join("\n", violations));
+        }
+    }
+}
