@@ -15,7 +15,6 @@
   <description>The gRPC protocol of LDLM, and a Java client for LDLM servers and Claviger.</description>
 
   <properties>
-    <fixtures.excluded>io/claviger/fixtures/*/*</fixtures.excluded>
     <module.name>io.claviger.ldlm</module.name>
   </properties>
 

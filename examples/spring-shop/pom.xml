@@ -16,7 +16,6 @@
   <description>Unpublished: two instances of an application that share a job and its orders.</description>
 
   <properties>
-    <fixtures.excluded>io/claviger/fixtures/pki/*</fixtures.excluded>
     <module.name>io.claviger.examples.shop</module.name>
   </properties>
 

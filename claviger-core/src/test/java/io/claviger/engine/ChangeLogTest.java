@@ -142,7 +142,8 @@ class ChangeLogTest {
         long start = now();
         bench.apply(new Command.HandOff(FIRST, EngineTestBench.key(1), EngineTestBench.key(2), 1_000));
         assertThat(ends(start)).isEmpty();
-        bench.apply(new Command.Adopt(FIRST, EngineTestBench.key(2), EngineTestBench.key(3), 0, Command.Renewing.BY_KEY, ""));
+        bench.apply(new Command.Adopt(
+                FIRST, EngineTestBench.key(2), EngineTestBench.key(3), 0, Command.Renewing.BY_KEY, ""));
         bench.revoke("lock", Command.Urgency.WHEN_SAFE);
         assertThat(ends(start)).containsExactly("HANDED_OFF false");
         assertThat(((WatchedChange.Ended) after(LOCKS, start).changes().get(0))
@@ -153,7 +154,16 @@ class ChangeLogTest {
         assertThat(ends(now() - 1)).containsExactly("REVOKED true");
 
         bench.apply(new Command.Acquire(
-                FIRST, "lock", EngineTestBench.key(4), 1, 1, 0, Command.Waiting.NEVER, Command.Renewing.BY_KEY, "", 1_000));
+                FIRST,
+                "lock",
+                EngineTestBench.key(4),
+                1,
+                1,
+                0,
+                Command.Waiting.NEVER,
+                Command.Renewing.BY_KEY,
+                "",
+                1_000));
         bench.release(1, 4);
         assertThat(ends(now() - 1)).isEmpty();
         bench.advance(Duration.ofSeconds(1));

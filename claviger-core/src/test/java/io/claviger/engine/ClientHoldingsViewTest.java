@@ -23,7 +23,8 @@ class ClientHoldingsViewTest {
     }
 
     private void open(long session, String address) {
-        bench.apply(new Command.OpenSession(session, SessionKind.TIMED, 5 * MINUTE_NANOS, EngineTestBench.SECRET, "", address));
+        bench.apply(new Command.OpenSession(
+                session, SessionKind.TIMED, 5 * MINUTE_NANOS, EngineTestBench.SECRET, "", address));
     }
 
     private ClientHoldingsView holdings() {

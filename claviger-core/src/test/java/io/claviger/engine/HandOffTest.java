@@ -369,7 +369,8 @@ class HandOffTest {
     private void assertHolders(long... keys) {
         assertThat(bench.machine().lock("s", 0).orElseThrow().holders())
                 .extracting(ClaimView::key)
-                .containsExactly(Arrays.stream(keys).mapToObj(EngineTestBench::key).toArray(OwnerKey[]::new));
+                .containsExactly(
+                        Arrays.stream(keys).mapToObj(EngineTestBench::key).toArray(OwnerKey[]::new));
     }
 
     private ClaimView holder(String name) {

@@ -142,7 +142,8 @@ class LeasesAndSessionsTest {
         assertThat(bench.tick()).isEqualTo(new Ticked(1));
         assertThat(bench.notices())
                 .containsExactly(
-                        new SessionEnded(3, EndReason.EXPIRED), new Granted(1, key(10), "a", 1, EngineTestBench.START + 2, 0));
+                        new SessionEnded(3, EndReason.EXPIRED),
+                        new Granted(1, key(10), "a", 1, EngineTestBench.START + 2, 0));
     }
 
     @Test
@@ -248,7 +249,8 @@ class LeasesAndSessionsTest {
         assertThat(bench.apply(new Command.OpenSession(9, SessionKind.CONNECTION, 1, EngineTestBench.SECRET, "")))
                 .isEqualTo(new Rejected(9, Rejection.INVALID_TIME_TO_LIVE));
         String longLabel = "x".repeat(EngineLimits.MAX_LABEL_LENGTH + 1);
-        assertThat(bench.apply(new Command.OpenSession(9, SessionKind.CONNECTION, 0, EngineTestBench.SECRET, longLabel)))
+        assertThat(bench.apply(
+                        new Command.OpenSession(9, SessionKind.CONNECTION, 0, EngineTestBench.SECRET, longLabel)))
                 .isEqualTo(new Rejected(9, Rejection.INVALID_LABEL));
         assertThat(bench.machine().sessionCount()).isEqualTo(3);
     }

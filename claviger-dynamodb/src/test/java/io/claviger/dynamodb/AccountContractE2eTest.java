@@ -1,11 +1,10 @@
 package io.claviger.dynamodb;
 
+import static io.claviger.fixtures.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.nio.file.Path;
+import io.claviger.fixtures.Program;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -14,25 +13,20 @@ import org.junit.jupiter.api.Test;
 /** The program of {@code lab/aws-contract} leaves no table behind. It gets only the emulator, and no settings of this machine. */
 @Tag("full")
 class AccountContractE2eTest {
-    private static Process start(String response) throws IOException {
-        ProcessBuilder program = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                AccountContract.class.getName(),
-                EmulatorFixture.running().endpoint().toString());
-        program.environment().clear();
-        program.environment()
-                .putAll(Map.of(
+    private static Program start(String response) {
+        return Program.java(
+                        AccountContract.class,
+                        EmulatorFixture.running().endpoint().toString())
+                .withoutVariables(".*")
+                .environment(Map.of(
                         "HOME", "/nonexistent",
                         "AWS_REGION", "eu-west-1",
                         "AWS_ACCESS_KEY_ID", "test",
                         "AWS_SECRET_ACCESS_KEY", "test",
-                        "AWS_EC2_METADATA_DISABLED", "true"));
-        Process process = program.redirectErrorStream(true).start();
-        process.getOutputStream().write(response.getBytes(UTF_8));
-        process.getOutputStream().close();
-        return process;
+                        "AWS_EC2_METADATA_DISABLED", "true"))
+                .input(response.getBytes(UTF_8))
+                .mergeErr()
+                .start();
     }
 
     private static List<String> tables() {
@@ -47,30 +41,24 @@ class AccountContractE2eTest {
     }
 
     @Test
-    void withoutAYes_nothingIsCreated() throws Exception {
-        Process process = start("");
-        assertThat(new String(process.getInputStream().readAllBytes(), UTF_8))
+    void withoutAYes_nothingIsCreated() {
+        Program.Result result = start("").await();
+        assertThat(result.out())
                 .contains("the key test", "eu-west-1", "Continue?", "Nothing was created")
                 .doesNotContain("creating");
-        assertThat(process.waitFor()).isEqualTo(2);
+        assertThat(result.status()).isEqualTo(2);
     }
 
     @Test
-    void afterAnInterrupt_theTablesAreDeleted() throws Exception {
-        Process process = start("yes\n");
-        try (BufferedReader output = process.inputReader(UTF_8)) {
-            assertThat(output.lines()
-                            .filter(line -> line.matches("creating .*-lynk"))
-                            .findFirst())
-                    .isPresent();
+    void afterAnInterrupt_theTablesAreDeleted() {
+        try (Program program = start("yes\n")) {
+            await().atMost(Program.TIMEOUT)
+                    .untilAsserted(
+                            () -> assertThat(program.out().lines()).anyMatch(line -> line.matches("creating .*-lynk")));
             assertThat(tables()).isNotEmpty();
-            // Process.destroy would also close the output.
-            process.toHandle().destroy();
-            assertThat(output.lines()).anyMatch(line -> line.matches("deleted .*-lynk"));
-            process.waitFor();
+
+            assertThat(program.terminate().out().lines()).anyMatch(line -> line.matches("deleted .*-lynk"));
             assertThat(tables()).isEmpty();
-        } finally {
-            process.destroyForcibly();
         }
     }
 }

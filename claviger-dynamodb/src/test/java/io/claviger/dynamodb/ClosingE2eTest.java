@@ -1,7 +1,6 @@
 package io.claviger.dynamodb;
 
 import static io.claviger.fixtures.Await.await;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.IndeterminateException;
@@ -16,7 +15,6 @@ import java.net.URI;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -26,7 +24,6 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("MemberName")
 class ClosingE2eTest {
     private static final long TIMEOUT_SECONDS = 30;
-    
 
     private final EmulatorFixture emulator = EmulatorFixture.running();
     private final String table = emulator.newTable(DynalockRecord.ID, DynalockRecord.NAME);
@@ -64,7 +61,9 @@ class ClosingE2eTest {
             long version = closing.keyValues().put("key", Value.text("before")).version();
             proxy.hold(Direction.TO_CLIENT);
             CompletableFuture<?> written = closing.keyValues().atomicPutAsync("key", Value.text("after"), version);
-            await("the write").until(() -> other.keyValues().get("key").map(Entry::version).orElseThrow() != version);
+            await("the write")
+                    .until(() ->
+                            other.keyValues().get("key").map(Entry::version).orElseThrow() != version);
             closing.close();
             assertThatThrownBy(() -> written.get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
                     .isInstanceOf(ExecutionException.class)

@@ -131,8 +131,9 @@ class ConnectE2eTest {
         assertThatThrownBy(() -> LockClient.connect(uri))
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContainingAll("'us-east-2'", "the option region ('eu-west-1')");
-        DynamoConfig withClient =
-                DynamoConfig.builder(arn).client(EmulatorFixture.running().client()).build();
+        DynamoConfig withClient = DynamoConfig.builder(arn)
+                .client(EmulatorFixture.running().client())
+                .build();
         assertThatThrownBy(withClient::connect).hasMessageContainingAll("'us-east-2'", "SDK client ('eu-west-1')");
     }
 

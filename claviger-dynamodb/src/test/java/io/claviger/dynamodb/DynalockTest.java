@@ -37,7 +37,8 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 class DynalockTest {
     private static final byte[] VALUE = {-1, -2, 0, 63};
 
-    private final InMemoryContractBackend space = new InMemoryContractBackend(time -> new DynalockItemLayout(time, false));
+    private final InMemoryContractBackend space =
+            new InMemoryContractBackend(time -> new DynalockItemLayout(time, false));
     private final Dynalock store = Dynalock.over(space.backend("a"), "Agent");
     private final Dynalock other = Dynalock.over(space.backend("b"), "Agent");
 

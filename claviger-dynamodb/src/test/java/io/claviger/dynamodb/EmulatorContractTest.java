@@ -17,6 +17,7 @@ class EmulatorContractTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new SdkContractBackend(EmulatorFixture.running(), table, new NativeItemLayout(SystemTimeSource.INSTANCE));
+        return new SdkContractBackend(
+                EmulatorFixture.running(), table, new NativeItemLayout(SystemTimeSource.INSTANCE));
     }
 }

@@ -23,6 +23,7 @@ class EmulatorDynalockContractE2eTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new SdkContractBackend(EmulatorFixture.running(), table, new DynalockItemLayout(SystemTimeSource.INSTANCE, true));
+        return new SdkContractBackend(
+                EmulatorFixture.running(), table, new DynalockItemLayout(SystemTimeSource.INSTANCE, true));
     }
 }

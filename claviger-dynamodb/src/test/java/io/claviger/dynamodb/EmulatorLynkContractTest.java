@@ -19,6 +19,7 @@ class EmulatorLynkContractTest extends LockClientContract {
 
     @Override
     protected ContractBackend openBackend() {
-        return new SdkContractBackend(EmulatorFixture.running(), table, new LynkItemLayout(SystemTimeSource.INSTANCE, true));
+        return new SdkContractBackend(
+                EmulatorFixture.running(), table, new LynkItemLayout(SystemTimeSource.INSTANCE, true));
     }
 }

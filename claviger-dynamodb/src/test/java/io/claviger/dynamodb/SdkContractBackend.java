@@ -1,6 +1,7 @@
 package io.claviger.dynamodb;
 
 import static io.claviger.fixtures.Await.await;
+
 import io.claviger.Capability;
 import io.claviger.LockClient;
 import io.claviger.dynamodb.items.DynalockItemLayout;
@@ -23,7 +24,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
 /** A table of the emulator or of an account, and the clients that a test opens for it over the wire. */
@@ -36,7 +36,6 @@ class SdkContractBackend implements ContractBackend {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String PARTITION = "Lock";
-    
 
     private final DynamoDbAsyncClient sdk;
     private final String table;
@@ -106,7 +105,9 @@ class SdkContractBackend implements ContractBackend {
                 client.backend().onLoop(() -> turn.complete(null));
                 turn.join();
             }
-            await("idle clients").until(() -> clients.stream().allMatch(client -> client.table().isQuiet()) && executor.isIdle());
+            await("idle clients")
+                    .until(() ->
+                            clients.stream().allMatch(client -> client.table().isQuiet()) && executor.isIdle());
         }
     }
 }

@@ -16,8 +16,8 @@ import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.dynamodb.items.MultiPermitItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.items.PrimaryKeyMapper;
-import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.locks.CrashingClientTable;
+import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
@@ -172,11 +172,11 @@ class TakeoverE2eTest {
             lock.apply(first).tryAcquire().orElseThrow().release();
         }
         await("the takeover").atMost(TIMEOUT).until(() -> {
-try (LockClient next = client(wire, layout)) {
-return lock.apply(next).tryAcquire().isPresent();
-}
-});
-assertThat(System.nanoTime() - start).isLessThan(TIMEOUT.toNanos());
+            try (LockClient next = client(wire, layout)) {
+                return lock.apply(next).tryAcquire().isPresent();
+            }
+        });
+        assertThat(System.nanoTime() - start).isLessThan(TIMEOUT.toNanos());
         // The end of the lease is rounded to milliseconds of the wall clock.
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(LEASE.minusMillis(10));
     }

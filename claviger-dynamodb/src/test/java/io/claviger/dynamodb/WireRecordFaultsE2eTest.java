@@ -59,7 +59,8 @@ class WireRecordFaultsE2eTest {
     @Test
     void K2_K3_K4_unansweredAttemptsAreNeitherOthersWritesNorTwoOfOurs() {
         List<DynamoFault> faults = List.copyOf(WireFaultsE2eTest.SLOW);
-        try (ParallelTrials<DynamoFault> slow = new ParallelTrials<>(faults.size(), faults, fault -> new Writes(fault).run())) {
+        try (ParallelTrials<DynamoFault> slow =
+                new ParallelTrials<>(faults.size(), faults, fault -> new Writes(fault).run())) {
             faults.forEach(slow::check);
         }
     }

@@ -1,9 +1,9 @@
 package io.claviger.fence;
 
 import com.mysql.cj.jdbc.MysqlDataSource;
+import io.claviger.fixtures.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -90,15 +90,12 @@ final class AccountDatabase implements AutoCloseable {
         List<String> command = new ArrayList<>(List.of(SCRIPT));
         command.addAll(List.of(arguments));
         // The server inherits standard error, so this waits for the end of standard output only.
-        Process script = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        String output = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        int status = script.onExit().join().exitValue();
+        Program.Result script = Program.of(command).inheritErr().run();
+        int status = script.status();
         Assumptions.assumeTrue(status != PROGRAMS_ARE_MISSING, "skipped: no " + String.join(" ", arguments));
         if (status != 0) {
             throw new IOException(command + " ended with " + status);
         }
-        return output.strip();
+        return script.out().strip();
     }
 }

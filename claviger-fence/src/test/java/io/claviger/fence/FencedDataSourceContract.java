@@ -357,7 +357,8 @@ abstract class FencedDataSourceContract {
                         connection.setReadOnly(true);
                         connection.setAutoCommit(false);
                         assertThat(AccountDatabase.balance(connection)).isEqualTo(PausedHolder.START);
-                        assertThatThrownBy(() -> AccountDatabase.write(connection, 1)).isInstanceOf(SQLException.class);
+                        assertThatThrownBy(() -> AccountDatabase.write(connection, 1))
+                                .isInstanceOf(SQLException.class);
                         connection.rollback();
                     }
                 });

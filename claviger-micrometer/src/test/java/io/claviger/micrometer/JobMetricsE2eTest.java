@@ -19,8 +19,8 @@ class JobMetricsE2eTest {
     private final MeterRegistry meters = new SimpleMeterRegistry();
 
     private List<Double> values(String meter) {
-return meters.find(meter).gauges().stream().map(Gauge::value).toList();
-}
+        return meters.find(meter).gauges().stream().map(Gauge::value).toList();
+    }
 
     @Test
     @Timeout(60)

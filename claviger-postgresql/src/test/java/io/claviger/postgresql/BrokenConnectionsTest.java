@@ -74,7 +74,9 @@ class BrokenConnectionsTest {
                 int before = cycles.get();
                 proxy.cutAfter(
                         cut % 2 == 0 ? Direction.TO_SERVER : Direction.TO_CLIENT, 1 + 13L * cut, FaultProxy.Ending.RST);
-                await("progress").until(() -> cycles.get() > before + 2 || workers.stream().anyMatch(Future::isDone));
+                await("progress")
+                        .until(() ->
+                                cycles.get() > before + 2 || workers.stream().anyMatch(Future::isDone));
             }
             proxy.heal();
             done.complete(null);

@@ -55,8 +55,8 @@ class BusyPoolTest {
     }
 
     private int queueLength() {
-return pool.getHikariPoolMXBean().getThreadsAwaitingConnection();
-}
+        return pool.getHikariPoolMXBean().getThreadsAwaitingConnection();
+    }
 
     /** Returns why a query fails; empty if it works. */
     private static String trouble(LockClient client) {

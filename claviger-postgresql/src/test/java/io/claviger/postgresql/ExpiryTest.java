@@ -7,12 +7,11 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.LossReason;
+import io.claviger.fixtures.RawSocket;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.UUID;
@@ -126,9 +125,9 @@ class ExpiryTest {
     @Test
     void aClientThatStopsBeforeTheLastMessageOfItsCallKeepsNoGate() throws Exception {
         try (Connection connection = PostgresContractBackend.prepare(server, schema);
-                Socket frozen = new Socket(InetAddress.getLoopbackAddress(), server.port());
+                RawSocket frozen = new RawSocket(server.port());
                 LockClient other = server.config(schema).build().connect()) {
-            DataOutputStream out = new DataOutputStream(frozen.getOutputStream());
+            DataOutputStream out = new DataOutputStream(frozen.socket().getOutputStream());
             send(out, "", "\0\3\0\0user\0test\0database\0postgres\0\0");
             // Parse, Bind and Execute, but no Sync.
             send(out, "P", "\0" + acquireOfSilentSession(connection) + "\0\0\0");
@@ -161,11 +160,13 @@ class ExpiryTest {
                 }
                 var unused = client.keyValues().put("k", Value.text("v"), PutOptions.timeToLive(Duration.ofSeconds(5)));
             }
-            assertThat(TestPostgres.sql(connection, "SELECT count(*) FROM claim")).isEqualTo("151");
+            assertThat(TestPostgres.sql(connection, "SELECT count(*) FROM claim"))
+                    .isEqualTo("151");
             advance(connection, "11 s");
 
             try (LockClient client = server.config(schema).build().connect()) {
-                await("the sweep").until(() -> TestPostgres.sql(
+                await("the sweep")
+                        .until(() -> TestPostgres.sql(
                                         connection,
                                         "SELECT ARRAY[(SELECT count(*) FROM claim), (SELECT count(*) FROM record), (SELECT count(*) FROM session)]")
                                 .equals("{0,0,1}"));
@@ -183,9 +184,11 @@ class ExpiryTest {
             TestPostgres.sql(connection, "SELECT " + call);
 
             advance(connection, "9 s");
-            assertThat(TestPostgres.sql(connection, "SELECT count(*) FROM locks")).isEqualTo("1");
+            assertThat(TestPostgres.sql(connection, "SELECT count(*) FROM locks"))
+                    .isEqualTo("1");
             advance(connection, "2 s");
-            assertThat(TestPostgres.sql(connection, "SELECT count(*) FROM locks")).isEqualTo("0");
+            assertThat(TestPostgres.sql(connection, "SELECT count(*) FROM locks"))
+                    .isEqualTo("0");
         }
     }
 }

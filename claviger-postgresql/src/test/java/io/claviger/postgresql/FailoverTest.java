@@ -143,7 +143,8 @@ class FailoverTest {
                 // This commit is like one whose wait was cancelled.
                 TestPostgres.sql(
                         local, "SET synchronous_commit = local; SELECT " + locks + ".unlock('a', at_once => true)");
-                await("the waiter's call").until(() -> next.isDone()
+                await("the waiter's call")
+                        .until(() -> next.isDone()
                                 || own.sql("SELECT count(*) > 0" + stuck
                                                 + " AND backend_xid = (SELECT s.xmax FROM %s.session s JOIN %s.claim ON id = session)"
                                                         .formatted(locks, locks))

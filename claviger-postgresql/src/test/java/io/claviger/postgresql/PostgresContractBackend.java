@@ -1,6 +1,7 @@
 package io.claviger.postgresql;
 
 import static io.claviger.fixtures.Await.await;
+
 import io.claviger.Capability;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
@@ -15,7 +16,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
 
 /** The locks of a schema in virtual time: its clock is a table. */
 final class PostgresContractBackend implements ContractBackend {

@@ -341,7 +341,8 @@ class ShortRoutinesTest {
         try {
             var unused = exchange(general);
             new Thread(reply).start();
-            await("the wait for the gate").until(() -> reply.isDone()
+            await("the wait for the gate")
+                    .until(() -> reply.isDone()
                             || !sql("SELECT pid FROM pg_locks WHERE NOT granted AND classid = 'claim'::regclass")
                                     .isEmpty());
         } finally {

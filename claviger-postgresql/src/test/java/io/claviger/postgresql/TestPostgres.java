@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.LockClient;
+import io.claviger.fixtures.Program;
 import io.claviger.test.VirtualTime;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,9 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -128,18 +127,11 @@ final class TestPostgres implements AutoCloseable {
     }
 
     private static String run(Map<String, String> environment, String... command) {
-        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-        builder.environment().putAll(environment);
-        try {
-            Process process = builder.start();
-            String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-            int status = process.onExit().join().exitValue();
-            assumeTrue(status != MISSING_PROGRAMS || !command[1].equals("start"), "skipped: " + output);
-            assertThat(status).as(output).isZero();
-            return output.strip();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
+        Program.Result result =
+                Program.of(command).environment(environment).mergeErr().run();
+        assumeTrue(result.status() != MISSING_PROGRAMS || !command[1].equals("start"), "skipped: " + result.out());
+        assertThat(result.status()).as(result.out()).isZero();
+        return result.out().strip();
     }
 
     Path folder() {
@@ -235,10 +227,12 @@ final class TestPostgres implements AutoCloseable {
 
     /** Waits until a query returns true. */
     void awaitTrue(String query) throws SQLException {
-try (Connection connection = connect()) {
-await(query).pollInterval(Duration.ofMillis(10)).until(() -> sql(connection, query).equals("t"));
-}
-}
+        try (Connection connection = connect()) {
+            await(query)
+                    .pollInterval(Duration.ofMillis(10))
+                    .until(() -> sql(connection, query).equals("t"));
+        }
+    }
 
     @Override
     public void close() {

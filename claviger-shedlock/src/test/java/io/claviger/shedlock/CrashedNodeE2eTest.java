@@ -1,11 +1,11 @@
 package io.claviger.shedlock;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
-import io.claviger.server.ClavigerServer;
-import java.io.BufferedReader;
-import java.nio.file.Path;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -20,38 +20,25 @@ class CrashedNodeE2eTest {
     /** The session ends with its connection, so a pause of the machine does not end it. */
     private static final String SHORT_SESSION = "?session-ttl=0";
 
-    private static final Duration PAUSE = Duration.ofMillis(20);
-
     private static LockConfiguration job() {
         return new LockConfiguration(Instant.now(), "nightly", Duration.ofHours(2), Duration.ZERO);
     }
 
     @Test
-    void anotherNodeRunsTheJobOfAKilledOne() throws Exception {
-        try (ClavigerServer server = ServerProviderTest.start();
-                LockClient client = LockClient.connect(ServerProviderTest.address(server, ""))) {
+    void anotherNodeRunsTheJobOfAKilledOne() {
+        try (TestServer server = TestServer.start();
+                LockClient client = LockClient.connect(server.url())) {
             ClavigerLockProvider provider = new ClavigerLockProvider(client);
-            Process node = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            Node.class.getName(),
-                            ServerProviderTest.address(server, SHORT_SESSION))
-                    .redirectError(ProcessBuilder.Redirect.INHERIT)
-                    .start();
-            try (BufferedReader output = node.inputReader()) {
-                assertThat(output.readLine()).startsWith("locked");
+            try (Program node = Program.java(Node.class, server.url() + SHORT_SESSION)
+                    .inheritErr()
+                    .start()) {
+                assertThat(node.firstLine()).startsWith("locked");
                 assertThat(provider.lock(job())).isEmpty();
-            } finally {
-                node.destroyForcibly().waitFor();
+                node.kill();
             }
-            Optional<SimpleLock> lock = provider.lock(job());
-            while (lock.isEmpty()) {
-                Thread.sleep(PAUSE.toMillis());
-                lock = provider.lock(job());
-            }
-            lock.get().unlock();
+            await().until(() -> provider.lock(job()), Optional::isPresent)
+                    .orElseThrow()
+                    .unlock();
         }
     }
 

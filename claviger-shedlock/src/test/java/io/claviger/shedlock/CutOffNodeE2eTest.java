@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LockClient;
-import io.claviger.server.ClavigerServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.testkit.FaultProxy;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,9 +29,9 @@ class CutOffNodeE2eTest {
 
     @Test
     void aJobIsInterruptedUnlessItsLockLastsUntilLockAtMostFor() throws Throwable {
-        try (ClavigerServer server = ServerProviderTest.start();
-                FaultProxy network = FaultProxy.to(server.fronts().get(0).address());
-                LockClient other = LockClient.connect(ServerProviderTest.address(server, ""));
+        try (TestServer server = TestServer.start();
+                FaultProxy network = FaultProxy.to(server.text());
+                LockClient other = LockClient.connect(server.url());
                 LockClient node = LockClient.connect(
                         "claviger://localhost:" + network.address().getPort() + "?session-ttl=6s")) {
             assertThat(ClavigerLockProvider.untilLockAtMostFor(node).lock(job("import")))

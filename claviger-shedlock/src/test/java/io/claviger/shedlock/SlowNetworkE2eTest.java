@@ -3,7 +3,7 @@ package io.claviger.shedlock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
-import io.claviger.server.ClavigerServer;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.spi.LockBackend;
 import io.claviger.test.VirtualTime;
 import io.claviger.testkit.FaultProxy;
@@ -28,9 +28,9 @@ class SlowNetworkE2eTest {
     @ParameterizedTest
     @CsvSource({"true,true", "true,false", "false,true", "false,false"})
     void theLockIsFreeWhenTheJobHasEnded(boolean parks, boolean extend) throws Exception {
-        try (ClavigerServer server = ServerProviderTest.start();
-                FaultProxy network = FaultProxy.to(server.fronts().get(0).address());
-                LockClient other = LockClient.connect(ServerProviderTest.address(server, ""));
+        try (TestServer server = TestServer.start();
+                FaultProxy network = FaultProxy.to(server.text());
+                LockClient other = LockClient.connect(server.url());
                 LockClient node = LockClient.connect(
                         "claviger://localhost:" + network.address().getPort())) {
             assertThat(other.holders("job")).isEmpty();

@@ -6,8 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import io.claviger.shedlock.ClavigerLockProvider;
 import io.claviger.testkit.FaultProxy;
@@ -17,7 +16,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Test;
@@ -45,11 +43,8 @@ class AutoConfigurationTest {
 
     @Test
     void anApplicationStartsWithoutAServer() throws Exception {
-        try (ClavigerServer server = ClavigerServer.start(ServerConfig.builder()
-                        .textPort(0)
-                        .grpcPort(ServerConfig.OFF)
-                        .build());
-                FaultProxy network = FaultProxy.to(server.fronts().get(0).address())) {
+        try (TestServer server = TestServer.start();
+                FaultProxy network = FaultProxy.to(server.text())) {
             network.refuse();
             String url = "claviger://localhost:" + network.address().getPort() + "?connect-timeout=500ms";
             runner.withPropertyValues("claviger.url=" + url).run(context -> {
@@ -57,7 +52,8 @@ class AutoConfigurationTest {
                 assertThat(Objects.requireNonNull(health.health()).getStatus()).isEqualTo(Status.DOWN);
                 network.heal();
                 // The pause before the next attempt to connect may be longer than the connect timeout.
-                await().until(() -> Objects.requireNonNull(health.health()).getStatus().equals(Status.UP));
+                await().until(() ->
+                        Objects.requireNonNull(health.health()).getStatus().equals(Status.UP));
                 try (Lease lease = context.getBean(LockClient.class).lock("a").acquire()) {
                     assertThat(lease.isValid()).isTrue();
                 }
@@ -135,17 +131,13 @@ class AutoConfigurationTest {
     void anEmptyPropertyIsNotSet() throws Exception {
         ApplicationContextRunner empty = runner.withPropertyValues(
                 "claviger.password=${LOCK_PASSWORD:}", "claviger.fence=${LOCK_FENCE:}", "spring.application.name=");
-        try (ClavigerServer server = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build())) {
-            int port = server.fronts().get(0).address().getPort();
-            empty.withPropertyValues("claviger.url=claviger://localhost:" + port)
-                    .run(context -> {
-                        LockClient client = context.getBean(LockClient.class);
-                        client.runLocked(
-                                "a",
-                                lease -> assertThat(client.holders("a").toString())
-                                        .contains("application"));
-                    });
+        try (TestServer server = TestServer.start()) {
+
+            empty.withPropertyValues("claviger.url=" + server.url()).run(context -> {
+                LockClient client = context.getBean(LockClient.class);
+                client.runLocked(
+                        "a", lease -> assertThat(client.holders("a").toString()).contains("application"));
+            });
         }
         empty.withPropertyValues("claviger.url=local:")
                 .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean("clavigerFence"));
@@ -158,13 +150,11 @@ class AutoConfigurationTest {
 
     @Test
     void valuesAreReadAsOnTheCommandLine() throws Exception {
-        try (ClavigerServer server = ClavigerServer.start(ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
+        try (TestServer server = TestServer.builder()
                 .security(Security.builder().password("sesame").build())
-                .build())) {
-            int port = server.fronts().get(0).address().getPort();
-            runner.withPropertyValues("claviger.url='claviger://localhost:" + port + "'", "claviger.password='sesame'")
+                .start()) {
+
+            runner.withPropertyValues("claviger.url='" + server.url() + "'", "claviger.password='sesame'")
                     .run(context -> assertThat(context.getBean(LockClient.class).holders("a"))
                             .isEmpty());
         }

@@ -6,8 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.client.RemoteConfig;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.security.Security;
 import io.claviger.shedlock.ClavigerLockProvider;
@@ -28,14 +27,10 @@ class MissingRoleTest {
         Path file = Files.writeString(
                 folder.resolve("access.yaml"),
                 "app: {passwords: ['" + AccessRules.hash("of-app") + "'], allow: {own: [lock]}}");
-        try (ClavigerServer server = ClavigerServer.start(ServerConfig.builder()
-                        .textPort(0)
-                        .grpcPort(ServerConfig.OFF)
+        try (TestServer server = TestServer.builder()
                         .security(Security.builder().accessFile(file).build())
-                        .build());
-                LockClient client = RemoteConfig.parse(
-                                "claviger://" + server.fronts().get(0).text())
-                        .toBuilder()
+                        .start();
+                LockClient client = RemoteConfig.parse(server.url()).toBuilder()
                         .password("of-app")
                         .build()
                         .connect()) {

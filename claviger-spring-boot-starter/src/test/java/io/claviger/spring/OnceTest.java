@@ -30,7 +30,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
-
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -172,7 +171,7 @@ class OnceTest {
             Thread thread = new Thread(task);
             thread.start();
             // The delay skips the short waits on the way to the lock.
-await().pollDelay(Duration.ofMillis(100)).until(() -> thread.getState() == Thread.State.WAITING);
+            await().pollDelay(Duration.ofMillis(100)).until(() -> thread.getState() == Thread.State.WAITING);
         });
     }
 

@@ -20,7 +20,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
@@ -115,8 +114,6 @@ class PoolRecoveryE2eTest {
             }
         }
     }
-
-    
 
     private static Request inTransaction(ApplicationContext context, Request request) {
         TransactionTemplate transaction = context.getBean(TransactionTemplate.class);

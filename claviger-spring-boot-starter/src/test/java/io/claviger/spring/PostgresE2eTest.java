@@ -157,7 +157,9 @@ class PostgresE2eTest {
                         CompletableFuture<Void> report = CompletableFuture.runAsync(
                                 () -> context.getBean(Orders.class).report("a", () -> {}));
                         String before = endOfSession(last);
-await("a renewal of the session").pollInterval(Duration.ofMillis(50)).until(() -> !endOfSession(last).equals(before));
+                        await("a renewal of the session")
+                                .pollInterval(Duration.ofMillis(50))
+                                .until(() -> !endOfSession(last).equals(before));
                         assertThat(other.lock("job").tryAcquire()).isEmpty();
                         first.release();
                         report.join();
@@ -169,7 +171,7 @@ await("a renewal of the session").pollInterval(Duration.ofMillis(50)).until(() -
     }
 
     /** Returns the end of the application's session, which has the longest time to live. */
-private static String endOfSession(Connection connection) throws SQLException {
+    private static String endOfSession(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet row =
                         statement.executeQuery("SELECT until FROM claviger.session ORDER BY ttl DESC LIMIT 1")) {
@@ -275,7 +277,11 @@ private static String endOfSession(Connection connection) throws SQLException {
                         other.lock("order").acquire();
                         CompletableFuture<Void> charged = CompletableFuture.runAsync(
                                 () -> context.getBean(Orders.class).charge(1));
-                        await().until(() -> database.sql("SELECT name FROM claviger.locks").query().listOfRows().size() >= 2);
+                        await().until(() -> database.sql("SELECT name FROM claviger.locks")
+                                        .query()
+                                        .listOfRows()
+                                        .size()
+                                >= 2);
                         database.sql(
                                         "UPDATE claviger.setting SET pause = '1 h'; DO 'BEGIN PERFORM claviger.restored(); END'")
                                 .update();

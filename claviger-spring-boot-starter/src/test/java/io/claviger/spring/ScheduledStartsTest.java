@@ -1,8 +1,8 @@
 package io.claviger.spring;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.claviger.fixtures.Await.await;
 
 import io.claviger.IndeterminateException;
 import io.claviger.LockClient;

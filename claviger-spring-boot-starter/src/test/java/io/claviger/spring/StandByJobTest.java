@@ -1,7 +1,7 @@
 package io.claviger.spring;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.claviger.fixtures.Await.await;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;

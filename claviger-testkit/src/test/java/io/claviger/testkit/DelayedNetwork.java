@@ -1,6 +1,7 @@
 package io.claviger.testkit;
 
 import static io.claviger.fixtures.Await.await;
+
 import java.time.Duration;
 import java.util.Queue;
 import java.util.SplittableRandom;
@@ -11,12 +12,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 
 /** Delivers messages to other threads after random delays, and counts those that have not arrived yet. */
 final class DelayedNetwork implements AutoCloseable {
     private static final int LONGEST_DELAY_NANOS = 400_000;
-    
 
     private final SplittableRandom random;
     private final ScheduledExecutorService network = Executors.newSingleThreadScheduledExecutor();
@@ -49,7 +48,7 @@ final class DelayedNetwork implements AutoCloseable {
 
     void settle() {
         // A message takes less time than the usual pause between two checks.
-await("the arrival of all messages").pollInterval(Duration.ZERO).until(() -> underWay.get() == 0);
+        await("the arrival of all messages").pollInterval(Duration.ZERO).until(() -> underWay.get() == 0);
     }
 
     @Override

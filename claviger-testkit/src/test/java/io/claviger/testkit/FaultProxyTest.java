@@ -20,7 +20,6 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.SplittableRandom;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -104,8 +103,6 @@ class FaultProxyTest {
         assertThatThrownBy(() -> at.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
         at.setSoTimeout(TIMEOUT_MILLIS);
     }
-
-    
 
     @Test
     void passesEverythingOnWhileAllIsWell() throws Exception {
@@ -199,8 +196,7 @@ class FaultProxyTest {
             assertThat(cut.client().getInputStream().readAllBytes()).isEqualTo(Arrays.copyOf(sent, 700_001));
             cut.client().close();
             // The rest is read and dropped, so the writer does not hang.
-            assertThat(writer.result.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
-                    .isTrue();
+            assertThat(writer.result.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         }
     }
 

@@ -1,22 +1,20 @@
 package io.claviger.testkit;
 
-import static io.claviger.fixtures.Await.await;
 import io.claviger.Capability;
 import io.claviger.LockClient;
+import io.claviger.fixtures.Await;
 import io.claviger.local.LocalBackend;
 import io.claviger.local.LocalLockSpace;
 import io.claviger.local.SystemTimeSource;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Runs the contract with the in-process backend as users open it. It uses real time and real threads, so tests that need time to pass are
  * skipped.
  */
 class LocalConnectContractTest extends LockClientContract {
-    
 
     @Override
     protected ContractBackend openBackend() {
@@ -42,7 +40,7 @@ class LocalConnectContractTest extends LockClientContract {
             @Override
             public void settle() {
                 // A stage submits the next task before it ends, so the executor is never idle in between.
-                await("an idle executor").until(executor::isIdle);
+                Await.await("an idle executor").until(executor::isIdle);
             }
         };
     }

@@ -114,7 +114,8 @@ class LockListenerTest {
 
     @Test
     void aHandOffEndsTheUseEvenIfItsFutureIsCancelled() {
-        DelayedLockSpace far = new DelayedLockSpace(locks, 1, wire -> new LocalBackend(locks.space, wire.listeners(), () -> {}));
+        DelayedLockSpace far =
+                new DelayedLockSpace(locks, 1, wire -> new LocalBackend(locks.space, wire.listeners(), () -> {}));
         try (LockClient distant = far.open().withListener(request -> new Recorder())) {
             Lease lease = distant.lock("a").tryAcquire().orElseThrow();
             lease.handOffAsync(Duration.ofMinutes(1)).cancel(true);

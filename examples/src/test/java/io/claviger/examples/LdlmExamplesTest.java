@@ -4,12 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LockClient;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmLock;
 import io.claviger.ldlm.LdlmOptions;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.ServerStartException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -34,24 +32,19 @@ class LdlmExamplesTest {
             done.add("cancelled");
         }
     });
-    private ClavigerServer server;
+    private TestServer server;
     private LdlmClient client;
     private LockClient own;
 
     @BeforeEach
-    void start() throws ServerStartException {
-        server = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).grpcPort(0).build());
-        client = LdlmClient.connect(address("gRPC"));
-        own = LockClient.connect("claviger://" + address("text"));
+    void start() {
+        server = TestServer.builder().grpc().start();
+        client = LdlmClient.connect(grpcAddress());
+        own = LockClient.connect(server.url());
     }
 
-    private String address(String front) {
-        return server.fronts().stream()
-                .filter(open -> open.front().equals(front))
-                .map(open -> "localhost:" + open.address().getPort())
-                .findAny()
-                .orElseThrow();
+    private String grpcAddress() {
+        return "localhost:" + server.grpc().getPort();
     }
 
     @AfterEach
@@ -114,7 +107,7 @@ class LdlmExamplesTest {
     void tenASecondAreElevenInMoreThanOne() throws InterruptedException {
         List<String> eleven = IntStream.range(0, 11).mapToObj(Integer::toString).toList();
         long begun = System.nanoTime();
-        try (LdlmClient limiter = LdlmExamples.limiter(address("gRPC"))) {
+        try (LdlmClient limiter = LdlmExamples.limiter(grpcAddress())) {
             examples.rateLimiting(limiter, eleven);
         }
         assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofMillis(900));

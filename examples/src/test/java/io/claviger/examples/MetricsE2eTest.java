@@ -6,9 +6,8 @@ import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
 import io.claviger.dynamodb.TableOptions;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.micrometer.LockMetrics;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
 import io.claviger.testkit.AwsSettings;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import org.junit.jupiter.api.Test;
@@ -17,9 +16,8 @@ import org.junit.jupiter.api.Test;
 class MetricsE2eTest {
     @Test
     void aServer() throws Exception {
-        try (ClavigerServer server = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build())) {
-            measure("claviger://localhost:" + server.fronts().get(0).address().getPort(), 15);
+        try (TestServer server = TestServer.start()) {
+            measure(server.url(), 15);
         }
     }
 

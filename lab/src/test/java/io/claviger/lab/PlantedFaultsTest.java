@@ -1,11 +1,9 @@
 package io.claviger.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import io.claviger.fixtures.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,19 +38,14 @@ class PlantedFaultsTest {
                 .contains("has it 0 times", "no file missing.xml", "no test MissingTest");
     }
 
-    private static String check(int status, List<String> faults) throws Exception {
+    private static String check(int status, List<String> faults) {
         assumeTrue(Files.exists(ROOT.resolve(".git")), "this is no checkout of git");
         List<String> command =
                 new ArrayList<>(List.of("python3", ROOT.resolve("lab/planted").toString(), "--check"));
         command.addAll(faults);
-        Process process;
-        try {
-            process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        } catch (IOException missing) {
-            return abort("there is no python3");
-        }
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isEqualTo(status);
-        return output;
+        Program.assumeInstalled("python3");
+        Program.Result result = Program.of(command).mergeErr().run();
+        assertThat(result.status()).as(result.out()).isEqualTo(status);
+        return result.out();
     }
 }

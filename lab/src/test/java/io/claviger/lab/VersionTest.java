@@ -1,11 +1,10 @@
 package io.claviger.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.claviger.fixtures.Program;
 import io.claviger.wire.Version;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -89,16 +88,11 @@ class VersionTest {
         return files;
     }
 
-    private static Result setVersion(Path root, String argument) throws Exception {
-        Process process;
-        try {
-            process = new ProcessBuilder("python3", root.resolve(SCRIPT).toString(), argument)
-                    .redirectErrorStream(true)
-                    .start();
-        } catch (IOException missing) {
-            return abort("there is no python3");
-        }
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        return new Result(process.waitFor(), output);
+    private static Result setVersion(Path root, String argument) {
+        Program.assumeInstalled("python3");
+        Program.Result result = Program.of("python3", root.resolve(SCRIPT).toString(), argument)
+                .mergeErr()
+                .run();
+        return new Result(result.status(), result.out());
     }
 }

@@ -7,10 +7,10 @@ import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.DynamoLockTable;
+import io.claviger.dynamodb.items.InMemoryItemStore;
 import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LynkItemLayout;
-import io.claviger.dynamodb.items.InMemoryItemStore;
 import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.records.InMemoryKeyValueTable;
@@ -54,7 +54,9 @@ public final class InMemoryContractBackend implements ContractBackend {
         time.suspend(Duration.ofDays(20_454));
         this.layouts = layout;
         this.layout = layout.apply(time);
-        this.items = this.layout instanceof DynalockItemLayout ? new InMemoryItemStore(DynalockRecord.ID) : new InMemoryItemStore();
+        this.items = this.layout instanceof DynalockItemLayout
+                ? new InMemoryItemStore(DynalockRecord.ID)
+                : new InMemoryItemStore();
         items.datedBy(time);
     }
 
@@ -94,8 +96,9 @@ public final class InMemoryContractBackend implements ContractBackend {
                 Runnable::run,
                 DynamoConfig.DEFAULT_PREFIX_WATCH_INTERVAL,
                 warnings::add);
-        Optional<KeyValueTable> records =
-                layout instanceof DynalockItemLayout ? Optional.of(new InMemoryKeyValueTable(items, table)) : Optional.empty();
+        Optional<KeyValueTable> records = layout instanceof DynalockItemLayout
+                ? Optional.of(new InMemoryKeyValueTable(items, table))
+                : Optional.empty();
         DynamoBackend backend = new DynamoBackend(
                 settings,
                 table,

@@ -62,7 +62,8 @@ class OddItemsTest {
             assertLeftAlone(new InMemoryContractBackend(time -> new DynalockItemLayout(time, true)), odd);
         }
         assertLeftAlone(
-                new InMemoryContractBackend(time -> new DynalockItemLayout(time, true)), Map.of("expires", BigDecimal.ONE));
+                new InMemoryContractBackend(time -> new DynalockItemLayout(time, true)),
+                Map.of("expires", BigDecimal.ONE));
     }
 
     @Test

@@ -2,8 +2,8 @@ package io.claviger.dynamodb.records;
 
 import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.InMemoryItemStore;
+import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.dynamodb.locks.UnreliableLockTable;
 import io.claviger.kv.ReadConsistency;

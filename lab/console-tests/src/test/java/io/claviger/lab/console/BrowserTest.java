@@ -14,9 +14,7 @@ import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import io.claviger.LockClient;
 import io.claviger.client.RemoteConfig;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.ServerStartException;
+import io.claviger.fixtures.server.TestServer;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +49,7 @@ abstract class BrowserTest {
 
     final List<AutoCloseable> open = new ArrayList<>();
     private final List<String> complaints = new ArrayList<>();
-    ClavigerServer server;
+    TestServer server;
     Page page;
 
     @BeforeAll
@@ -70,7 +68,7 @@ abstract class BrowserTest {
     }
 
     /** Returns the first of these programs in PATH. */
-    static Optional<Path> find(String... programs) {
+    private static Optional<Path> find(String... programs) {
         return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
                 .flatMap(folder -> Stream.of(programs).map(name -> Path.of(folder, name)))
                 .filter(Files::isExecutable)
@@ -85,8 +83,8 @@ abstract class BrowserTest {
     }
 
     @BeforeEach
-    void start() throws ServerStartException {
-        server = start(ServerConfig.builder());
+    void start() {
+        server = TestServer.builder().http().start();
         page = open(new Browser.NewContextOptions().setViewportSize(1280, 860));
     }
 
@@ -97,12 +95,6 @@ abstract class BrowserTest {
         }
         server.close();
         assertThat(complaints).as("errors in the browser").isEmpty();
-    }
-
-    /** Starts a server without LDLM. The ports are free ones, unless the configuration has them. */
-    static ClavigerServer start(ServerConfig.Builder config) throws ServerStartException {
-        return ClavigerServer.start(
-                config.textPort(0).grpcPort(ServerConfig.OFF).httpPort(0).build());
     }
 
     Page open(Browser.NewContextOptions options) {
@@ -119,17 +111,8 @@ abstract class BrowserTest {
         return opened;
     }
 
-    int port(String front) {
-        return server.fronts().stream()
-                .filter(open -> open.front().equals(front))
-                .findFirst()
-                .orElseThrow()
-                .address()
-                .getPort();
-    }
-
     String url(String view) {
-        return "http://127.0.0.1:" + port("HTTP") + "/#/" + view;
+        return server.httpUri() + "/#/" + view;
     }
 
     void visit(String view) {
@@ -147,7 +130,7 @@ abstract class BrowserTest {
     }
 
     private RemoteConfig.Builder config(String program, String host) {
-        return RemoteConfig.parse("claviger://127.0.0.1:" + port("text") + "?connect-timeout=60s").toBuilder()
+        return RemoteConfig.parse(server.url() + "?connect-timeout=60s").toBuilder()
                 .label("ada@" + host + " pid 4711 " + program);
     }
 

@@ -7,51 +7,29 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.ServerAddress;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ClusterConfig;
-import io.claviger.server.ServerConfig;
-import io.claviger.testkit.internal.FreePorts;
+import io.claviger.fixtures.server.TestCluster;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Looks at a cluster of three nodes while one of them fails. */
 class ClusterConsoleE2eTest extends BrowserTest {
-    /** A busy machine must not cause an election, which would end the calls that a follower forwards. */
-    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(10);
 
     @TempDir
     Path folder;
 
-    private final Map<String, ServerAddress> members = new TreeMap<>();
-
-    ClusterConsoleE2eTest() {
-        for (String name : new String[] {"a", "b", "c"}) {
-            members.put(name, new ServerAddress("127.0.0.1", FreePorts.next()));
-        }
-    }
-
-    private ClavigerServer node(String name) throws Exception {
-        ClavigerServer node = start(ServerConfig.builder()
-                .dataDirectory(folder.resolve(name))
-                .cluster(new ClusterConfig(name, members, Optional.empty(), ELECTION_TIMEOUT)));
-        open.add(node);
-        return node;
-    }
-
     @Test
     void theHistoryGoesOnWhenAnotherNodeLeads() throws Exception {
+        // A busy machine must not cause an election, which would end the calls that a follower forwards.
+        TestCluster cluster = TestCluster.of(3, folder)
+                .electionTimeout(TestCluster.LONG_ELECTION_TIMEOUT)
+                .config((name, config) -> config.httpPort(0));
+        open.add(cluster);
         // The first node founds the cluster, and leads it.
-        ClavigerServer leader = node("a");
-        ClavigerServer follower = node("b");
+        cluster.start();
         server.close();
-        server = node("c");
+        server = cluster.node("c");
         try (LockClient client = client("flyway", "db-1");
                 Lease lease = client.lock("db/migrate").acquire()) {
             Thread.sleep(1_100);
@@ -79,13 +57,13 @@ class ClusterConsoleE2eTest extends BrowserTest {
         shoot("cluster-unhealthy");
         page.unrouteAll();
 
-        leader.close();
+        cluster.stop("a");
         assertShows(main(), "Node a does not answer");
         assertShows(main(), "If another node fails, no lock can be taken until one is back.");
         shoot("cluster-failure");
         visit("events?lock=db%2Fmigrate");
         assertShows(main(), "flyway on db-1");
-        follower.close();
+        cluster.stop("b");
         assertShows(main(), "Node c has no leader because a and b do not answer");
         shoot("cluster-outage");
     }

@@ -2,18 +2,16 @@ package io.claviger.lab.console;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.once.Attempt;
 import io.claviger.once.Once;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
-import io.claviger.server.ServerStartException;
 import io.claviger.server.security.Security;
 import io.claviger.testkit.internal.FreePorts;
 import java.io.IOException;
@@ -33,19 +31,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Takes away the server or the password, also behind a reverse proxy. */
 class ConsoleFaultsE2eTest extends BrowserTest {
     /** Starts the server again, at the address that the browser knows. */
-    private void restart(Security security) throws ServerStartException {
-        int http = port("HTTP");
+    private void restart(Security security) {
+        int http = server.http().getPort();
         server.close();
-        startAt(http, security);
-    }
-
-    private void startAt(int http, Security security) throws ServerStartException {
-        server = ClavigerServer.start(ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
-                .httpPort(http)
+        server = TestServer.builder()
+                .config(config -> config.httpPort(http))
                 .security(security)
-                .build());
+                .start();
     }
 
     private static Security password(String password) {
@@ -62,17 +54,12 @@ class ConsoleFaultsE2eTest extends BrowserTest {
         client("flyway", "db-1").lock("db/migrate").acquire();
         visit("locks");
         assertShows(main(), "db/migrate");
-        int http = port("HTTP");
-        server.close();
+        server.stop();
         Locator banner = page.getByRole(AriaRole.ALERT);
         assertShows(banner, "No response from 127.0.0.1");
         assertShows(main(), "db/migrate");
         shoot("lost");
-        server = ClavigerServer.start(ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
-                .httpPort(http)
-                .build());
+        server.restart();
         assertThat(banner).not().isVisible();
     }
 
@@ -110,10 +97,9 @@ class ConsoleFaultsE2eTest extends BrowserTest {
         page.navigate(console + "#/lock/db%2Fmigrate");
         signIn(page, "right");
         assertShows(main(), "db/migrate");
-        int http = port("HTTP");
-        server.close();
+        server.stop();
         assertShows(page.getByRole(AriaRole.ALERT), "No response from " + NAMED_HOST);
-        startAt(http, password("right"));
+        server.restart();
         Lease held = client("right", "flyway", "db-1").lock("db/migrate").acquire();
         held.onLost(reason -> held.close());
         press("Force release…");
@@ -134,14 +120,19 @@ class ConsoleFaultsE2eTest extends BrowserTest {
     }
 
     /** Returns the origin of a new proxy. */
-    private String startProxy(String program, String configuration, Path folder) throws IOException {
-        assumeTrue(find(program).isPresent(), "skipped: there is no " + program + " in PATH");
+    private String startProxy(String program, String configuration, Path folder) {
+        Program.assumeInstalled(program);
         int port = FreePorts.next();
-        Process proxy = new ProcessBuilder(
-                        "../reverse-proxy", program, configuration, "" + port, "" + port("HTTP"), folder.toString())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
+        Program proxy = Program.of(
+                        "../reverse-proxy",
+                        program,
+                        configuration,
+                        "" + port,
+                        "" + server.http().getPort(),
+                        folder.toString())
+                .inheritErr()
                 .start();
-        open.add(() -> proxy.destroyForcibly().waitFor());
+        open.add(proxy);
         page.waitForCondition(() -> isOpen(port) || !proxy.isAlive());
         return "http://" + NAMED_HOST + ":" + port;
     }
@@ -188,11 +179,11 @@ class ConsoleFaultsE2eTest extends BrowserTest {
     @Test
     void aFullDiskIsShownOnEveryPage(@TempDir Path data) throws Exception {
         server.close();
-        start(ServerConfig.builder().dataDirectory(data)).close();
+        TestServer.builder().http().dataDirectory(data).start().close();
         // A directory in its place keeps the reserve from growing, as a full disk does.
         Files.deleteIfExists(data.resolve("reserve"));
         Files.createDirectory(data.resolve("reserve"));
-        server = start(ServerConfig.builder().dataDirectory(data));
+        server = TestServer.builder().http().dataDirectory(data).start();
         for (String view : List.of("", "locks", "events", "server")) {
             visit(view);
             assertShows(page.getByRole(AriaRole.ALERT), "The server's disk is full");

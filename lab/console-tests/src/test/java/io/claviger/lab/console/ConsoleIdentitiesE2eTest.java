@@ -7,8 +7,8 @@ import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.Page;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
-import io.claviger.server.ServerConfig;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.security.Security;
 import java.io.IOException;
@@ -35,10 +35,12 @@ class ConsoleIdentitiesE2eTest extends BrowserTest {
     void startWithIdentities() throws Exception {
         server.close();
         write("billing", BILLING);
-        server = start(ServerConfig.builder()
+        server = TestServer.builder()
+                .http()
                 .security(Security.builder()
                         .accessFile(folder.resolve("access.yaml"))
-                        .build()));
+                        .build())
+                .start();
         LockClient export = client("billing", "export.py", "batch-1");
         export.lock("billing/invoices").acquire();
         export.keyValues().put("billing/last-run", Value.text("today"));

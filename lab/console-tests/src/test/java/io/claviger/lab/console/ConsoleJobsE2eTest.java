@@ -115,7 +115,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
         page.locator("tbody a").click();
         assertShows(main(), "The command could not start on <img src=x>: <b>not found</b> (127).");
         assertThat(page.locator("img, b")).hasCount(0);
-        String url = " --url 127.0.0.1:" + port("text");
+        String url = " --url 127.0.0.1:" + server.text().getPort();
         String quoted = " 'it'\\''s <b>$(date)</b>'";
         assertThat(page.locator("aside .cmd code")).hasText(new String[] {
             "TZ=Europe/Berlin claviger run" + url + " --again --once-per '30 8 * * 1-5; 0 10 * * 6,0'" + quoted

@@ -27,7 +27,7 @@ class ConsoleTimes extends BrowserTest {
     }
 
     private String bareText() {
-        return "http://127.0.0.1:" + port("HTTP") + "/health/serving";
+        return server.httpUri() + "/health/serving";
     }
 
     private double firstPaintOf(String url) {

@@ -3,9 +3,8 @@ package io.claviger.lab.bench.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.lab.bench.client.LockServiceAdapter.ThreadLock;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -21,7 +20,7 @@ class LdlmLockAdaptersE2eTest {
     @CsvSource({"ldlm-grpc, grpc", "ldlm-rest, http"})
     @Tag("full")
     void locksAndUnlocksFollowEachOther(String service, String front) throws Exception {
-        try (ClavigerServer server = start();
+        try (TestServer server = start();
                 ClientsByLatency connections = new ClientsByLatency(service, port(server, front))) {
             // The first call of a cold server can outlast the whole measurement.
             try (ThreadLock first = connections.at(0).open("first")) {
@@ -43,7 +42,7 @@ class LdlmLockAdaptersE2eTest {
     @CsvSource({"ldlm-grpc, grpc", "ldlm-rest, http"})
     @Tag("full")
     void aRefusalIsAFailure(String service, String front) throws Exception {
-        try (ClavigerServer server = start();
+        try (TestServer server = start();
                 LockServiceAdapter client = LockServiceAdapter.open(service, port(server, front));
                 ThreadLock unnamed = client.open("");
                 ThreadLock lock = client.open("job")) {
@@ -82,19 +81,11 @@ class LdlmLockAdaptersE2eTest {
         }
     }
 
-    private static ClavigerServer start() throws Exception {
-        return ClavigerServer.start(ServerConfig.builder()
-                .textPort(ServerConfig.OFF)
-                .grpcPort(0)
-                .httpPort(0)
-                .build());
+    private static TestServer start() {
+        return TestServer.builder().withoutText().grpc().http().start();
     }
 
-    private static String port(ClavigerServer server, String front) {
-        return server.fronts().stream()
-                .filter(open -> open.front().equalsIgnoreCase(front))
-                .map(open -> String.valueOf(open.address().getPort()))
-                .findFirst()
-                .orElseThrow();
+    private static String port(TestServer server, String front) {
+        return String.valueOf((front.equals("grpc") ? server.grpc() : server.http()).getPort());
     }
 }
