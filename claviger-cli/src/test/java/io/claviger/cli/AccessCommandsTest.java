@@ -40,8 +40,8 @@ class AccessCommandsTest {
         file = Files.writeString(folder.resolve("access.yaml"), BILLING);
     }
 
-    private InJvm access(int status, String line) throws Exception {
-        InJvm run = InJvm.start(
+    private InProcessCli access(int status, String line) throws Exception {
+        InProcessCli run = InProcessCli.start(
                 new BackendClientFactory(),
                 Map.of("CLAVIGER_ACCESS_FILE", file.toString()),
                 ("access " + line).split(" ", -1));
@@ -50,7 +50,7 @@ class AccessCommandsTest {
     }
 
     private String password(String line) throws Exception {
-        InJvm run = access(0, line);
+        InProcessCli run = access(0, line);
         String printed = new String(run.bytes(), UTF_8);
         assertThat(printed).matches("[0-9a-f]{64}\n");
         assertThat(run.out() + run.err() + Files.readString(file)).doesNotContain(printed.strip());
@@ -132,7 +132,7 @@ class AccessCommandsTest {
                 "2 | check billing a lock                  | unknown role 'a'",
             })
     void aMistakeIsNamed_andChangesNothing(int status, String line, String message) throws Exception {
-        InJvm run = access(status, line);
+        InProcessCli run = access(status, line);
         assertThat(run.err()).contains(message);
         assertThat(run.bytes()).isEmpty();
         assertThat(file).hasContent(BILLING);

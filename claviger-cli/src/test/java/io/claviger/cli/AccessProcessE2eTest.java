@@ -3,6 +3,7 @@ package io.claviger.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Program;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Identity;
 import java.nio.file.Files;
@@ -23,8 +24,8 @@ class AccessProcessE2eTest {
     /** @param shell a line in which {@code "$@"} stands for the command */
     private Program add(String name, String shell) throws Exception {
         List<String> command = new ArrayList<>(List.of("bash", "-c", "cd \"$0\"; " + shell, folder.toString()));
-        command.addAll(Program.command("claviger", "access", "add", name, "--allow", "a=lock"));
-        return Program.start(Map.of("CLAVIGER_ACCESS_FILE", "access.yaml"), command);
+        command.addAll(CliPrograms.command("claviger", "access", "add", name, "--allow", "a=lock"));
+        return CliPrograms.start(Map.of("CLAVIGER_ACCESS_FILE", "access.yaml"), command);
     }
 
     @Test

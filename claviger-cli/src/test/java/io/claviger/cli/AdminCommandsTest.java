@@ -1,6 +1,6 @@
 package io.claviger.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
@@ -10,9 +10,10 @@ import io.claviger.Pool;
 import io.claviger.PoolLease;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.client.RemoteConfig;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.Program.Result;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.protocol.ldlm.TryLockRequest;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
 import io.claviger.testkit.internal.FreePorts;
 import java.nio.file.Files;
@@ -45,7 +46,7 @@ class AdminCommandsTest {
     private static final Duration LONG = Duration.ofSeconds(30);
 
     @SuppressWarnings("NullAway.Init") // set before each test
-    private ClavigerServer server;
+    private TestServer server;
 
     @SuppressWarnings("NullAway.Init") // set before each test
     private String url;
@@ -55,9 +56,8 @@ class AdminCommandsTest {
 
     @BeforeEach
     void start() throws Exception {
-        server = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).grpcPort(0).build());
-        url = "claviger://127.0.0.1:" + server.fronts().get(0).address().getPort();
+        server = TestServer.builder().grpc().start();
+        url = server.url();
         client = RemoteConfig.parse(url).toBuilder()
                 .label("db1 pid 77 nightly.jar")
                 .build()
@@ -70,15 +70,10 @@ class AdminCommandsTest {
         server.close();
     }
 
-    /** The exit status and the output of a command. */
-    private record Result(int status, String out, String err) {}
-
     private Result run(Map<String, String> environment, String... args) throws Exception {
         Map<String, String> all = new HashMap<>(Map.of("CLAVIGER_URL", url));
         all.putAll(environment);
-        InJvm run = InJvm.start(new BackendClientFactory(), all, args);
-        int status = run.status();
-        return new Result(status, run.out(), run.err());
+        return InProcessCli.start(new BackendClientFactory(), all, args).result();
     }
 
     private Result run(String... args) throws Exception {
@@ -101,11 +96,8 @@ class AdminCommandsTest {
         return (List<Map<String, Object>>) Objects.requireNonNull(document.get(field), field);
     }
 
-    private void waitFor(String name) throws Exception {
-        long end = System.nanoTime() + LONG.toNanos();
-        while (((Number) json("show", "--json", name).getOrDefault("waiting", 0)).intValue() == 0) {
-            assertThat(System.nanoTime() - end).isNegative();
-        }
+    private int waiting(String name) throws Exception {
+        return ((Number) json("show", "--json", name).getOrDefault("waiting", 0)).intValue();
     }
 
     /** Any client may choose the name of a lock. The command that {@code why} prints must not run it. */
@@ -115,8 +107,9 @@ class AdminCommandsTest {
         try (Lease lease = client.lock(name).acquire()) {
             String told = run("why", "--", name).out();
             String command = told.substring(told.indexOf("claviger unlock"));
-            Process shell = new ProcessBuilder("bash", "-c", "claviger() { printf '%s|' \"$@\"; }; " + command).start();
-            String arguments = new String(shell.getInputStream().readAllBytes(), UTF_8);
+            String arguments = Program.of("bash", "-c", "claviger() { printf '%s|' \"$@\"; }; " + command)
+                    .run()
+                    .out();
             assertThat(arguments).startsWith("unlock|--all|").endsWith("|" + name + "|");
             assertThat(lease.isValid()).isTrue();
             assertThat(run(arguments.split("\\|")).status()).isZero();
@@ -221,7 +214,7 @@ class AdminCommandsTest {
         try (Lease lease =
                 client.lock("n", LockOptions.lease(LONG).withActor("job 7")).acquire()) {
             var waiting = client.lock("n").acquireAsync();
-            waitFor("n");
+            await().until(() -> waiting("n") > 0);
             assertThat(run("show", "n").out().lines())
                     .satisfiesExactly(
                             title -> assertThat(title).isEqualTo("n is a lock"),
@@ -258,8 +251,8 @@ class AdminCommandsTest {
             assertThat(a.isValid() && b.isValid()).isTrue();
             var first = client.lock("b").acquireAsync();
             var second = other.lock("a").acquireAsync();
-            waitFor("a");
-            waitFor("b");
+            await().until(() -> waiting("a") > 0);
+            await().until(() -> waiting("b") > 0);
             assertThat(run("why", "a").out())
                     .contains("This looks like a deadlock: ")
                     .contains("nightly.jar on db1 (pid 77) waits for 'b'", "web2 waits for 'a'");
@@ -330,7 +323,7 @@ class AdminCommandsTest {
 
     @Test
     void unlockOfAClientOfLdlm_saysThatItCannotBeTold() throws Exception {
-        int port = server.fronts().get(1).address().getPort();
+        int port = server.grpc().getPort();
         try (LdlmCalls ldlm = new LdlmCalls(port, "")) {
             assertThat(ldlm.tryLock("l").getLocked()).isTrue();
             Result done = run("unlock", "l", "--all");
@@ -395,21 +388,14 @@ class AdminCommandsTest {
     @Test
     void statusNamesAFullDisk(@TempDir Path data) throws Exception {
         assertThat(json("status", "--json")).containsEntry("full", List.of());
-        ServerConfig config = ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
-                .dataDirectory(data)
-                .build();
-        ClavigerServer.start(config).close();
+        TestServer.Builder durable = TestServer.builder().dataDirectory(data);
+        durable.start().close();
         // A directory in its place keeps the reserve from growing, as a full disk does.
         Files.deleteIfExists(data.resolve("reserve"));
         Files.createDirectory(data.resolve("reserve"));
-        try (ClavigerServer full = ClavigerServer.start(config)) {
-            String there = "127.0.0.1:" + full.fronts().get(0).address().getPort();
-            long end = System.nanoTime() + LONG.toNanos();
-            while (!run("status", "--url", there).out().contains("problem      The server's disk is full")) {
-                assertThat(System.nanoTime() - end).isNegative();
-            }
+        try (TestServer full = durable.start()) {
+            String there = "127.0.0.1:" + full.text().getPort();
+            await().until(() -> run("status", "--url", there).out().contains("problem      The server's disk is full"));
             assertThat(json("status", "--json", "--url", there)).containsEntry("full", List.of("disk"));
         }
     }
@@ -434,17 +420,14 @@ class AdminCommandsTest {
 
     @Test
     void benchStopsAtASignal_andLeavesNothing() throws Exception {
-        InJvm bench = InJvm.start(
+        InProcessCli bench = InProcessCli.start(
                 new BackendClientFactory(), Map.of("CLAVIGER_URL", url), "bench", "--duration", "1h", "--threads", "4");
-        long end = System.nanoTime() + LONG.toNanos();
-        while (list(json("ls", "--json", "claviger-bench/"), "locks").isEmpty()) {
-            assertThat(System.nanoTime() - end).isNegative();
-        }
+        await().until(() ->
+                !list(json("ls", "--json", "claviger-bench/"), "locks").isEmpty());
         bench.signal(io.claviger.cli.process.Signals.Kind.INT);
         assertThat(bench.status()).isEqualTo(130);
-        while (!list(json("ls", "--json", "claviger-bench/"), "locks").isEmpty()) {
-            assertThat(System.nanoTime() - end).isNegative();
-        }
+        await().until(() ->
+                list(json("ls", "--json", "claviger-bench/"), "locks").isEmpty());
     }
 
     @Test
@@ -472,23 +455,22 @@ class AdminCommandsTest {
 
     @Test
     void aPortOfSomethingElse_isSaidSo() throws Exception {
-        try (ClavigerServer text = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).httpPort(0).grpcPort(0).build())) {
-            String wrong = "127.0.0.1:" + text.fronts().get(2).address().getPort();
+        try (TestServer text = TestServer.builder().http().grpc().start()) {
+            String wrong = "127.0.0.1:" + text.http().getPort();
             Result result = run("ls", "--url", "claviger://" + wrong);
             assertThat(result.status()).isEqualTo(125);
             assertThat(result.err())
                     .isEqualTo("claviger ls: " + wrong
                             + " does not speak Claviger's protocol. Check the port; the default is 7654\n");
-            String grpc = "127.0.0.1:" + text.fronts().get(1).address().getPort();
+            String grpc = "127.0.0.1:" + text.grpc().getPort();
             assertThat(run("ls", "--url", "claviger://" + grpc).status()).isZero();
         }
-        try (ClavigerServer onlyLdlm = ClavigerServer.start(ServerConfig.builder()
-                .textPort(ServerConfig.OFF)
-                .grpcPort(0)
-                .nativeProtocol(false)
-                .build())) {
-            String ldlm = "127.0.0.1:" + onlyLdlm.fronts().get(0).address().getPort();
+        try (TestServer onlyLdlm = TestServer.builder()
+                .withoutText()
+                .grpc()
+                .config(config -> config.nativeProtocol(false))
+                .start()) {
+            String ldlm = "127.0.0.1:" + onlyLdlm.grpc().getPort();
             assertThat(run("ls", "--url", "claviger://" + ldlm).err())
                     .isEqualTo("claviger ls: " + ldlm + " is a port for LDLM's clients."
                             + " Claviger's own clients use another port, by default 7654\n");
@@ -502,13 +484,10 @@ class AdminCommandsTest {
     @Tag("full")
     void aWrongPasswordIs125_atOnce(@TempDir Path directory) throws Exception {
         Path file = Files.writeString(directory.resolve("password"), "sesame\n");
-        try (ClavigerServer guarded = ClavigerServer.start(ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
+        try (TestServer guarded = TestServer.builder()
                 .security(Security.builder().password("sesame").build())
-                .build())) {
-            String there =
-                    "claviger://127.0.0.1:" + guarded.fronts().get(0).address().getPort();
+                .start()) {
+            String there = guarded.url();
             assertThat(run("--url", there, "ls", "--password-file", file.toString())
                             .status())
                     .isZero();

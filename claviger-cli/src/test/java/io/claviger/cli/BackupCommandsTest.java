@@ -2,8 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -22,12 +21,7 @@ class BackupCommandsTest {
 
     @BeforeAll
     static void backUpAServer() throws Exception {
-        ClavigerServer.start(ServerConfig.builder()
-                        .textPort(0)
-                        .grpcPort(ServerConfig.OFF)
-                        .dataDirectory(shared.resolve("data"))
-                        .build())
-                .close();
+        TestServer.builder().dataDirectory(shared.resolve("data")).start().close();
         assertThat(claviger("backup", "--data-dir", shared.resolve("data"), backup())
                         .status())
                 .isZero();
@@ -38,8 +32,8 @@ class BackupCommandsTest {
     }
 
     /** Runs a command that needs no server, and waits for its end. */
-    static InJvm claviger(Object... words) throws Exception {
-        InJvm run = InJvm.start(
+    static InProcessCli claviger(Object... words) throws Exception {
+        InProcessCli run = InProcessCli.start(
                 connection -> {
                     throw new AssertionError("needs no server");
                 },
@@ -48,7 +42,7 @@ class BackupCommandsTest {
         return run;
     }
 
-    private static void assertRefused(InJvm run, String reason) throws Exception {
+    private static void assertRefused(InProcessCli run, String reason) throws Exception {
         assertThat(run.status()).isEqualTo(1);
         assertThat(run.err().lines()).singleElement().asString().contains(reason);
     }

@@ -17,7 +17,7 @@ class CertsCommandTest {
     private Path home;
 
     private String certs(int status, String words) throws Exception {
-        InJvm run = InJvm.start(
+        InProcessCli run = InProcessCli.start(
                 new BackendClientFactory(), Map.of("HOME", home.toString()), ("certs " + words).split(" ", -1));
         assertThat(run.status()).as(run.err()).isEqualTo(status);
         return run.err();

@@ -7,12 +7,12 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.client.RemoteConfig;
+import io.claviger.fixtures.server.Identities;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ class CheckOfJobsTest {
     }
 
     private String claviger(int status, String... words) throws Exception {
-        InJvm command = InJvm.start(
+        InProcessCli command = InProcessCli.start(
                 connection -> LockClient.connect(url), Map.of("TZ", "UTC", "HOME", folder.toString()), words);
         assertThat(command.status()).as(command.out() + command.err()).isEqualTo(status);
         return command.out() + command.err();
@@ -110,17 +110,15 @@ class CheckOfJobsTest {
 
     @Test
     void O25_aCheckWithoutRoomForItsRecordSaysSoOnce() throws Exception {
-        Path access = Identities.write(
+        Path access = AccessFiles.write(
                 folder.resolve("access.yaml"), "allow: {'*': [lock, write]}, limits: {record-bytes: 4KiB}");
-        ServerConfig config = ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
-                .security(Security.builder().accessFile(access).build())
-                .build();
+
         Path mail = folder.resolve("mail");
         String password = Identities.password("billing");
-        try (ClavigerServer server = ClavigerServer.start(config)) {
-            String address = "claviger://" + server.fronts().get(0).text() + "?connect-timeout=60s";
+        try (TestServer server = TestServer.builder()
+                .security(Security.builder().accessFile(access).build())
+                .start()) {
+            String address = server.url() + "?connect-timeout=60s";
             Map<String, String> environment =
                     Map.of("HOME", folder.toString(), "CLAVIGER_URL", address, "CLAVIGER_PASSWORD", password);
             String[] check = {"once", "check", "backup", "--on-change", "cat >>'" + mail + "'"};
@@ -135,7 +133,7 @@ class CheckOfJobsTest {
                         })
                         .isInstanceOf(RejectedException.class);
                 for (int i = 0; i < 3; i++) {
-                    assertThat(InJvm.start(new BackendClientFactory(), environment, check)
+                    assertThat(InProcessCli.start(new BackendClientFactory(), environment, check)
                                     .status())
                             .isEqualTo(125);
                 }
@@ -147,7 +145,7 @@ class CheckOfJobsTest {
                         .entries("k")
                         .forEach(record -> billing.keyValues().delete(record.key()));
             }
-            assertThat(InJvm.start(new BackendClientFactory(), environment, check)
+            assertThat(InProcessCli.start(new BackendClientFactory(), environment, check)
                             .status())
                     .isZero();
             assertThat(Files.readString(mail)).containsOnlyOnce("backup");

@@ -35,13 +35,13 @@ class ClientFilesTest {
         hostFile = Files.createDirectories(home.resolve("host")).resolve("client.yaml");
     }
 
-    private InJvm run(Map<String, String> environment, String... options) throws Exception {
+    private InProcessCli run(Map<String, String> environment, String... options) throws Exception {
         Map<String, String> all = new HashMap<>(environment);
         all.put("HOME", home.toString());
         List<String> words = new ArrayList<>(List.of("run"));
         words.addAll(List.of(options));
         words.addAll(List.of("nightly", "--", "true"));
-        InJvm run = InJvm.start(
+        InProcessCli run = InProcessCli.start(
                 connection -> {
                     opened.add(connection);
                     throw new UnavailableException("there is no server");
@@ -96,7 +96,7 @@ class ClientFilesTest {
                     """)
     void aWrongFileIsNamedInOneLine(String content, String message) throws Exception {
         Files.writeString(userFile, content);
-        InJvm run = run(Map.of());
+        InProcessCli run = run(Map.of());
         assertThat(run.status()).isEqualTo(2);
         assertThat(run.err().lines().filter(line -> !line.startsWith("Try '")))
                 .singleElement()

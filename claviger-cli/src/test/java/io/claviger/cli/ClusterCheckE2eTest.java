@@ -1,14 +1,16 @@
 package io.claviger.cli;
 
 import static io.claviger.cli.BackupCommandsTest.claviger;
-import static io.claviger.cli.TestCluster.ALL;
+import static io.claviger.cli.ClusterCommands.ALL;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
-import io.claviger.cli.process.ToolProcess;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.StateComparison;
 import io.claviger.client.StateComparison.Verdict;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestCluster;
 import io.claviger.internal.ShellWords;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
@@ -42,47 +44,48 @@ class ClusterCheckE2eTest {
     @TempDir
     private Path folder;
 
+    private final ClusterLog log = new ClusterLog();
     private TestCluster cluster;
 
     @BeforeEach
     void create() throws Exception {
-        cluster = new TestCluster(folder, TestCluster.PATIENT);
+        cluster = TestCluster.of(3, folder).electionTimeout(TestCluster.LONG_ELECTION_TIMEOUT);
     }
 
     @AfterEach
     void stop() {
         System.clearProperty(SNAPSHOT_BYTES);
         cluster.close();
+        log.close();
     }
 
-    private InJvm run(String command, String format) throws Exception {
-        String url = "--url=" + cluster.uri(ALL);
+    private InProcessCli run(String command, String format) throws Exception {
+        String url = "--url=" + cluster.url();
         return format.isEmpty() ? claviger("cluster", command, url) : claviger("cluster", command, url, format);
     }
 
     /** Returns the first comparison in which all nodes take part. A node that has just started may still lag. */
     private StateComparison complete() throws Exception {
-        try (RemoteAdmin admin = cluster.administer(ALL)) {
-            while (true) {
-                StateComparison found = admin.compareStates();
-                if (found.nodes().stream().noneMatch(node -> node.verdict() == Verdict.UNKNOWN)) {
-                    return found;
-                }
-            }
+        try (RemoteAdmin admin = ClusterCommands.administer(cluster)) {
+            return await("all nodes")
+                    .atMost(Program.TIMEOUT)
+                    .until(
+                            admin::compareStates,
+                            found -> found.nodes().stream().noneMatch(node -> node.verdict() == Verdict.UNKNOWN));
         }
     }
 
     private void startAndDamage(String... nodes) throws Exception {
-        cluster.start(ALL);
-        try (LockClient client = cluster.connect(ALL)) {
+        cluster.start();
+        try (LockClient client = LockClient.connect(cluster.url())) {
             client.keyValues().put("invoice", Value.text(PAID));
         }
         assertThat(complete().verdict()).isEqualTo(Verdict.EQUAL);
-        cluster.stop(ALL);
+        cluster.stop();
         for (String node : nodes) {
             JournalDamage.replace(cluster.directory(node), PAID, "invoice is open");
         }
-        cluster.start(ALL);
+        cluster.start();
     }
 
     private void discard(String node) throws Exception {
@@ -92,7 +95,7 @@ class ClusterCheckE2eTest {
     private void assertRepaired() throws Exception {
         assertThat(complete().verdict()).isEqualTo(Verdict.EQUAL);
         assertThat(run("status", "").out()).doesNotContain("differs");
-        try (LockClient client = cluster.connect(ALL)) {
+        try (LockClient client = LockClient.connect(cluster.url())) {
             assertThat(client.keyValues().get("invoice").map(Entry::value)).contains(Value.text(PAID));
         }
     }
@@ -100,9 +103,9 @@ class ClusterCheckE2eTest {
     @Test
     void healthyNodesAreEqualDuringWritesAndSnapshots_andAStoppedOneIsUnknown() throws Exception {
         System.setProperty(SNAPSHOT_BYTES, "5000");
-        cluster.start(ALL);
+        cluster.start();
         AtomicBoolean done = new AtomicBoolean();
-        try (LockClient client = cluster.connect(ALL)) {
+        try (LockClient client = LockClient.connect(cluster.url())) {
             CompletableFuture<Void> load = CompletableFuture.runAsync(
                     () -> {
                         for (int i = 0; !done.get(); i++) {
@@ -121,41 +124,41 @@ class ClusterCheckE2eTest {
                 load.get();
             }
         }
-        InJvm equal = run("check", "");
+        InProcessCli equal = run("check", "");
         assertThat(equal.out()).contains("All 3 nodes have the same state");
         assertThat(equal.status()).isZero();
         assertThat(run("status", "--json").out())
                 .contains("\"state\":\"follows\",\"version\":\"" + Version.number() + "\"");
 
         cluster.stop("c");
-        InJvm unknown = run("check", "--json");
+        InProcessCli unknown = run("check", "--json");
         assertThat(unknown.out())
                 .startsWith("{\"result\":\"unknown\"")
                 .contains("{\"name\":\"c\",\"result\":\"unknown\",\"digest\":null,\"reason\":\"it does not answer\"}");
         assertThat(unknown.status()).isEqualTo(3);
-        assertThat(cluster.messages()).noneMatch(message -> message.contains(ALARM));
+        assertThat(log.messages()).noneMatch(message -> message.contains(ALARM));
     }
 
     @Test
     void statusKeepsItsThreeColumnsForScripts_andShowsTheVersionsInAColumnOnATerminal() throws Exception {
-        JobServer.assumeLinuxWith("script", "sed");
-        cluster.start(ALL);
+        JobLauncher.assumeLinuxWith("script", "sed");
+        cluster.start();
         complete();
-        String status = Program.command("claviger", "cluster", "status", "--url=" + cluster.uri(ALL)).stream()
+        String status = CliPrograms.command("claviger", "cluster", "status", "--url=" + cluster.url()).stream()
                 .map(ShellWords::word)
                 .collect(Collectors.joining(" "));
         String version = Pattern.quote(Version.number()) + "( \\(\\w+\\))?";
 
         // The pattern is that of check-nodes in the Helm chart of 0.1.0.
         String healthy = " | sed -nE '1d; s/^(\\S+) +\\S+ +(leads|follows)$/\\1/p'";
-        Program.Result piped =
-                Program.start(Map.of(), List.of("sh", "-c", status + healthy)).await();
+        Program.Result piped = CliPrograms.start(Map.of(), List.of("sh", "-c", status + healthy))
+                .await();
         assertThat(piped.out()).isEqualTo("a\nb\nc\n");
         assertThat(piped.err())
                 .matches("versions: a %1$s, b %1$s, c %1$s\n".formatted(version)
                         + "lag: a \\d+, b \\d+, c \\d+\nHealthy nodes: 3 of 3. One more node may stop.\n");
 
-        assertThat(Program.start(Map.of(), List.of("script", "-qec", status, "/dev/null"))
+        assertThat(CliPrograms.start(Map.of(), List.of("script", "-qec", status, "/dev/null"))
                         .await()
                         .out())
                 .matches("NODE +ADDRESS +STATE +LAG +VERSION\r\n([abc] +\\S+ +(leads|follows) +\\d+ +" + version
@@ -165,14 +168,13 @@ class ClusterCheckE2eTest {
     @Test
     void S12_aDamagedNodeRaisesAnAlarmByItself_andReplacingItRepairsTheCluster() throws Exception {
         startAndDamage("b");
-        ToolProcess.until(
-                "all nodes log the alarm",
-                () -> cluster.messages().stream()
+        await("all nodes log the alarm")
+                .until(() -> log.messages().stream()
                                 .filter(message -> message.contains(ALARM) && message.contains("digest of node b is"))
                                 .count()
                         == ALL.length);
         assertThat(run("status", "").out()).containsPattern("\nb +\\S+ +\\w+, state differs");
-        InJvm check = run("check", "");
+        InProcessCli check = run("check", "");
         assertThat(check.out()).containsPattern("a +(\\w+) +equal\nb +\\w+ +different\nc +\\1 +equal\n");
         assertThat(check.status()).isOne();
 
@@ -180,7 +182,7 @@ class ClusterCheckE2eTest {
         assertThat(run("status", "").out()).contains("does not answer, state differs");
         discard("b");
         cluster.start("b");
-        try (RemoteAdmin admin = cluster.administer("a", "c")) {
+        try (RemoteAdmin admin = ClusterCommands.administer(cluster, "a", "c")) {
             admin.letIn("b", "");
         }
         assertRepaired();
@@ -192,7 +194,7 @@ class ClusterCheckE2eTest {
         assertThat(complete().nodes())
                 .map(StateComparison.Node::verdict)
                 .containsExactly(Verdict.EQUAL, Verdict.EQUAL, Verdict.DIFFERENT);
-        cluster.stop(ALL);
+        cluster.stop();
         Path backup = folder.resolve("backup");
         assertThat(claviger("backup", "--data-dir", cluster.directory("c"), backup)
                         .status())
@@ -203,7 +205,7 @@ class ClusterCheckE2eTest {
         assertThat(claviger("restore", "--now", "--data-dir", cluster.directory("c"), backup)
                         .status())
                 .isZero();
-        cluster.start(ALL);
+        cluster.start();
         assertRepaired();
     }
 }

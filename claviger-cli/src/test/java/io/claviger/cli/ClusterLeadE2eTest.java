@@ -1,11 +1,12 @@
 package io.claviger.cli;
 
-import static io.claviger.cli.TestCluster.ALL;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.fixtures.server.TestCluster;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -18,19 +19,20 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 @Timeout(value = 150, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClusterLeadE2eTest {
-    private static InJvm run(String url, String... command) throws Exception {
-        return InJvm.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", url), command);
+    private static InProcessCli run(String url, String... command) throws Exception {
+        return InProcessCli.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", url), command);
     }
 
     @Test
     void L13_theLeadershipMovesToAHealthyNode_andLocksStay(@TempDir Path folder) throws Exception {
-        try (TestCluster cluster = new TestCluster(folder, TestCluster.PATIENT)) {
-            cluster.start(ALL);
-            try (LockClient client = LockClient.connect(cluster.uri(ALL) + "&session-ttl=10m");
+        try (ClusterLog log = new ClusterLog();
+                TestCluster cluster = TestCluster.of(3, folder).electionTimeout(TestCluster.LONG_ELECTION_TIMEOUT)) {
+            cluster.start();
+            try (LockClient client = LockClient.connect(cluster.url() + "&session-ttl=10m");
                     Lease lease = client.lock("migrate").acquire()) {
                 // The only node of the URL is the leader, a follower, the next leader, and the leader that stays.
                 for (String next : List.of("b", "c", "a", "a")) {
-                    InJvm lead = run(cluster.uri("a"), "cluster", "lead", next);
+                    InProcessCli lead = run(cluster.url("a"), "cluster", "lead", next);
                     assertThat(lead.status()).as(lead.err()).isZero();
                     assertThat(lead.out()).containsPattern("\n" + next + " +\\S+ +leads");
                 }
@@ -38,20 +40,20 @@ class ClusterLeadE2eTest {
                 assertThat(lease.isValid()).isTrue();
             }
             cluster.stop("c");
-            String url = cluster.uri(ALL);
+            String url = cluster.url();
             assertFails(
                     run(url, "cluster", "lead", "c"),
                     "node 'c' cannot lead, because it is not healthy: does not answer");
             assertFails(run(url, "cluster", "lead", "B"), "there is no node 'B'. The nodes are a, b, c");
             assertFails(run(url, "cluster", "remove", "lead:b"), "there is no node 'lead:b'");
-            InJvm status = run(url, "cluster", "status");
+            InProcessCli status = run(url, "cluster", "status");
             assertThat(status.status()).isZero();
             assertThat(status.err()).contains("Healthy nodes: 2 of 3. Do not stop a healthy node");
-            cluster.awaitMessage("Node c is not healthy: does not answer");
+            await().until(() -> log.contains("Node c is not healthy: does not answer"));
         }
     }
 
-    private static void assertFails(InJvm command, String message) throws Exception {
+    private static void assertFails(InProcessCli command, String message) throws Exception {
         assertThat(command.status()).isOne();
         assertThat(command.err()).contains(message);
     }

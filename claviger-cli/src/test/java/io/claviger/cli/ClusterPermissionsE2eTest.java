@@ -10,26 +10,19 @@ import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ClusterConfig;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.Identities;
+import io.claviger.fixtures.server.TestCluster;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.security.Security;
-import io.claviger.testkit.internal.FreePorts;
 import io.claviger.wire.HistoryEvent;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,18 +37,27 @@ class ClusterPermissionsE2eTest {
     @TempDir
     Path folder;
 
-    private final Map<String, ServerAddress> members = new LinkedHashMap<>();
-    private final Map<String, ClavigerServer> running = new LinkedHashMap<>();
-    private final Map<String, String> ports = new LinkedHashMap<>();
+    private TestCluster cluster;
+
+    @BeforeEach
+    void start() throws Exception {
+        cluster = TestCluster.of(3, folder)
+                .electionTimeout(TestCluster.LONG_ELECTION_TIMEOUT)
+                .config((node, config) -> config.security(
+                        Security.builder().accessFile(file(node)).build()));
+        for (String node : NODES) {
+            AccessFiles.write(file(node), "allow: {all: [lock], " + node + ": [lock]}");
+        }
+        cluster.start();
+    }
 
     @AfterEach
     void stop() {
-        running.values().forEach(ClavigerServer::close);
+        cluster.close();
     }
 
     @Test
     void S14_theLeadersFileCounts_throughAFollowerAndAfterAChangeOfTheLeader() throws Exception {
-        start();
         String first = leader("a");
         String follower = first.equals("c") ? "b" : "c";
         try (LockClient client = as("billing", follower).connect();
@@ -64,7 +66,7 @@ class ClusterPermissionsE2eTest {
             String auth = ".auth,password:" + Identities.password("billing") + "\n";
             assertThat(throughTheNodePort(first, "lock,name:x\n")).containsExactly("err,authentication required");
             assertThat(throughTheNodePort(first, auth + "lock,name:x\n")).containsExactly("ok", "err,not allowed");
-            Objects.requireNonNull(running.remove(first)).close();
+            cluster.stop(first);
             held.renew();
             String second = leader(follower);
             assertOnlyTheFileOf(second, client, follower);
@@ -74,7 +76,7 @@ class ClusterPermissionsE2eTest {
                         .startsWith("billing: ");
                 assertThatThrownBy(() -> billing.remove(first))
                         .hasMessageStartingWith("billing may not change the cluster");
-                start(first, "new-disk");
+                cluster.startIn(first, folder.resolve("new-disk"));
                 ops.letIn(first, "");
                 assertThat(ops.history("", 0, 100).events())
                         .anyMatch(event ->
@@ -82,7 +84,7 @@ class ClusterPermissionsE2eTest {
             }
         }
         RemoteConfig nodePort = as("ops", follower).toBuilder()
-                .servers(List.of(Objects.requireNonNull(members.get(follower))))
+                .servers(List.of(Objects.requireNonNull(cluster.members().get(follower))))
                 .connectTimeout(Duration.ofMillis(500))
                 .build();
         assertThatThrownBy(nodePort::connectAdmin).isInstanceOf(ClavigerException.class);
@@ -107,40 +109,12 @@ class ClusterPermissionsE2eTest {
     }
 
     /** Sends lines of the text protocol through a tunnel, as a follower does, and returns one answer for each. */
-    private List<String> throughTheNodePort(String leader, String lines) throws IOException {
-        ServerAddress port = Objects.requireNonNull(members.get(leader));
-        try (Socket socket = new Socket(port.host(), port.port())) {
-            socket.setSoTimeout(60_000);
-            socket.getOutputStream().write(("\0\0\0\5stext" + lines).getBytes(StandardCharsets.UTF_8));
-            return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))
-                    .lines()
-                    .limit(lines.lines().count())
-                    .toList();
+    private List<String> throughTheNodePort(String leader, String lines) {
+        ServerAddress port = Objects.requireNonNull(cluster.members().get(leader));
+        try (RawSocket socket = new RawSocket(port.port())) {
+            socket.send("\0\0\0\5stext" + lines);
+            return Stream.generate(socket::line).limit(lines.lines().count()).toList();
         }
-    }
-
-    private void start() throws Exception {
-        for (String node : NODES) {
-            members.put(node, new ServerAddress("127.0.0.1", FreePorts.next()));
-        }
-        for (String node : NODES) {
-            Identities.write(file(node), "allow: {all: [lock], " + node + ": [lock]}");
-            start(node, node);
-        }
-    }
-
-    private void start(String node, String directory) throws Exception {
-        running.put(
-                node,
-                ClavigerServer.start(ServerConfig.builder()
-                        .textPort(0)
-                        .grpcPort(ServerConfig.OFF)
-                        .dataDirectory(folder.resolve(directory))
-                        .cluster(new ClusterConfig(node, members, Optional.empty(), TestCluster.PATIENT))
-                        .security(Security.builder().accessFile(file(node)).build())
-                        .build()));
-        ports.put(
-                node, Objects.requireNonNull(running.get(node)).fronts().get(0).text());
     }
 
     private Path file(String node) {
@@ -148,7 +122,7 @@ class ClusterPermissionsE2eTest {
     }
 
     private RemoteConfig as(String identity, String node) {
-        return RemoteConfig.parse("claviger://" + ports.get(node) + "?connect-timeout=60s&session-ttl=60s").toBuilder()
+        return RemoteConfig.parse(cluster.url(node) + "&session-ttl=60s").toBuilder()
                 .password(Identities.password(identity))
                 .build();
     }

@@ -1,12 +1,15 @@
 package io.claviger.cli;
 
 import static io.claviger.cli.BackupCommandsTest.claviger;
-import static io.claviger.cli.TestCluster.ALL;
+import static io.claviger.cli.ClusterCommands.ALL;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.client.RemoteAdmin;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestCluster;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import java.io.IOException;
@@ -36,6 +39,7 @@ class ClusterRecoveryE2eTest {
     @TempDir
     private Path folder;
 
+    private final ClusterLog log = new ClusterLog();
     private TestCluster cluster;
     private int discarded;
 
@@ -46,13 +50,14 @@ class ClusterRecoveryE2eTest {
 
     @BeforeEach
     void start() throws Exception {
-        cluster = new TestCluster(folder);
-        cluster.start(ALL);
+        cluster = TestCluster.of(3, folder);
+        cluster.start();
     }
 
     @AfterEach
     void stop() {
         cluster.close();
+        log.close();
     }
 
     /** Writes the record, and takes a lock. Both must get numbers that are greater than all earlier ones. */
@@ -67,7 +72,7 @@ class ClusterRecoveryE2eTest {
     }
 
     private void expectAndUse(String expected, String next, String... nodes) throws Exception {
-        try (LockClient client = cluster.connect(nodes)) {
+        try (LockClient client = LockClient.connect(cluster.url(nodes))) {
             assertThat(client.keyValues().get("release").map(Entry::value)).contains(Value.text(expected));
             use(client, next);
         }
@@ -75,14 +80,14 @@ class ClusterRecoveryE2eTest {
 
     /** Backs a node up into a file with its name. Returns its last entry. */
     private long backup(String node) throws Exception {
-        InJvm run = claviger("backup", "--data-dir", cluster.directory(node), folder.resolve(node + ".backup"));
+        InProcessCli run = claviger("backup", "--data-dir", cluster.directory(node), folder.resolve(node + ".backup"));
         Matcher position = Pattern.compile("node " + node + " has the log up to term \\d+, entry (\\d+)")
                 .matcher(run.out());
         assertThat(position.find()).as(run.out() + run.err()).isTrue();
         return Long.parseLong(position.group(1));
     }
 
-    private InJvm restore(String from, String to) throws Exception {
+    private InProcessCli restore(String from, String to) throws Exception {
         return claviger("restore", "--now", "--data-dir", cluster.directory(to), folder.resolve(from + ".backup"));
     }
 
@@ -140,7 +145,7 @@ class ClusterRecoveryE2eTest {
 
     @Test
     void S3_K1_aBackupOfTheLastNodeStartsANewCluster() throws Exception {
-        try (LockClient client = cluster.connect(ALL)) {
+        try (LockClient client = LockClient.connect(cluster.url())) {
             useWithout("c", client, "1");
             cluster.start("c");
             useWithout("b", client, "2");
@@ -157,13 +162,13 @@ class ClusterRecoveryE2eTest {
         moveAway("a");
         Path formerC = moveAway("c");
         cluster.start("a", "c");
-        cluster.awaitMessage("only a minority has the data of the cluster: node b");
-        cluster.awaitMessage("node a has lost its data; node c has lost its data");
-        assertThat(cluster.messages()).noneMatch(line -> line.contains("removed"));
+        await().until(() -> log.contains("only a minority has the data of the cluster: node b"));
+        await().until(() -> log.contains("node a has lost its data; node c has lost its data"));
+        assertThat(log.messages()).noneMatch(line -> line.contains("removed"));
         assertThat(claviger("backup", "--data-dir", cluster.directory("a"), folder.resolve("none"))
                         .err())
                 .contains("has no data yet");
-        cluster.stop(ALL);
+        cluster.stop();
         backup("b");
         assertThat(restore("b", "b").err()).contains("has data already");
 
@@ -171,15 +176,15 @@ class ClusterRecoveryE2eTest {
         moveAway("a");
         moveAway("c");
         assertThat(restore("b", "c").out()).contains("restored 2 records", "For a cluster");
-        cluster.start(ALL);
-        cluster.awaitMessage("the former cluster is still on node b");
+        cluster.start();
+        await().until(() -> log.contains("the former cluster is still on node b"));
 
         // Second mistake: a restore on two nodes.
         cluster.stop("b", "c");
         moveAway("b");
         assertThat(restore("c", "b").status()).isZero();
         cluster.start("b", "c");
-        cluster.awaitMessage("have data of their own");
+        await().until(() -> log.contains("have data of their own"));
 
         cluster.stop("b");
         moveAway("b");
@@ -191,12 +196,12 @@ class ClusterRecoveryE2eTest {
         moveAway("c");
         Files.move(formerC, cluster.directory("c"));
         cluster.start("c");
-        cluster.awaitMessage("start it again, and run: claviger cluster replace c");
+        await().until(() -> log.contains("start it again, and run: claviger cluster replace c"));
         expectAndUse("4", "5", ALL);
         cluster.stop("c");
         moveAway("c");
         cluster.start("c");
-        try (RemoteAdmin admin = cluster.administer("a", "b")) {
+        try (RemoteAdmin admin = ClusterCommands.administer(cluster, "a", "b")) {
             admin.letIn("c", "");
         }
         expectAndUse("5", "6", "c");
@@ -204,7 +209,7 @@ class ClusterRecoveryE2eTest {
 
     @Test
     void S3_S12_nodesMove_andCopiesOfTheirDirectoriesArePutBack() throws Exception {
-        try (LockClient client = cluster.connect(ALL);
+        try (LockClient client = LockClient.connect(cluster.url());
                 Lease held = client.lock("held").acquire()) {
             useWithout("c", client, "1");
             cluster.start("c");
@@ -212,7 +217,7 @@ class ClusterRecoveryE2eTest {
             Path twin = copy(cluster.directory("b"), folder.resolve("twin"));
             cluster.start("b");
             cluster.move("b");
-            try (Program second = cluster.startProcess("b", twin)) {
+            try (Program second = ClusterCommands.serve(cluster, "b", twin)) {
                 Program.Result refused = second.await();
                 assertThat(refused.err()).contains("node b also runs at");
                 assertThat(refused.status()).isNotZero();
@@ -222,7 +227,7 @@ class ClusterRecoveryE2eTest {
             cluster.stop("b");
             cluster.start("b");
             expectAndUse("1", "2", "b");
-            try (RemoteAdmin admin = cluster.administer("b")) {
+            try (RemoteAdmin admin = ClusterCommands.administer(cluster, "b")) {
                 assertThat(admin.letIn("b", cluster.address("b")))
                         .extracting(RemoteAdmin.Node::address)
                         .containsExactly(cluster.address("a"), cluster.address("b"), cluster.address("c"));
@@ -237,15 +242,15 @@ class ClusterRecoveryE2eTest {
         for (String node : ALL) {
             copy(cluster.directory(node), folder.resolve(node + ".copy"));
         }
-        cluster.move(ALL);
-        cluster.start(ALL);
+        cluster.move();
+        cluster.start();
         expectAndUse("3", "4", "a");
 
         // The members can still change.
         cluster.stop("c");
         moveAway("c");
         cluster.start("c");
-        try (RemoteAdmin admin = cluster.administer("a", "b")) {
+        try (RemoteAdmin admin = ClusterCommands.administer(cluster, "a", "b")) {
             admin.letIn("c", "");
         }
         cluster.stop("a");
@@ -256,8 +261,8 @@ class ClusterRecoveryE2eTest {
             moveAway(node);
             Files.move(folder.resolve(node + ".copy"), cluster.directory(node));
         }
-        cluster.start(ALL);
+        cluster.start();
         expectAndUse("3", "6", ALL);
-        assertThat(cluster.messages()).noneMatch(line -> line.contains("removed"));
+        assertThat(log.messages()).noneMatch(line -> line.contains("removed"));
     }
 }

@@ -44,7 +44,7 @@ class CommandHelpTest {
         words.set(0, option);
         // The option comes last: "claviger kv get --help".
         words.add(words.remove(0));
-        InJvm run = InJvm.start(connection -> LockClient.connect("local:"), words.toArray(String[]::new));
+        InProcessCli run = InProcessCli.start(connection -> LockClient.connect("local:"), words.toArray(String[]::new));
         assertThat(run.status()).as(run.err()).isZero();
         assertThat(run.err()).isEmpty();
         return run.out();
@@ -85,7 +85,7 @@ class CommandHelpTest {
 
     @Test
     void theVersionIsPrintedDespiteAWrongVariable() throws Exception {
-        InJvm run = InJvm.start(
+        InProcessCli run = InProcessCli.start(
                 connection -> LockClient.connect("local:"),
                 CONTEXT.environment(),
                 "run",
@@ -100,7 +100,7 @@ class CommandHelpTest {
     @ParameterizedTest
     @ValueSource(strings = {"-V", "-Vx", "--version"})
     void aValueOrAnArgumentOfTheLockedCommandIsNoRequestForTheVersion(String word) throws Exception {
-        InJvm run = InJvm.start(
+        InProcessCli run = InProcessCli.start(
                 connection -> LockClient.connect("local:"),
                 "run",
                 "--label",
@@ -118,7 +118,7 @@ class CommandHelpTest {
     @ValueSource(
             strings = {"run nightly ./backup.sh -V /data", "run nightly python3 --version", "kv put k -V", "nope -V"})
     void afterAnArgumentTheRequestForTheVersionIsAnError(String line) throws Exception {
-        InJvm run = InJvm.start(connection -> LockClient.connect("local:"), line.split(" ", -1));
+        InProcessCli run = InProcessCli.start(connection -> LockClient.connect("local:"), line.split(" ", -1));
         assertThat(run.status()).as(run.err()).isEqualTo(2);
         assertThat(run.out()).isEmpty();
     }
@@ -141,7 +141,7 @@ class CommandHelpTest {
 
     @Test
     void connectionOptionsHaveTheirOwnPage() throws Exception {
-        InJvm help = InJvm.start(connection -> LockClient.connect("local:"), "help", "connection");
+        InProcessCli help = InProcessCli.start(connection -> LockClient.connect("local:"), "help", "connection");
         assertThat(help.status()).isZero();
         assertThat(help.out()).contains("--url", "--tls-ca", "CLAVIGER_TLS_CA").doesNotContain("--wait");
     }

@@ -70,7 +70,7 @@ final class CommandsPage {
     }
 
     private static String help(List<String> words) throws Exception {
-        InJvm run = InJvm.start(
+        InProcessCli run = InProcessCli.start(
                 unused -> LockClient.connect("local:"),
                 append(words, "--help-all").toArray(String[]::new));
         assertThat(run.status()).as(run.err()).isZero();

@@ -48,7 +48,7 @@ class ConfigFileNamesTest {
                 options.entrySet().stream()
                         .map(option -> option.getKey() + ": " + option.getValue())
                         .toList());
-        InJvm serve = InJvm.start(
+        InProcessCli serve = InProcessCli.start(
                 connection -> LockClient.connect("local:"), "serve", "--config", file.toString(), "--print-config");
         assertThat(serve.status()).as(serve.err()).isZero();
         assertThat(serve.out().lines())

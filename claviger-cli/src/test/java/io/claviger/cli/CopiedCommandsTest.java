@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.Gson;
+import io.claviger.fixtures.Program;
 import io.claviger.internal.ShellWords;
 import io.claviger.server.ClavigerServer;
 import java.io.File;
@@ -97,8 +98,8 @@ class CopiedCommandsTest {
         Path script = Files.writeString(folder.resolve("script"), start + String.join("\n", commands()) + "\n");
         Map<String, String> environment =
                 Map.of("PATH", folder + ":" + System.getenv("PATH"), "HOME", folder.toString(), "LC_ALL", "C.UTF-8");
-        Program.Result result =
-                Program.start(environment, List.of(shell, script.toString())).await();
+        Program.Result result = CliPrograms.start(environment, List.of(shell, script.toString()))
+                .await();
 
         assertThat(result.err()).as("seed " + SEED).isEmpty();
         assertThat(result.out().split("end\0"))
@@ -133,7 +134,7 @@ class CopiedCommandsTest {
                         + ", 'a\\0b']) console.log(command('record', name));",
                 StandardCharsets.UTF_8);
         Program.Result result =
-                Program.start(Map.of(), List.of("node", script.toString())).await();
+                CliPrograms.start(Map.of(), List.of("node", script.toString())).await();
         assertThat(result.out()).as("seed " + SEED + result.err()).isEqualTo(String.join("\n", commands()) + "\n\n");
     }
 }

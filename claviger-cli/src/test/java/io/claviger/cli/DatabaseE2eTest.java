@@ -1,5 +1,6 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -7,7 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.process.Signals;
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.fixtures.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -56,14 +57,13 @@ class DatabaseE2eTest {
         }
     }
 
-    /** Runs the script. The descendants of a {@link Program} would end with the first test. */
+    /** Runs the script. The descendants of {@link CliPrograms} would end with the first test. */
     private static void database(String... args) throws Exception {
         List<String> command = new ArrayList<>(List.of(SCRIPT));
         command.addAll(List.of(args));
-        Process script = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String printed = new String(script.getInputStream().readAllBytes(), UTF_8);
-        assumeTrue(script.waitFor() != MISSING_PROGRAMS, "skipped: " + printed);
-        assertThat(script.exitValue()).as(printed).isZero();
+        Program.Result script = Program.of(command).mergeErr().run();
+        assumeTrue(script.status() != MISSING_PROGRAMS, "skipped: " + script.out());
+        assertThat(script.status()).as(script.out()).isZero();
     }
 
     private static void sql(String sql) throws SQLException {
@@ -82,22 +82,22 @@ class DatabaseE2eTest {
     private static String install(String schema, String... options) throws Exception {
         List<String> args = new ArrayList<>(List.of("schema", "--schema", schema));
         args.addAll(List.of(options));
-        InJvm printed = InJvm.start(new BackendClientFactory(), args.toArray(String[]::new));
+        InProcessCli printed = InProcessCli.start(new BackendClientFactory(), args.toArray(String[]::new));
         assertThat(printed.status()).as(printed.err()).isZero();
         sql(new String(printed.bytes(), UTF_8));
         return url("app:" + PASSWORD, schema);
     }
 
-    private static InJvm start(String url, String line) {
+    private static InProcessCli start(String url, String line) {
         List<String> args = new ArrayList<>(List.of(line.split(" ", -1)));
         args.addAll(args.contains("--") ? args.indexOf("--") : args.size(), List.of("--url", url));
-        return InJvm.start(
+        return InProcessCli.start(
                 new BackendClientFactory(), Map.of("CLAVIGER_CONNECT_TIMEOUT", "60s"), args.toArray(String[]::new));
     }
 
     /** Runs a command, and returns all that it has printed. */
     private static String run(int status, String url, String line) throws Exception {
-        InJvm run = start(url, line);
+        InProcessCli run = start(url, line);
         int actual = run.status();
         String printed = run.out() + new String(run.bytes(), UTF_8) + run.err();
         assertThat(actual).as(printed).isEqualTo(status);
@@ -118,8 +118,8 @@ class DatabaseE2eTest {
     @Test
     void aHolderIsShownAndRevoked() throws Exception {
         String url = install("shown", "--grant-admin", "app");
-        InJvm hold = start(url, "hold --label billing nightly");
-        ToolProcess.until("it holds the lock", () -> !hold.out().isEmpty() || !hold.running());
+        InProcessCli hold = start(url, "hold --label billing nightly");
+        await("it holds the lock").until(() -> !hold.out().isEmpty() || !hold.running());
         assertThat(run(0, url, "ls")).contains("nightly", "billing");
         assertThat(run(0, url, "show nightly")).contains("billing");
         assertThat(run(0, url, "sessions")).contains("billing");
@@ -182,13 +182,13 @@ class DatabaseE2eTest {
         assertThat(run(0, url, "once ls")).contains("migrate");
         assertThat(run(0, url, "kv get colour")).contains("blue");
         assertThat(run(0, url, "kv list")).contains("colour");
-        InJvm waiting = start(url, "hold --connect-timeout 2s nightly");
+        InProcessCli waiting = start(url, "hold --connect-timeout 2s nightly");
         assertThat(run(0, url, "why --connect-timeout 4s nightly")).contains("cannot be granted yet: the locks pause");
         assertThat(run(125, url, "run --no-wait --connect-timeout 3s nightly -- true"))
                 .contains("failover");
         assertThat(waiting.running()).as(waiting.err()).isTrue();
         sql("UPDATE paused.setting SET paused_until = NULL");
-        ToolProcess.until("it holds the lock", () -> !waiting.out().isEmpty() || !waiting.running());
+        await("it holds the lock").until(() -> !waiting.out().isEmpty() || !waiting.running());
         assertThat(run(0, url, "ls")).contains("nightly");
         waiting.signal(Signals.Kind.TERM);
         waiting.status();
@@ -200,8 +200,8 @@ class DatabaseE2eTest {
         Path file = Files.writeString(home.resolve("pass word&1"), PASSWORD + "\n");
         List<String> args = new ArrayList<>(List.of("run", "--url", url("app", "nested")));
         args.addAll(List.of("--password-file", file.toString(), "outer", "--"));
-        args.addAll(Program.command("claviger", "ls"));
-        Program.Result result = Program.java(
+        args.addAll(CliPrograms.command("claviger", "ls"));
+        Program.Result result = CliPrograms.start(
                         "claviger", Map.of("CLAVIGER_CONNECT_TIMEOUT", "60s"), args.toArray(String[]::new))
                 .await();
         assertThat(result.err()).isEmpty();
@@ -213,10 +213,12 @@ class DatabaseE2eTest {
         install("sources", "--grant", "app");
         String[] ls = {"why", "x", "--connect-timeout", "60s", "--url", url("app", "sources")};
         Program.Result free = new Program.Result(0, "x is free\n", "");
-        assertThat(Program.java("claviger", Map.of("PGPASSWORD", PASSWORD), ls).await())
+        assertThat(CliPrograms.start("claviger", Map.of("PGPASSWORD", PASSWORD), ls)
+                        .await())
                 .isEqualTo(free);
         Files.writeString(home.resolve(".pgpass"), "127.0.0.1:" + port + ":*:app:" + PASSWORD + "\n");
-        assertThat(Program.java("claviger", Map.of("HOME", home.toString()), ls).await())
+        assertThat(CliPrograms.start("claviger", Map.of("HOME", home.toString()), ls)
+                        .await())
                 .isEqualTo(free);
     }
 }

@@ -24,7 +24,7 @@ class DatabaseOptionsTest {
     private static final String URL = "postgresql://app:s3cret@db.invalid/shop";
 
     private static String refusal(String... args) throws Exception {
-        InJvm run = InJvm.start(new BackendClientFactory(), args);
+        InProcessCli run = InProcessCli.start(new BackendClientFactory(), args);
         assertThat(run.status()).as(run.err()).isEqualTo(2);
         assertThat(run.out() + run.err()).doesNotContain("s3c");
         return run.err();
@@ -107,14 +107,16 @@ class DatabaseOptionsTest {
             opened.add(connection);
             throw new UnavailableException("there is no server");
         };
-        InJvm run = InJvm.start(opener, Map.of("HOME", home.toString(), "CLAVIGER_URL", given), "kv", "get", "k");
+        InProcessCli run =
+                InProcessCli.start(opener, Map.of("HOME", home.toString(), "CLAVIGER_URL", given), "kv", "get", "k");
         assertThat(run.status()).as(run.err()).isEqualTo(125);
         assertThat(opened.get(0).options().secretFiles()).hasSize(applies ? 1 : 0);
     }
 
     @Test
     void schemaQuotesItsNames() throws Exception {
-        InJvm run = InJvm.start(new BackendClientFactory(), "schema", "--schema", "My locks", "--grant", "app, a\"b");
+        InProcessCli run = InProcessCli.start(
+                new BackendClientFactory(), "schema", "--schema", "My locks", "--grant", "app, a\"b");
         assertThat(run.status()).as(run.err()).isZero();
         assertThat(new String(run.bytes(), UTF_8))
                 .startsWith(PostgresSchema.sql("My locks"))

@@ -3,11 +3,10 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.command.BackendClientFactory;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.pki.TestPki;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.security.Security;
-import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,7 +39,7 @@ class DoctorTest {
     @BeforeEach
     void makeFiles() throws Exception {
         folder = home.resolve(".config/claviger");
-        InJvm init = run("certs", "init", "lock1");
+        InProcessCli init = run("certs", "init", "lock1");
         assertThat(init.status()).as(init.err()).isZero();
         replace(
                 "server.yaml",
@@ -48,9 +47,9 @@ class DoctorTest {
                 "listen: 127.0.0.1\ndata-dir: data\ngrpc-port: off\nhttp-port: off\ntext-port: 0");
     }
 
-    private InJvm run(String... words) throws Exception {
+    private InProcessCli run(String... words) throws Exception {
         Map<String, String> environment = new HashMap<>(Map.of("HOME", home.toString()));
-        InJvm run = InJvm.start(new BackendClientFactory(), environment, words);
+        InProcessCli run = InProcessCli.start(new BackendClientFactory(), environment, words);
         run.status();
         return run;
     }
@@ -61,20 +60,16 @@ class DoctorTest {
     }
 
     /** Starts a server that accepts only clients with the certificate and the password. */
-    private ClavigerServer serve() throws Exception {
-        ClavigerServer server = ClavigerServer.start(ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(0)
+    private TestServer serve() throws Exception {
+        TestServer server = TestServer.builder()
+                .grpc()
                 .security(Security.builder()
                         .tls(folder.resolve("server.pem"), folder.resolve("server-key.pem"))
                         .clientCa(folder.resolve("client.pem"))
                         .passwordFile(folder.resolve("password"))
                         .build())
-                .build());
-        replace(
-                "client.yaml",
-                "url: .*",
-                "url: localhost:" + server.fronts().get(0).address().getPort());
+                .start();
+        replace("client.yaml", "url: .*", "url: localhost:" + server.text().getPort());
         return server;
     }
 
@@ -109,7 +104,7 @@ class DoctorTest {
                         .isEqualTo("rw-------");
             }
         }
-        InJvm again = run("certs", "init", "lock2");
+        InProcessCli again = run("certs", "init", "lock2");
         assertThat(again.status()).isEqualTo(1);
         assertThat(again.err())
                 .contains("exists already, so nothing was written")
@@ -122,9 +117,9 @@ class DoctorTest {
     void aServerWithTheseFilesIsSound_alsoAfterARenewal() throws Exception {
         assertThat(run("certs", "renew", "lock1", "lock2").out()).endsWith("for lock1, lock2\n");
         Files.writeString(folder.resolve("password"), " two words \r\n");
-        try (ClavigerServer server = serve()) {
-            assertThat(server.fronts()).isNotEmpty();
-            InJvm doctor = run("doctor");
+        try (TestServer server = serve()) {
+            assertThat(server.server().fronts()).isNotEmpty();
+            InProcessCli doctor = run("doctor");
             assertThat(doctor.status()).as(doctor.out() + doctor.err()).isZero();
             assertThat(doctor.out())
                     .contains("responds. Version", "A lock was granted", "The clock agrees", "certificate", "disk");
@@ -134,7 +129,7 @@ class DoctorTest {
     /** A node of a cluster closes its connections when the leader changes. */
     @Test
     void aServerThatClosesTheHandshakeIsPassedOver() throws Exception {
-        try (ClavigerServer server = serve();
+        try (TestServer server = serve();
                 ServerSocket closing = new ServerSocket(0, 9, InetAddress.getLoopbackAddress())) {
             CompletableFuture.runAsync(() -> {
                 try {
@@ -145,23 +140,20 @@ class DoctorTest {
                     // The test has ended.
                 }
             });
-            assertThat(server.fronts()).isNotEmpty();
+            assertThat(server.server().fronts()).isNotEmpty();
             replace("client.yaml", "url: ", "url: localhost:" + closing.getLocalPort() + ",");
-            InJvm ls = run("ls");
+            InProcessCli ls = run("ls");
             assertThat(ls.status()).as(ls.err()).isZero();
         }
     }
 
     @Test
     void faultsOfAServerAreFound() throws Exception {
-        X509Bundle expired = new CertificateBuilder()
-                .ecp256()
-                .subject("CN=lock1")
-                .addSanDnsName("lock1")
-                .notBefore(Instant.now().minus(Duration.ofDays(9)))
-                .notAfter(Instant.now().minus(Duration.ofDays(2)))
-                .setIsCertificateAuthority(true)
-                .buildSelfSigned();
+        X509Bundle expired = TestPki.selfSigned(
+                "lock1",
+                settings -> settings.addSanDnsName("lock1")
+                        .notBefore(Instant.now().minus(Duration.ofDays(9)))
+                        .notAfter(Instant.now().minus(Duration.ofDays(2))));
         Files.writeString(folder.resolve("server.pem"), expired.getCertificatePEM());
         Files.writeString(folder.resolve("server-key.pem"), expired.getPrivateKeyPEM());
         Files.setPosixFilePermissions(folder.resolve("server-key.pem"), PosixFilePermissions.fromString("rw-r--r--"));
@@ -169,7 +161,7 @@ class DoctorTest {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             replace("server.yaml", "text-port: 0", "text-port: " + other.getLocalPort());
             replace("client.yaml", "url: .*", "url: localhost:1");
-            InJvm doctor = run("doctor");
+            InProcessCli doctor = run("doctor");
             assertThat(doctor.status()).isEqualTo(1);
             assertThat(doctor.out().lines().filter(line -> line.startsWith("FAULT")))
                     .satisfiesExactly(
@@ -241,21 +233,17 @@ class DoctorTest {
 
     @Test
     void faultsOfAClientAreFound() throws Exception {
-        try (ClavigerServer server = serve()) {
+        try (TestServer server = serve()) {
             Files.writeString(folder.resolve("password"), "a wrong one \r\n");
             assertThat(run("doctor").out()).contains("FAULT  localhost:", "wrong password");
             replace("client.yaml", "localhost", "127.0.0.1");
-            X509Bundle other = new CertificateBuilder()
-                    .ecp256()
-                    .subject("CN=other")
-                    .setIsCertificateAuthority(true)
-                    .buildSelfSigned();
+            X509Bundle other = TestPki.selfSigned("other", settings -> settings);
             Files.writeString(folder.resolve("ca.pem"), other.getCertificatePEM());
             assertThat(run("doctor").out()).contains("certificate is not trusted");
-            assertThat(server.fronts()).isNotEmpty();
+            assertThat(server.server().fronts()).isNotEmpty();
         }
         replace("client.yaml", "url", "ulr");
-        InJvm wrong = run("doctor");
+        InProcessCli wrong = run("doctor");
         assertThat(wrong.status()).isEqualTo(1);
         assertThat(wrong.err()).contains("client.yaml, line 1: unknown key 'ulr'. Did you mean url?");
     }

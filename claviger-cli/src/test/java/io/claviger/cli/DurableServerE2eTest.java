@@ -1,16 +1,19 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.RawSocket;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.testkit.internal.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,11 +39,11 @@ class DurableServerE2eTest {
                 List.of("serve", "--data-dir", folder.resolve("data").toString()));
         all.addAll(List.of("--grpc-port=off", "--http-port=off", "--ipc-socket=off", "--text-port=" + port));
         all.addAll(List.of(args));
-        return Program.java("claviger", Map.of("CLAVIGER_VOLATILE", ""), all.toArray(new String[0]));
+        return CliPrograms.start("claviger", Map.of("CLAVIGER_VOLATILE", ""), all.toArray(new String[0]));
     }
 
     private Program claviger(String... args) throws Exception {
-        return Program.java("claviger", Map.of("CLAVIGER_URL", "claviger://127.0.0.1:" + port), args);
+        return CliPrograms.start("claviger", Map.of("CLAVIGER_URL", "claviger://127.0.0.1:" + port), args);
     }
 
     @ParameterizedTest
@@ -72,11 +75,11 @@ class DurableServerE2eTest {
     @Test
     void L3_textClientsLoseTheirLocksAtARestart() throws Exception {
         try (Program first = serve().awaitOut("ready")) {
-            assertThat(Program.ask(port, "lock,name:a,half-close:keep")).startsWith("ok");
-            first.signal("KILL");
+            assertThat(RawSocket.askOnce(port, "lock,name:a,half-close:keep")).startsWith("ok");
+            first.signal("KILL").await();
         }
         try (Program second = serve().awaitOut("ready")) {
-            assertThat(Program.ask(port, "lock,name:a")).startsWith("ok");
+            assertThat(RawSocket.askOnce(port, "lock,name:a")).startsWith("ok");
             assertThat(second.terminate().status()).isZero();
         }
     }
@@ -119,8 +122,9 @@ class DurableServerE2eTest {
                 try (LdlmCalls gone = new LdlmCalls(port, "")) {
                     assertThat(gone.tryLock("gone").getLocked()).isTrue();
                 }
-                takeWithin(client, "gone", 5);
-                first.signal(signal);
+                await().atMost(Duration.ofSeconds(5))
+                        .until(() -> client.tryLock("gone").getLocked());
+                first.signal(signal).await();
             }
         }
         try (Program second = ldlm("5s");
@@ -130,16 +134,9 @@ class DurableServerE2eTest {
             assertThat(client.unlock("held", held.getKey())).isTrue();
             assertThat(client.tryLock("held").getLocked()).isTrue();
             // The lock had no timeout, so the restarted server has given it the default timeout.
-            takeWithin(client, "gone", 8);
+            await().atMost(Duration.ofSeconds(8))
+                    .until(() -> client.tryLock("gone").getLocked());
             second.terminate();
-        }
-    }
-
-    private static void takeWithin(LdlmCalls client, String name, int seconds) throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        while (!client.tryLock(name).getLocked()) {
-            assertThat(end - System.nanoTime()).as("time left for " + name).isPositive();
-            Thread.sleep(20);
         }
     }
 
@@ -155,7 +152,7 @@ class DurableServerE2eTest {
                     .isEqualTo("wrote 1 record and the counters of " + data + " to " + file + "\n");
             assertThat(claviger("restore", file, "--data-dir", data).await().err())
                     .contains(data + " has data already");
-            first.signal("KILL");
+            first.signal("KILL").await();
             Files.move(folder.resolve("data"), folder.resolve("old"));
             Program.Result restored =
                     claviger("restore", "--now", file, "--data-dir", data).await();
@@ -174,7 +171,7 @@ class DurableServerE2eTest {
     }
 
     private Program ldlm(String defaultTimeout) throws Exception {
-        return Program.java(
+        return CliPrograms.start(
                         "ldlm-server",
                         Map.of(),
                         "--ipc_socket_file=",

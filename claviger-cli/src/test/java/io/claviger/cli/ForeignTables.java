@@ -27,7 +27,7 @@ final class ForeignTables {
                 .header("X-Amz-Date", "20260101T000000Z")
                 .header(
                         "Authorization",
-                        "AWS4-HMAC-SHA256 Credential=test/20260101/" + Emulated.REGION
+                        "AWS4-HMAC-SHA256 Credential=test/20260101/" + DynamoTestSettings.REGION
                                 + "/dynamodb/aws4_request, SignedHeaders=host, Signature=0")
                 .POST(HttpRequest.BodyPublishers.ofString(body))
                 .build();

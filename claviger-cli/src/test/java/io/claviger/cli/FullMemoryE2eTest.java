@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.fixtures.Program;
 import io.claviger.server.limits.MemoryPlan;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ class FullMemoryE2eTest {
                 "--data-dir=" + data);
         Map<String, String> environment = Map.of(
                 "CLAVIGER_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Xmx" + HEAP_MIB + "m", "CLAVIGER_VOLATILE", "false");
-        try (Program server = Program.start(environment, command).awaitOut("ready")) {
+        try (Program server = CliPrograms.start(environment, command).awaitOut("ready")) {
             try {
                 fillAndServe(server);
             } catch (IOException | RuntimeException failed) {

@@ -1,8 +1,10 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.claviger.fixtures.Program;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -175,10 +177,11 @@ final class GuideHosts {
     /** Waits until one node leads and two follow. */
     void awaitCluster(String host) throws Exception {
         awaitServers();
-        String status = "";
-        while (status.split("follows", -1).length < 3) {
-            status = start(host, "claviger cluster status").await().out();
-        }
+        await("two followers")
+                .atMost(Program.TIMEOUT)
+                .until(
+                        () -> start(host, "claviger cluster status").await().out(),
+                        status -> status.split("follows", -1).length >= 3);
     }
 
     private void awaitServers() throws InterruptedException {
@@ -197,7 +200,7 @@ final class GuideHosts {
     }
 
     private Program start(String host, String line) throws IOException {
-        return Program.start(environment, List.of(folder.resolve("ssh").toString(), host, line));
+        return CliPrograms.start(environment, List.of(folder.resolve("ssh").toString(), host, line));
     }
 
     /** Stops all servers. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.fixtures.Program;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,8 @@ class HostileClientsE2eTest {
                 .toString();
         List<String> command =
                 List.of(program, "serve", "--text-port=0", "--grpc-port=0", "--http-port=0", "--ipc-socket=off");
-        return Program.start(Map.of("CLAVIGER_JAVA_OPTS", "-Xmx96m"), command).awaitOut("ready");
+        return CliPrograms.start(Map.of("CLAVIGER_JAVA_OPTS", "-Xmx96m"), command)
+                .awaitOut("ready");
     }
 
     private static int port(Program server, String front) {
@@ -73,14 +75,14 @@ class HostileClientsE2eTest {
     private static long slowestCycle(LockClient client, long server, AtomicBoolean over) throws InterruptedException {
         long slowest = 0;
         while (!over.get()) {
-            CoreWaits before = CoreWaits.of(server);
+            SchedulerStats before = SchedulerStats.of(server);
             long begin = System.nanoTime();
             try (Lease lease = client.lock("cycle").acquire()) {
                 lease.checkpoint();
             }
             long elapsed = System.nanoTime() - begin;
             if (elapsed > slowest) {
-                slowest = Math.max(slowest, elapsed - CoreWaits.of(server).nanosSince(before));
+                slowest = Math.max(slowest, elapsed - SchedulerStats.of(server).nanosSince(before));
             }
         }
         return TimeUnit.NANOSECONDS.toMillis(slowest);

@@ -8,12 +8,13 @@ import io.claviger.UnavailableException;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.ShellCommandRunner;
+import io.claviger.fixtures.server.Identities;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.Once;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.server.FrontAddress;
 import io.claviger.server.security.Security;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,13 +56,11 @@ class JobNotificationsTest {
 
     @Test
     void O25_theRoleLockSuffices_andIdentitiesDoNotSwallowEachOthersMessages() throws Exception {
-        Path access = Identities.write(
+        Path access = AccessFiles.write(
                 home.resolve("access.yaml"), "allow: {backup: [lock], new: [lock], 'once-check/*': [lock]}");
-        try (ClavigerServer server = ClavigerServer.start(ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
+        try (TestServer server = TestServer.builder()
                 .security(Security.builder().accessFile(access).build())
-                .build())) {
+                .start()) {
             NotifiedHosts billing = hostsOf("billing", server);
             NotifiedHosts ops = hostsOf("ops", server);
             billing.assertOneMessageForEachChange("backup");
@@ -77,11 +76,11 @@ class JobNotificationsTest {
         }
     }
 
-    private NotifiedHosts hostsOf(String identity, ClavigerServer server) {
+    private NotifiedHosts hostsOf(String identity, TestServer server) {
         return new NotifiedHosts(
                 new BackendClientFactory(),
                 Map.of(
-                        "CLAVIGER_URL", server.fronts().get(0).text(),
+                        "CLAVIGER_URL", FrontAddress.text(server.text()),
                         "CLAVIGER_PASSWORD", Identities.password(identity),
                         "CLAVIGER_CONNECT_TIMEOUT", "60s"),
                 home);

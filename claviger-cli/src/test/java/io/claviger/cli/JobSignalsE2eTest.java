@@ -1,11 +1,15 @@
 package io.claviger.cli;
 
+import static io.claviger.cli.JobLauncher.wrapper;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.cli.process.JobFiles;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,14 +38,14 @@ class JobSignalsE2eTest {
     @TempDir
     private Path directory;
 
-    private JobServer server;
+    private TestServer server;
     private LockClient others;
 
     @BeforeEach
     void start() throws Exception {
-        server = new JobServer();
+        server = TestServer.start();
         others = LockClient.connect(server.url());
-        JobServer.assumeLinuxWith("perl", "setsid", "script", "bash");
+        JobLauncher.assumeLinuxWith("perl", "setsid", "script", "bash");
     }
 
     @AfterEach
@@ -50,13 +54,13 @@ class JobSignalsE2eTest {
         server.close();
     }
 
-    private ToolProcess start(List<String> before, List<String> wrapper, String... job) throws Exception {
+    private Program start(List<String> before, List<String> wrapper, String... job) throws Exception {
         // Java 17 blocks QUIT in the processes that it starts.
         List<String> words = new ArrayList<>(List.of("env", "--default-signal"));
         words.addAll(before);
         words.addAll(wrapper);
         words.addAll(List.of(job));
-        return ToolProcess.start(directory, words);
+        return CliPrograms.startInteractive(directory, words);
     }
 
     private static String[] reporter(List<String> signals) {
@@ -70,11 +74,11 @@ class JobSignalsE2eTest {
     }
 
     /** Starts a job of three processes that ignore TERM. One is an orphan, and one has cleared its environment. */
-    private ToolProcess startStubborn(List<String> before, List<String> wrapper, boolean clears) throws Exception {
+    private Program startStubborn(List<String> before, List<String> wrapper, boolean clears) throws Exception {
         String job = "trap '' TERM; (sleep 300 & echo $! >>\"$0\"); " + (clears ? "env -i " : "")
                 + "sleep 300 & echo $! >>\"$0\"; echo $$ >>\"$0\"; wait";
-        ToolProcess tool = start(before, wrapper, "sh", "-c", job, pids().toString());
-        ToolProcess.until("the job runs", () -> ToolProcess.survivors(pids()).size() == 3);
+        Program tool = start(before, wrapper, "sh", "-c", job, pids().toString());
+        await("the job runs").until(() -> JobFiles.survivors(pids()).size() == 3);
         return tool;
     }
 
@@ -82,7 +86,7 @@ class JobSignalsE2eTest {
         return process.info().command().orElse("").endsWith("/java");
     }
 
-    private static ProcessHandle java(ToolProcess tool) {
+    private static ProcessHandle java(Program tool) {
         return tool.handle()
                 .children()
                 .filter(JobSignalsE2eTest::isJava)
@@ -91,14 +95,14 @@ class JobSignalsE2eTest {
     }
 
     private static void kill(String signal, long target) throws Exception {
-        assertThat(Program.start(Map.of(), List.of("bash", "-c", "kill -s " + signal + " -- " + target))
+        assertThat(CliPrograms.start(Map.of(), List.of("bash", "-c", "kill -s " + signal + " -- " + target))
                         .await())
                 .isEqualTo(new Program.Result(0, "", ""));
     }
 
     private void assertStoppedWhenTheLockPassesOn() throws Exception {
-        try (Lease next = others.lock("n").acquire(ToolProcess.LIMIT).orElseThrow()) {
-            assertThat(ToolProcess.survivors(pids())).isEmpty();
+        try (Lease next = others.lock("n").acquire(Program.TIMEOUT).orElseThrow()) {
+            assertThat(JobFiles.survivors(pids())).isEmpty();
             assertThat(next.isValid()).isTrue();
         }
     }
@@ -112,12 +116,12 @@ class JobSignalsE2eTest {
             // These two decide the exit status of tcpnetlock_do.
             signals.removeAll(List.of("HUP", "TERM"));
         }
-        try (ToolProcess tool = start(List.of(), server.wrapper(name, "n"), reporter(signals))) {
+        try (Program tool = start(List.of(), wrapper(server, name, "n"), reporter(signals))) {
             StringBuilder expected = new StringBuilder("runs\n");
-            tool.untilOutput("runs\n");
+            tool.awaitOut("runs\n");
             for (String signal : signals) {
                 kill(signal, tool.handle().pid());
-                tool.untilOutput(expected.append("got " + signal + "\n").toString());
+                tool.awaitOut(expected.append("got " + signal + "\n").toString());
             }
             assertThat(others.lock("n").tryAcquire()).isEmpty();
             tool.type("\n");
@@ -129,11 +133,11 @@ class JobSignalsE2eTest {
     @Test
     void signalsToTheProcessGroupLeaveTheLockHeld() throws Exception {
         List<String> signals = List.of("QUIT", "USR1", "USR2", "ALRM", "ABRT", "XCPU", "HUP", "INT", "TERM");
-        try (ToolProcess run = start(List.of("setsid"), server.wrapper("run", "n"), reporter(signals))) {
-            run.untilOutput("runs\n");
+        try (Program run = start(List.of("setsid"), wrapper(server, "run", "n"), reporter(signals))) {
+            run.awaitOut("runs\n");
             for (String signal : signals) {
                 kill(signal, -run.handle().pid());
-                run.untilOutput("got " + signal);
+                run.awaitOut("got " + signal);
             }
             assertThat(others.lock("n").tryAcquire()).isEmpty();
             run.type("\n");
@@ -145,14 +149,13 @@ class JobSignalsE2eTest {
     @ParameterizedTest
     @CsvSource({"/usr/bin/perl, USR1, 138", "none, USR1, 138", "none, USR2, 140"})
     void jobThatDiesOfASignal_leavesNothingBehind(String perl, String signal, int status) throws Exception {
-        try (ToolProcess run = startStubborn(
-                List.of("env", "CLAVIGER_PERL=" + perl), server.wrapper("run", "n", "--grace=0"), false)) {
+        try (Program run = startStubborn(
+                List.of("env", "CLAVIGER_PERL=" + perl), wrapper(server, "run", "n", "--grace=0"), false)) {
             if (perl.equals("none")) {
                 // The JVM takes these signals over only after the start of the job.
                 Path state = Path.of("/proc/" + run.handle().pid() + "/status");
-                ToolProcess.until(
-                        "the JVM catches USR1",
-                        () -> ToolProcess.read(state).matches("(?s).*SigCgt:\\s*\\w{13}[2367abef]\\w\\w\n.*"));
+                await("the JVM catches USR1")
+                        .until(() -> JobFiles.read(state).matches("(?s).*SigCgt:\\s*\\w{13}[2367abef]\\w\\w\n.*"));
             }
             kill(signal, run.handle().pid());
             assertStoppedWhenTheLockPassesOn();
@@ -164,8 +167,8 @@ class JobSignalsE2eTest {
     @CsvSource({"USR1, 138", "TERM, 143"})
     void signalWhileWaiting_withdrawsTheRequest(String signal, int status) throws Exception {
         try (Lease held = others.lock("n").acquire();
-                ToolProcess run = start(List.of(), server.wrapper("run", "n"), "echo", "runs")) {
-            ToolProcess.until("it waits", () -> server.waiters("n") == 1);
+                Program run = start(List.of(), wrapper(server, "run", "n"), "echo", "runs")) {
+            await("it waits").until(() -> server.waiters("n") == 1);
             kill(signal, run.handle().pid());
             assertThat(run.status()).isEqualTo(status);
             assertThat(run.out() + run.err()).isEmpty();
@@ -177,12 +180,11 @@ class JobSignalsE2eTest {
     @ParameterizedTest
     @CsvSource({"run, 130", "tcpnetlock_do, 124"})
     void signalBetweenTheGrantAndTheStart_endsTheToolSilently(String name, int status) throws Exception {
-        try (ToolProcess tool = start(List.of(), server.wrapper(name, "n"), "sleep", "300")) {
-            ToolProcess.until("the JVM runs", () -> tool.handle().children().anyMatch(JobSignalsE2eTest::isJava));
+        try (Program tool = start(List.of(), wrapper(server, name, "n"), "sleep", "300")) {
+            await("the JVM runs").until(() -> tool.handle().children().anyMatch(JobSignalsE2eTest::isJava));
             kill("STOP", tool.handle().pid());
-            ToolProcess.until(
-                    "the lock is granted",
-                    () -> !others.holdersAsync("n").join().isEmpty());
+            await("the lock is granted")
+                    .until(() -> !others.holdersAsync("n").join().isEmpty());
             kill("INT", tool.handle().pid());
             kill("CONT", tool.handle().pid());
             assertThat(tool.status()).isEqualTo(status);
@@ -192,51 +194,49 @@ class JobSignalsE2eTest {
 
     @Test
     void killedSupervisor_theJvmStopsTheJob_andThenReleases() throws Exception {
-        try (ToolProcess run = startStubborn(List.of(), server.wrapper("run", "n", "--grace=200ms"), true)) {
+        try (Program run = startStubborn(List.of(), wrapper(server, "run", "n", "--grace=200ms"), true)) {
             // The label shows the process that takes signals.
             assertThat(others.holdersAsync("n").join().get(0).label())
                     .contains(" pid " + run.handle().pid() + " ");
             ProcessHandle java = java(run);
             run.handle().destroyForcibly();
             assertStoppedWhenTheLockPassesOn();
-            ToolProcess.until("the JVM has ended", () -> !ToolProcess.runs(java.pid()));
+            await("the JVM has ended").until(() -> !JobFiles.runs(java.pid()));
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"run", "tcpnetlock_do"})
     void killedJvm_theWatchdogStopsTheJob(String name) throws Exception {
-        try (ToolProcess tool = startStubborn(List.of(), server.wrapper(name, "n", "--grace=200ms"), true)) {
+        try (Program tool = startStubborn(List.of(), wrapper(server, name, "n", "--grace=200ms"), true)) {
             java(tool).destroyForcibly();
             assertThat(tool.status()).isEqualTo(122);
-            assertThat(ToolProcess.survivors(pids())).isEmpty();
+            assertThat(JobFiles.survivors(pids())).isEmpty();
             assertThat(tool.err())
                     .endsWith("the Java process that held the lock ended with status 137. Stopped the command\n")
                     .hasLineCount(1);
             // Only the lock of run has a time to live.
-            ToolProcess.until(
-                    "the server has noticed",
-                    () -> others.holdersAsync("n").join().size() == (name.equals("run") ? 1 : 0));
+            await("the server has noticed")
+                    .until(() -> others.holdersAsync("n").join().size() == (name.equals("run") ? 1 : 0));
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"KILL", "ALRM"})
     void killedJvmWithoutASupervisor_theGuardKillsTheJob(String signal) throws Exception {
-        try (ToolProcess run = startStubborn(List.of("env", "CLAVIGER_PERL=none"), server.wrapper("run", "n"), false)) {
+        try (Program run = startStubborn(List.of("env", "CLAVIGER_PERL=none"), wrapper(server, "run", "n"), false)) {
             kill(signal, run.handle().pid());
-            ToolProcess.until(
-                    "the job has ended", () -> ToolProcess.survivors(pids()).isEmpty());
+            await("the job has ended").until(() -> JobFiles.survivors(pids()).isEmpty());
             assertThat(others.lock("n").tryAcquire()).isEmpty();
         }
     }
 
     @Test
     void killedWatchdog_theJvmStopsTheJob_andThenReleases() throws Exception {
-        try (ToolProcess run = startStubborn(List.of(), server.wrapper("run", "n", "--grace=200ms"), true)) {
+        try (Program run = startStubborn(List.of(), wrapper(server, "run", "n", "--grace=200ms"), true)) {
             run.handle()
                     .children()
-                    .filter(child -> ToolProcess.read(Path.of("/proc/" + child.pid() + "/comm"))
+                    .filter(child -> JobFiles.read(Path.of("/proc/" + child.pid() + "/comm"))
                             .equals("lock watchdog\n"))
                     .findFirst()
                     .orElseThrow()
@@ -249,12 +249,11 @@ class JobSignalsE2eTest {
     @ParameterizedTest
     @ValueSource(strings = {"/usr/bin/perl", "none"})
     void killedProcessGroup_stopsAJobThatHasLeftTheGroup(String perl) throws Exception {
-        List<String> wrapper = server.wrapper("run", "n", "--grace=200ms");
+        List<String> wrapper = wrapper(server, "run", "n", "--grace=200ms");
         wrapper.add("setsid");
-        try (ToolProcess run = startStubborn(List.of("setsid", "env", "CLAVIGER_PERL=" + perl), wrapper, false)) {
+        try (Program run = startStubborn(List.of("setsid", "env", "CLAVIGER_PERL=" + perl), wrapper, false)) {
             kill("KILL", -run.handle().pid());
-            ToolProcess.until(
-                    "the job has ended", () -> ToolProcess.survivors(pids()).isEmpty());
+            await("the job has ended").until(() -> JobFiles.survivors(pids()).isEmpty());
             assertThat(others.lock("n").tryAcquire()).isEmpty();
         }
     }
@@ -263,10 +262,10 @@ class JobSignalsE2eTest {
     void ctrlC_alsoEndsTheCallingScript() throws Exception {
         Path script = Files.writeString(
                 directory.resolve("shell"),
-                "'" + String.join("' '", server.wrapper("run", "n"))
+                "'" + String.join("' '", wrapper(server, "run", "n"))
                         + "' sh -c 'echo runs; exec sleep 300'; echo next\n");
-        try (ToolProcess terminal = start(List.of(), List.of(), "script", "-qec", "exec bash " + script, "/dev/null")) {
-            terminal.untilOutput("runs\r\n");
+        try (Program terminal = start(List.of(), List.of(), "script", "-qec", "exec bash " + script, "/dev/null")) {
+            terminal.awaitOut("runs\r\n");
             terminal.type("\u0003");
             assertThat(terminal.status()).isEqualTo(130);
             assertThat(terminal.out()).doesNotContain("next");
@@ -275,12 +274,11 @@ class JobSignalsE2eTest {
 
     @Test
     void stoppedJvm_theWatchdogKillsTheJobWhenTheLockEnds() throws Exception {
-        List<String> wrapper = server.wrapper("run", "n", "--session-ttl=8s", "--grace=2s");
-        try (ToolProcess run = startStubborn(List.of(), wrapper, true)) {
+        List<String> wrapper = wrapper(server, "run", "n", "--session-ttl=8s", "--grace=2s");
+        try (Program run = startStubborn(List.of(), wrapper, true)) {
             ProcessHandle java = java(run);
             kill("STOP", java.pid());
-            ToolProcess.until(
-                    "the job has ended", () -> ToolProcess.survivors(pids()).isEmpty());
+            await("the job has ended").until(() -> JobFiles.survivors(pids()).isEmpty());
             kill("CONT", java.pid());
             assertThat(run.status()).isEqualTo(122);
             assertThat(run.err()).contains("'n'", "Stopping the command").hasLineCount(1);
@@ -289,19 +287,19 @@ class JobSignalsE2eTest {
 
     @Test
     void ctrlZ_stopsTheJob_whichKeepsItsLock_andCtrlCArrivesOnce() throws Exception {
-        List<String> words = server.wrapper("run", "n", "--session-ttl=8s", "--grace=0");
+        List<String> words = wrapper(server, "run", "n", "--session-ttl=8s", "--grace=0");
         words.addAll(List.of(reporter(List.of("INT", "QUIT"))));
         Path script = Files.writeString(
                 directory.resolve("shell"),
                 "set -m; '" + String.join("' '", words) + "'; echo \"stopped $?\"; read -r line; fg >/dev/null\n");
-        try (ToolProcess terminal = start(List.of(), List.of(), "script", "-qec", "exec bash " + script, "/dev/null")) {
-            terminal.untilOutput("runs\r\n");
+        try (Program terminal = start(List.of(), List.of(), "script", "-qec", "exec bash " + script, "/dev/null")) {
+            terminal.awaitOut("runs\r\n");
             terminal.type("\u0003");
-            terminal.untilOutput("got INT");
+            terminal.awaitOut("got INT");
             terminal.type("\u001c");
-            terminal.untilOutput("got QUIT");
+            terminal.awaitOut("got QUIT");
             terminal.type("\u001a");
-            terminal.untilOutput("stopped 148");
+            terminal.awaitOut("stopped 148");
             Thread.sleep(9_000); // longer than the session lasts without a heartbeat
             assertThat(others.lock("n").tryAcquire()).isEmpty();
             terminal.type("\n\n");
@@ -313,13 +311,13 @@ class JobSignalsE2eTest {
     @Test
     void asProcess1_runCollectsOrphans() throws Exception {
         List<String> container = List.of("unshare", "--map-root-user", "--pid", "--fork", "--mount-proc");
-        JobServer.assumeLinuxWith("unshare");
-        try (ToolProcess probe = start(container, List.of(), "true")) {
+        JobLauncher.assumeLinuxWith("unshare");
+        try (Program probe = start(container, List.of(), "true")) {
             assumeTrue(probe.status() == 0, "needs the right to create a PID namespace");
         }
         // A zombie keeps its directory in /proc.
         String job = "orphan=$(true & echo $!); while [ -e /proc/$orphan ]; do sleep 0.05; done; echo $PPID";
-        try (ToolProcess run = start(container, server.wrapper("run", "n"), "sh", "-c", job)) {
+        try (Program run = start(container, wrapper(server, "run", "n"), "sh", "-c", job)) {
             assertThat(run.status()).as(run.err()).isZero();
             assertThat(run.out()).isEqualTo("1\n");
         }
@@ -329,7 +327,7 @@ class JobSignalsE2eTest {
     void programThatTheSystemRefuses_leavesTheLockFree() throws Exception {
         Path script = Files.writeString(directory.resolve("job"), "#!/no/such/interpreter\n");
         assertThat(script.toFile().setExecutable(true)).isTrue();
-        try (ToolProcess run = start(List.of(), server.wrapper("run", "n", "--at-least=1h"), script.toString())) {
+        try (Program run = start(List.of(), wrapper(server, "run", "n", "--at-least=1h"), script.toString())) {
             assertThat(run.status()).isEqualTo(127);
             assertThat(run.err())
                     .isEqualTo("claviger run: command not found: '" + script + "' (its interpreter is missing)\n");
@@ -341,11 +339,11 @@ class JobSignalsE2eTest {
     @ValueSource(strings = {"/usr/bin/perl", "none"})
     void jobThatEndsByItself_mayLeaveADaemonBehind(String perl) throws Exception {
         String job = "sleep 300 & echo $! >" + pids();
-        try (ToolProcess run =
-                start(List.of("env", "CLAVIGER_PERL=" + perl), server.wrapper("run", "n"), "sh", "-c", job)) {
+        try (Program run =
+                start(List.of("env", "CLAVIGER_PERL=" + perl), wrapper(server, "run", "n"), "sh", "-c", job)) {
             assertThat(run.status()).isZero();
             Thread.sleep(200); // for a guard that wrongly kills
-            assertThat(ToolProcess.survivors(pids())).hasSize(1);
+            assertThat(JobFiles.survivors(pids())).hasSize(1);
         }
     }
 }

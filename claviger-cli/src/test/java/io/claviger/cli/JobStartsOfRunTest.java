@@ -1,6 +1,7 @@
 package io.claviger.cli;
 
 import static io.claviger.cli.NotifiedHosts.RARE;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
@@ -9,7 +10,6 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.Signals;
-import io.claviger.cli.process.ToolProcess;
 import io.claviger.kv.Value;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -127,8 +127,8 @@ class JobStartsOfRunTest {
         for (int count = 0; count < 1_000; count++) {
             failures.add(new UnavailableException("refused"));
         }
-        InJvm start = InJvm.start(opener, "run", "--once-per", RARE, "job", "--", "true");
-        ToolProcess.until("it has tried", () -> failures.size() < 1_000);
+        InProcessCli start = InProcessCli.start(opener, "run", "--once-per", RARE, "job", "--", "true");
+        await("it has tried").until(() -> failures.size() < 1_000);
         start.signal(Signals.Kind.TERM);
         assertThat(start.status()).isEqualTo(143);
     }
@@ -152,7 +152,8 @@ class JobStartsOfRunTest {
         claviger(0, "run --once v1 --attempts 1 --again job -- true");
         claviger(1, "run --once v1 --again --skip job -- false");
         assertThat(claviger(0, "once ls")).containsPattern("succeeded +\\S+ +2 ");
-        assertThat(InJvm.start(opener, Map.of("CLAVIGER_AGAIN", "true"), "run", "--once", "v1", "job", "--", "false")
+        assertThat(InProcessCli.start(
+                                opener, Map.of("CLAVIGER_AGAIN", "true"), "run", "--once", "v1", "job", "--", "false")
                         .status())
                 .isNotEqualTo(1);
         try (Lease held = others.lock("job").acquire()) {

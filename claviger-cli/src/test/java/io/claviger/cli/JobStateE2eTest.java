@@ -1,9 +1,13 @@
 package io.claviger.cli;
 
+import static io.claviger.cli.JobLauncher.wrapper;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.cli.process.JobFiles;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,12 +82,12 @@ class JobStateE2eTest {
     @TempDir
     private Path directory;
 
-    private JobServer server;
+    private TestServer server;
 
     @BeforeEach
     void start() throws Exception {
-        server = new JobServer();
-        JobServer.assumeLinuxWith("flock", "perl", "bash", "script");
+        server = TestServer.start();
+        JobLauncher.assumeLinuxWith("flock", "perl", "bash", "script");
     }
 
     @AfterEach
@@ -106,7 +110,7 @@ class JobStateE2eTest {
     @ParameterizedTest
     @MethodSource("callers")
     void jobCannotTellRunFromFlock(String caller) throws Exception {
-        compare(caller, server.wrapper("run", "n"), System.getProperty("java.home"));
+        compare(caller, wrapper(server, "run", "n"), System.getProperty("java.home"));
     }
 
     @ParameterizedTest
@@ -114,7 +118,7 @@ class JobStateE2eTest {
     void jobCannotTellOtherToolsAndJavasFromFlock(String caller, String tool, String java) throws Exception {
         String home = java.equals("25") ? System.getenv("JAVA25_HOME") : System.getProperty("java.home");
         assumeTrue(home != null, "needs JAVA25_HOME");
-        compare(caller, server.wrapper(tool, "n"), home);
+        compare(caller, wrapper(server, tool, "n"), home);
     }
 
     private void compare(String caller, List<String> wrapper, String javaHome) throws Exception {
@@ -134,7 +138,7 @@ class JobStateE2eTest {
         words.addAll(List.of("/usr/bin/env", "-u", "_", "JAVA_HOME=" + javaHome));
         words.addAll(wrapper);
         words.addAll(List.of("/bin/sh", "-c", OBSERVER, seen.toString()));
-        Program.Result result = Program.start(Map.of(), words).await();
+        Program.Result result = CliPrograms.start(Map.of(), words).await();
         String state = Files.exists(seen) ? Files.readString(seen, StandardCharsets.ISO_8859_1) : "";
         return "status " + result.status() + "\n" + result.out() + result.err()
                 + DOCUMENTED
@@ -156,10 +160,10 @@ class JobStateE2eTest {
                 "CLAVIGER_PERL=none");
         List<String> words = new ArrayList<>(List.of("env", "-i", "JAVA_HOME=" + System.getProperty("java.home")));
         words.addAll(given);
-        words.addAll(server.wrapper("run", "n"));
+        words.addAll(wrapper(server, "run", "n"));
         words.add("/usr/bin/env");
 
-        Program.Result result = Program.start(Map.of(), words).await();
+        Program.Result result = CliPrograms.start(Map.of(), words).await();
 
         assertThat(result.err()).isEmpty();
         assertThat(result.out().lines().filter(line -> !given.contains(line)))
@@ -177,15 +181,15 @@ class JobStateE2eTest {
                 "SECRET=hidden-words",
                 "JAVA_TOOL_OPTIONS=-Xmx1k '-Djdk.net.hosts.file=" + hosts
                         + "' -Djavax.net.ssl.trustStorePassword=hidden-words"));
-        server.wrapper("run", "n").forEach(word -> words.add(word.replace("127.0.0.1", "lock1.invalid")));
+        wrapper(server, "run", "n").forEach(word -> words.add(word.replace("127.0.0.1", "lock1.invalid")));
         words.addAll(List.of("sh", "-c", "echo runs; read -r line"));
 
-        try (ToolProcess run = ToolProcess.start(directory, words)) {
-            ToolProcess.until("the job runs", () -> !run.running() || run.out().equals("runs\n"));
+        try (Program run = CliPrograms.startInteractive(directory, words)) {
+            await("the job runs").until(() -> !run.isAlive() || run.out().equals("runs\n"));
             assertThat(run.err()).isEmpty();
             String commandLines = Stream.concat(
                             Stream.of(run.handle()), run.handle().descendants())
-                    .map(process -> ToolProcess.read(Path.of("/proc/" + process.pid() + "/cmdline")))
+                    .map(process -> JobFiles.read(Path.of("/proc/" + process.pid() + "/cmdline")))
                     .collect(Collectors.joining("\n"));
             assertThat(commandLines).contains("io.claviger.cli.Main").doesNotContain("hidden-words");
             run.type("\n");

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonParser;
 import com.sun.net.httpserver.HttpServer;
 import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -22,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class JobsPageE2eTest {
     @Test
     void O25_theLinesOfTheGuideReachMail_aWebhookAndAMonitor(@TempDir Path home) throws Exception {
-        JobServer.assumeLinuxWith("curl", "jq");
+        JobLauncher.assumeLinuxWith("curl", "jq");
         Path mail = Files.writeString(home.resolve("mail"), "#!/bin/sh\n{ echo \"$*\"; cat; } >>\"$HOME/inbox\"\n");
         assertThat(mail.toFile().setExecutable(true)).isTrue();
         Map<String, String> received = new ConcurrentHashMap<>();
@@ -35,7 +37,7 @@ class JobsPageE2eTest {
             call.close();
         });
         web.start();
-        try (JobServer server = new JobServer()) {
+        try (TestServer server = TestServer.start()) {
             Map<String, String> environment = Map.of(
                     "HOME",
                     home.toString(),
@@ -44,13 +46,13 @@ class JobsPageE2eTest {
                     "no_proxy",
                     "*",
                     "PATH",
-                    home + ":" + JobServer.HOME.resolve("bin") + ":" + System.getenv("PATH"));
+                    home + ":" + JobLauncher.HOME.resolve("bin") + ":" + System.getenv("PATH"));
             new NotifiedHosts(new BackendClientFactory(), environment, home).job(127, "nightly", "./\"backup\".sh");
             String local = "http://127.0.0.1:" + web.getAddress().getPort();
             for (String line : Files.readAllLines(Path.of("../docs/jobs.md"))) {
                 if (line.startsWith("*/5 * * * *  claviger once check")) {
                     String command = line.substring(line.indexOf("claviger")).replaceAll("https://[^/ ]+", local);
-                    try (Program cron = Program.start(environment, List.of("/bin/sh", "-c", command))) {
+                    try (Program cron = CliPrograms.start(environment, List.of("/bin/sh", "-c", command))) {
                         assertThat(cron.await()).as(command).isEqualTo(new Program.Result(0, "", ""));
                     }
                 }

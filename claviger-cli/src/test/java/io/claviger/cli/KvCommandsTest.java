@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.fixtures.Program.Result;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
 import io.claviger.testkit.internal.FreePorts;
 import java.time.Duration;
 import java.util.HashMap;
@@ -31,7 +31,7 @@ class KvCommandsTest {
     private static final byte[] BINARY = {0, 1, '\n', '\r', (byte) 0xff, (byte) 0xc3, 0x28};
 
     @SuppressWarnings("NullAway.Init") // set before each test
-    private ClavigerServer server;
+    private TestServer server;
 
     @SuppressWarnings("NullAway.Init") // set before each test
     private String url;
@@ -44,9 +44,8 @@ class KvCommandsTest {
 
     @BeforeEach
     void start() throws Exception {
-        server = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build());
-        url = "claviger://127.0.0.1:" + server.fronts().get(0).address().getPort();
+        server = TestServer.start();
+        url = server.url();
         client = LockClient.connect(url);
         store = client.keyValues();
     }
@@ -58,12 +57,10 @@ class KvCommandsTest {
     }
 
     /** The exit status and the output of a command. */
-    private record Result(int status, String out, String err) {}
-
     private Result run(Map<String, String> environment, byte[] input, String... args) throws Exception {
         Map<String, String> all = new HashMap<>(Map.of("CLAVIGER_URL", url));
         all.putAll(environment);
-        InJvm run = InJvm.start(new BackendClientFactory(), all, input, args);
+        InProcessCli run = InProcessCli.start(new BackendClientFactory(), all, input, args);
         int status = run.status();
         return new Result(status, run.out() + new String(run.bytes(), UTF_8), run.err());
     }
@@ -81,7 +78,8 @@ class KvCommandsTest {
     }
 
     private byte[] get(String key) throws Exception {
-        InJvm run = InJvm.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", url), "kv", "get", key);
+        InProcessCli run =
+                InProcessCli.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", url), "kv", "get", key);
         assertThat(run.status()).as(run.err()).isZero();
         assertThat(run.out()).isEmpty();
         return run.bytes();

@@ -4,17 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.LockClient;
-import io.claviger.cli.options.OptionSources;
-import io.claviger.cli.process.TestProcesses;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -24,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests {@code claviger kv} as separate processes, with real streams. */
 @Tag("full") // starts programs in each test
 class KvE2eTest {
-    private static final int LIMIT_SECONDS = 120;
+
     private static final Path FULL = Path.of("/dev/full");
     private static final Path SCRIPT = Path.of("/usr/bin/script");
 
@@ -33,16 +29,15 @@ class KvE2eTest {
     private Path directory;
 
     @SuppressWarnings("NullAway.Init") // set before each test
-    private ClavigerServer server;
+    private TestServer server;
 
     @SuppressWarnings("NullAway.Init") // set before each test
     private String url;
 
     @BeforeEach
     void start() throws Exception {
-        server = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build());
-        url = "claviger://127.0.0.1:" + server.fronts().get(0).address().getPort();
+        server = TestServer.start();
+        url = server.url();
     }
 
     @AfterEach
@@ -85,28 +80,26 @@ class KvE2eTest {
         try (LockClient client = LockClient.connect(url)) {
             client.keyValues().put("k", Value.text("value"));
         }
-        String get = String.join(" ", Program.command("claviger", "kv", "get", "--url", url, "k"));
-        Program.Result terminal = Program.start(Map.of(), List.of(SCRIPT.toString(), "-qec", get, "/dev/null"))
+        String get = String.join(" ", CliPrograms.command("claviger", "kv", "get", "--url", url, "k"));
+        Program.Result terminal = CliPrograms.start(Map.of(), List.of(SCRIPT.toString(), "-qec", get, "/dev/null"))
                 .await();
         assertThat(terminal.out()).as(terminal.err()).isEqualTo("value\r\n");
     }
 
     private Program.Result toShell(String more) throws Exception {
-        String get = String.join(" ", Program.command("claviger", "kv", "get", "--url", url, "k"));
-        return Program.start(Map.of(), List.of("sh", "-c", get + " " + more)).await();
+        String get = String.join(" ", CliPrograms.command("claviger", "kv", "get", "--url", url, "k"));
+        return CliPrograms.start(Map.of(), List.of("sh", "-c", get + " " + more))
+                .await();
     }
 
     private int pipe(byte[] input, Path output, String... args) throws Exception {
-        ProcessBuilder builder = new ProcessBuilder(Program.command("claviger", args))
-                .redirectOutput(output.toFile())
-                .redirectError(ProcessBuilder.Redirect.INHERIT);
-        builder.environment().keySet().removeIf(key -> key.startsWith(OptionSources.PREFIX));
-        Process process = TestProcesses.start(builder);
-        try (OutputStream in = process.getOutputStream()) {
-            in.write(input);
-        }
-        assertThat(process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)).isTrue();
-        return process.exitValue();
+        Program program = CliPrograms.isolated(CliPrograms.command("claviger", args))
+                .input(input)
+                .outputIn(directory)
+                .start();
+        int status = program.status();
+        Files.write(output, program.outBytes());
+        return status;
     }
 
     @Test
@@ -114,9 +107,9 @@ class KvE2eTest {
         // The documentation shows this case: the write is guarded by the token that run gives to its command.
         String put = String.join(
                 " ",
-                Program.command(
+                CliPrograms.command(
                         "claviger", "kv", "put", "--if-holding", "\"nightly:$CLAVIGER_TOKEN\"", "last-run", "done"));
-        Program.Result first = Program.java(
+        Program.Result first = CliPrograms.start(
                         "claviger", Map.of("CLAVIGER_URL", url), "run", "nightly", "--", "sh", "-c", put)
                 .await();
         assertThat(first.status()).as(first.err()).isZero();

@@ -28,20 +28,21 @@ class KvOnTableE2eTest {
 
     @BeforeEach
     void makeTable() throws Exception {
-        InJvm create =
-                InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "create", "--layout=dynalock", table);
+        InProcessCli create = InProcessCli.start(
+                new BackendClientFactory(), DynamoTestSettings.here(), "table", "create", "--layout=dynalock", table);
         assertThat(create.status()).as(create.err()).isZero();
-        url = Emulated.url(table) + "&layout=dynalock";
+        url = DynamoTestSettings.url(table) + "&layout=dynalock";
     }
 
-    private InJvm kv(String... args) throws Exception {
-        Map<String, String> environment = Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT);
-        InJvm run = InJvm.start(new BackendClientFactory(), environment, args);
+    private InProcessCli kv(String... args) throws Exception {
+        Map<String, String> environment =
+                Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", DynamoTestSettings.CONNECT_TIMEOUT);
+        InProcessCli run = InProcessCli.start(new BackendClientFactory(), environment, args);
         run.status();
         return run;
     }
 
-    private void assertDone(InJvm run) throws Exception {
+    private void assertDone(InProcessCli run) throws Exception {
         assertThat(run.status()).as(run.err()).isZero();
     }
 
@@ -72,10 +73,11 @@ class KvOnTableE2eTest {
         assertThat(kv("once", "ls").out()).containsPattern("job +v1 +succeeded +\\S+ +2 ");
         assertDone(kv("once", "forget", "job", "v1"));
         assertThat(kv("run", "--one-of", "a,b", "gpus", "--", "true").err()).contains("A Claviger server");
-        InJvm create = InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "create", table + "-native");
+        InProcessCli create = InProcessCli.start(
+                new BackendClientFactory(), DynamoTestSettings.here(), "table", "create", table + "-native");
         assertDone(create);
-        url = Emulated.url(table + "-native");
-        for (InJvm refused : List.of(kv("run", "--once", "v1", "job", "--", "true"), kv("once", "ls"))) {
+        url = DynamoTestSettings.url(table + "-native");
+        for (InProcessCli refused : List.of(kv("run", "--once", "v1", "job", "--", "true"), kv("once", "ls"))) {
             assertThat(refused.status()).isEqualTo(2);
             assertThat(refused.err()).contains("the layout dynalock has them");
         }
@@ -85,7 +87,7 @@ class KvOnTableE2eTest {
     void O25_aTableHasNotifications(@TempDir Path home) throws Exception {
         new NotifiedHosts(
                         new BackendClientFactory(),
-                        Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT),
+                        Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", DynamoTestSettings.CONNECT_TIMEOUT),
                         home)
                 .assertOneMessageForEachChange("backup");
     }
@@ -95,7 +97,7 @@ class KvOnTableE2eTest {
         try (LockClient client = LockClient.connect(url);
                 Lease lease = client.lock("night").acquire()) {
             String holding = "--if-holding=night:" + lease.token();
-            InJvm own = kv("kv", "put", holding, "night", "v");
+            InProcessCli own = kv("kv", "put", holding, "night", "v");
             assertThat(own.status()).isEqualTo(2);
             assertThat(own.err())
                     .startsWith("claviger kv put: in the layout dynalock 'night' is the lock itself")
@@ -107,7 +109,7 @@ class KvOnTableE2eTest {
     @Test
     void aRecordInTheWayOfALock_canBeDeletedAsTheLineSays() throws Exception {
         assertDone(kv("kv", "put", "night", "v"));
-        InJvm refused = kv("run", "--no-wait", "night", "--", "true");
+        InProcessCli refused = kv("run", "--no-wait", "night", "--", "true");
         assertThat(refused.status()).isEqualTo(123);
         assertThat(refused.err()).contains("claviger kv delete 'night'").hasLineCount(1);
         assertDone(kv("kv", "delete", "night"));

@@ -1,5 +1,6 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
@@ -12,6 +13,8 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestCluster;
 import io.claviger.kv.Value;
 import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.limits.MemoryPlan;
@@ -29,11 +32,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -80,7 +83,7 @@ class LargeStateE2eTest {
 
     @Test
     void L22_aFullStateIsBackedUpRestoredMadeAClusterComparedRepairedAndSent() throws Exception {
-        try (TestCluster cluster = new TestCluster(folder, TestCluster.PATIENT)) {
+        try (TestCluster cluster = TestCluster.of(3, folder).electionTimeout(TestCluster.LONG_ELECTION_TIMEOUT)) {
             fill(cluster.directory("a"));
             assertBackupHasAllRecords(cluster.directory("a"));
             assertThat(run(
@@ -98,12 +101,11 @@ class LargeStateE2eTest {
             assertThat(restored.out()).as(restored.err()).contains("restored " + records + " record");
             assertBackupHasAllRecords(folder.resolve("restored"));
 
-            for (String name : TestCluster.ALL) {
-                nodes.put(name, cluster.startProcess(name, cluster.directory(name), SERVER));
+            for (String name : ClusterCommands.ALL) {
+                nodes.put(name, ClusterCommands.serve(cluster, name, cluster.directory(name), SERVER));
             }
-            until(
-                    "all nodes have a snapshot",
-                    () -> Stream.of(TestCluster.ALL)
+            whileNodesRun("all nodes have a snapshot")
+                    .until(() -> Stream.of(ClusterCommands.ALL)
                             .allMatch(name -> snapshot(cluster, name).isPresent()));
             awaitEqualStates(cluster);
             assertBackupHasAllRecords(cluster.directory("b"));
@@ -126,9 +128,9 @@ class LargeStateE2eTest {
     private void sendSnapshotToC(TestCluster cluster) throws Exception {
         Objects.requireNonNull(nodes.remove("c")).terminate();
         Set<Path> snapshots = new HashSet<>();
-        try (LockClient client = cluster.connect("a", "b")) {
+        try (LockClient client = LockClient.connect(cluster.url("a", "b"))) {
             // The journal keeps the entries after the previous snapshot.
-            until("the journal of the leader is shortened", () -> {
+            whileNodesRun("the journal of the leader is shortened").until(() -> {
                 for (int i = 0; i < 10; i++) {
                     client.keyValues().put("filler", Value.bytes(new byte[200 << 10]));
                 }
@@ -136,24 +138,22 @@ class LargeStateE2eTest {
                 return snapshots.size() >= 6;
             });
         }
-        nodes.put("c", cluster.startProcess("c", cluster.directory("c"), SERVER));
+        nodes.put("c", ClusterCommands.serve(cluster, "c", cluster.directory("c"), SERVER));
     }
 
-    /** Waits for a condition, and fails as soon as a node has ended. */
-    private void until(String what, Callable<Boolean> condition) throws Exception {
-        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(3);
-        while (!condition.call()) {
-            assertThat(nodes.values()).as("%s: %s", what, nodes).allMatch(Program::isAlive);
-
-            assertThat(System.nanoTime() - end).as("%s: %s", what, nodes).isNegative();
-            Thread.sleep(50);
-        }
+    /** Starts a wait that fails as soon as a node has ended. */
+    private ConditionFactory whileNodesRun(String what) {
+        return await(what)
+                .atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofMillis(50))
+                .failFast(() ->
+                        assertThat(nodes.values()).as("%s: %s", what, nodes).allMatch(Program::isAlive));
     }
 
     private void awaitEqualStates(TestCluster cluster) throws Exception {
-        until("equal states", () -> {
-            InJvm check =
-                    InJvm.start(new BackendClientFactory(), "cluster", "check", "--url", cluster.uri(TestCluster.ALL));
+        whileNodesRun("equal states").until(() -> {
+            InProcessCli check =
+                    InProcessCli.start(new BackendClientFactory(), "cluster", "check", "--url", cluster.url());
             int status = check.status();
             assertThat(check.out() + check.err()).doesNotContain("heap", "different");
             return status == 0;
@@ -178,10 +178,10 @@ class LargeStateE2eTest {
     }
 
     private static Program.Result run(String heap, Object... words) throws Exception {
-        List<String> command = Program.command(
+        List<String> command = CliPrograms.command(
                 "claviger", Stream.of(words).map(String::valueOf).toArray(String[]::new));
         command.add(1, heap);
-        try (Program program = Program.start(Map.of(), command)) {
+        try (Program program = CliPrograms.start(Map.of(), command)) {
             return program.await();
         }
     }

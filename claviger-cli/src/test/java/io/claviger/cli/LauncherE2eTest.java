@@ -1,8 +1,9 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.fixtures.Program;
 import io.claviger.wire.Version;
 import java.io.File;
 import java.nio.file.Files;
@@ -32,7 +33,7 @@ class LauncherE2eTest {
     private static final Path HOME = Path.of(System.getProperty("claviger.distribution"));
 
     /** Limit for the creation of the CDS archive, which starts a dozen programs. */
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Duration ARCHIVE_TIMEOUT = Duration.ofMinutes(5);
 
     @TempDir
     private Path folder;
@@ -42,7 +43,7 @@ class LauncherE2eTest {
         List<String> command =
                 new ArrayList<>(List.of(home.resolve("bin/" + name).toString()));
         command.addAll(List.of(args));
-        return Program.start(environment, command);
+        return CliPrograms.start(environment, command);
     }
 
     private static void assertServesAndRunsCommands(Path home) throws Exception {
@@ -93,14 +94,14 @@ class LauncherE2eTest {
         assertServesAndRunsCommands(copy);
         Path link = Files.createSymbolicLink(folder.resolve("tcpnetlock_do"), copy.resolve("bin/tcpnetlock_do"));
         Program.Result usage =
-                Program.start(Map.of(), List.of(link.toString(), "--help")).await();
+                CliPrograms.start(Map.of(), List.of(link.toString(), "--help")).await();
         assertThat(usage.status()).as(usage.err()).isZero();
         assertThat(usage.out()).contains("usage: tcpnetlock_do");
     }
 
     private Path copy(String name) throws Exception {
         Path copy = folder.resolve(name);
-        assertThat(Program.start(Map.of(), List.of("cp", "-R", HOME.toString(), copy.toString()))
+        assertThat(CliPrograms.start(Map.of(), List.of("cp", "-R", HOME.toString(), copy.toString()))
                         .await()
                         .status())
                 .isZero();
@@ -118,13 +119,7 @@ class LauncherE2eTest {
         Map<String, String> path = Map.of("PATH", nice.getParent() + ":" + System.getenv("PATH"));
         assertThat(run(home, path, "claviger", "--version").await().status()).isZero();
         Path madeFor = home.resolve("lib/claviger.jsa.for");
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (!Files.exists(madeFor) || Files.size(madeFor) == 0) {
-            assertThat(System.nanoTime() - deadline)
-                    .as("the archive is not made")
-                    .isNegative();
-            Thread.sleep(100);
-        }
+        await("the archive").atMost(ARCHIVE_TIMEOUT).until(() -> Files.exists(madeFor) && Files.size(madeFor) > 0);
         assertThat(Files.readString(madeFor)).endsWith(home.toRealPath() + "\n");
         assertThat(nice.resolveSibling("nice.used")).exists();
         assertArchiveIsUsed(home);
@@ -175,7 +170,7 @@ class LauncherE2eTest {
                         "--http-port=off",
                         "--ipc-socket=off")
                 .awaitOut("ready\n")) {
-            Program.Result result = server.signal("TERM");
+            Program.Result result = server.signal("TERM").await();
             assertThat(result.status()).isZero();
             assertThat(result.err()).isEmpty();
             assertThat(result.out()).startsWith("data in memory\ntext ").hasLineCount(3);
@@ -248,7 +243,7 @@ class LauncherE2eTest {
 
     @Test
     void worksWithACdpath() throws Exception {
-        Program.Result result = Program.start(
+        Program.Result result = CliPrograms.start(
                         Map.of("CDPATH", HOME.toString()),
                         List.of("sh", "-c", "cd \"$1\" && exec bin/claviger --version", "_", HOME.toString()))
                 .await();
@@ -288,7 +283,7 @@ class LauncherE2eTest {
                     "unset LANG LC_CTYPE LC_ALL; ${1:+export LC_ALL=\"$1\"}; exec \"$2\" --port \"$3\" -- sh -c "
                             + "'printf %s \"$1\" | od -An -to1; env | grep -c CLAVIGER_; echo \"${LC_ALL-none}\"' _ "
                             + "\"$(printf '\\303\\244')\"";
-            Program.Result result = Program.start(
+            Program.Result result = CliPrograms.start(
                             Map.of("CLAVIGER_PERL", "none"),
                             List.of(
                                     "sh",
@@ -319,7 +314,7 @@ class LauncherE2eTest {
                 "--http-port=off",
                 "--ipc-socket=off")) {
             String url = "claviger://localhost:" + server.awaitOut("ready\n").port("text 127\\.0\\.0\\.1:(\\d+)");
-            Program.Result result = Program.start(
+            Program.Result result = CliPrograms.start(
                             Map.of("CLAVIGER_PERL", "none"),
                             List.of(
                                     "sh",
@@ -405,7 +400,7 @@ class LauncherE2eTest {
             assertThat(run(HOME, Map.of(), "ldlm-lock", "-s", socket.toString(), "list")
                             .await())
                     .isEqualTo(new Program.Result(0, "No locks found\n", ""));
-            Program.Result result = server.signal(signal);
+            Program.Result result = server.signal(signal).await();
             assertThat(result.status()).isZero();
             assertThat(result.out()).isEmpty();
             assertThat(result.err()).contains("Shutting down...");
@@ -417,8 +412,8 @@ class LauncherE2eTest {
     void ldlmServer_endsWithItsLauncher_alsoIfThatIsKilled() throws Exception {
         Path socket = folder.resolve("s");
         try (Program server = ldlmServer(socket)) {
-            server.signal("KILL");
-            ToolProcess.until("the socket is gone", () -> Files.notExists(socket));
+            server.signal("KILL").await();
+            await("the socket is gone").until(() -> Files.notExists(socket));
         }
     }
 

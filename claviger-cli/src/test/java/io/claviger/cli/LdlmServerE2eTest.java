@@ -1,13 +1,15 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.pki.TestPki;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.testkit.UnknownHost;
 import io.grpc.StatusRuntimeException;
-import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -46,7 +48,7 @@ class LdlmServerE2eTest {
     private Program start(Map<String, String> environment, String... args) throws Exception {
         List<String> all = new ArrayList<>(List.of("--ipc_socket_file", socket.toString(), "-l", "127.0.0.1:0"));
         all.addAll(List.of(args));
-        return Program.java("ldlm-server", environment, all.toArray(new String[0]));
+        return CliPrograms.start("ldlm-server", environment, all.toArray(new String[0]));
     }
 
     private Program serve(String... args) throws Exception {
@@ -58,7 +60,7 @@ class LdlmServerE2eTest {
     }
 
     private Program.Result lock(String... args) throws Exception {
-        return Program.java("ldlm-lock", Map.of("LDLM_IPC_SOCKET_FILE", socket.toString()), args)
+        return CliPrograms.start("ldlm-lock", Map.of("LDLM_IPC_SOCKET_FILE", socket.toString()), args)
                 .await();
     }
 
@@ -81,7 +83,7 @@ class LdlmServerE2eTest {
                     .isEqualTo(new Program.Result(0, "{Name: My lock, Key: " + locked.getKey() + ", Size: 1}\n", ""));
             assertThat(lock("unlock", "My lock")).isEqualTo(new Program.Result(0, "Unlocked: true\n", ""));
             assertThat(client.tryLock("My lock").getLocked()).isTrue();
-            Program.Result result = server.signal("TERM");
+            Program.Result result = server.signal("TERM").await();
             assertThat(result.status()).isZero();
             assertThat(result.out()).isEmpty();
             assertLog(result.err());
@@ -111,7 +113,7 @@ class LdlmServerE2eTest {
                 server.awaitErr("\"msg\":\"Lock timer timeout\"");
             }
             server.awaitErr("\"msg\":\"Client session cleanup\"");
-            Program.Result result = server.signal("INT");
+            Program.Result result = server.signal("INT").await();
             assertThat(result.status()).isZero();
             assertLog(result.err());
             assertThat(result.err())
@@ -128,15 +130,15 @@ class LdlmServerE2eTest {
     @Test
     void logLevelError_isQuiet() throws Exception {
         try (Program server = start(Map.of("LDLM_LOG_LEVEL", "ERROR"))) {
-            io.claviger.cli.process.ToolProcess.until("it has a socket", () -> Files.exists(socket));
-            assertThat(server.signal("TERM")).isEqualTo(new Program.Result(0, "", ""));
+            await("it has a socket").until(() -> Files.exists(socket));
+            assertThat(server.signal("TERM").await()).isEqualTo(new Program.Result(0, "", ""));
         }
     }
 
     @Test
     void termDuringTheStart_leavesNoSocket() throws Exception {
         try (Program server = start(Map.of())) {
-            io.claviger.cli.process.ToolProcess.until("it has a socket", () -> Files.exists(socket));
+            await("it has a socket").until(() -> Files.exists(socket));
             assertThat(server.terminate().status()).isZero();
             assertThat(socket).doesNotExist();
         }
@@ -169,7 +171,7 @@ class LdlmServerE2eTest {
     @Test
     void aStaleSocket_afterAKill_isNoObstacle() throws Exception {
         try (Program first = serve()) {
-            first.signal("KILL");
+            first.signal("KILL").await();
         }
         assertThat(socket).exists();
         assertThat(lock("list").err())
@@ -184,15 +186,16 @@ class LdlmServerE2eTest {
     @Test
     void theUsualSocket_isInTmpdir_andAnEmptyOneIsNone() throws Exception {
         Map<String, String> environment = Map.of("TMPDIR", folder.toString(), "LDLM_IPC_SOCKET_FILE", "");
-        try (Program server =
-                Program.java("ldlm-server", environment, "-l", "127.0.0.1:0").awaitErr(LISTENING)) {
+        try (Program server = CliPrograms.start("ldlm-server", environment, "-l", "127.0.0.1:0")
+                .awaitErr(LISTENING)) {
             assertThat(socket).exists();
             assertThat(server.signal("TERM").status()).isZero();
         }
-        try (Program server = Program.java("ldlm-server", environment, "-l=127.0.0.1:0", "--ipc_socket_file", "")
+        try (Program server = CliPrograms.start("ldlm-server", environment, "-l=127.0.0.1:0", "--ipc_socket_file", "")
                 .awaitErr(LISTENING)) {
             assertThat(socket).doesNotExist();
-            assertThat(server.signal("TERM").err()).contains("IPC server disabled because of empty socket file path");
+            assertThat(server.signal("TERM").await().err())
+                    .contains("IPC server disabled because of empty socket file path");
         }
     }
 
@@ -234,11 +237,7 @@ class LdlmServerE2eTest {
 
     @Test
     void clientAuthorities_thatCannotBeUsed() throws Exception {
-        X509Bundle identity = new CertificateBuilder()
-                .ecp256()
-                .subject("CN=localhost")
-                .setIsCertificateAuthority(true)
-                .buildSelfSigned();
+        X509Bundle identity = TestPki.selfSigned("localhost", settings -> settings);
         String certificate = file("c.pem", identity.getCertificatePEM());
         String key = file("k.pem", identity.getPrivateKeyPEM());
         String noPem = file("PEM", "nothing");
@@ -257,7 +256,7 @@ class LdlmServerE2eTest {
         assertThat(empty.err()).startsWith(PROGRAM + "client CA ").hasLineCount(1);
         assertThat(List.of(unreadable.status(), empty.status())).containsOnly(1);
         try (Program server = serve("--tls_cert", certificate, "--tls_key", key, "--client_cert_verify")) {
-            assertThat(server.signal("TERM").err()).contains("\"msg\":\"Loaded gRPC TLS configuration\"");
+            assertThat(server.signal("TERM").await().err()).contains("\"msg\":\"Loaded gRPC TLS configuration\"");
         }
     }
 
@@ -274,7 +273,7 @@ class LdlmServerE2eTest {
                         .isInstanceOf(StatusRuntimeException.class)
                         .hasMessage("UNAUTHENTICATED: invalid credentials");
             }
-            assertThat(server.signal("TERM").err())
+            assertThat(server.signal("TERM").await().err())
                     .contains("Loaded gRPC authentication configuration")
                     .doesNotContain(secret, "guess");
         }
@@ -300,7 +299,7 @@ class LdlmServerE2eTest {
         try (Program server = start(Map.of("LDLM_LISTEN_ADDRESS", "127.0.0.1:1"), "-l", "0.0.0.0:0")
                 .awaitErr("gRPC server started. Listening on 0.0.0.0:")
                 .awaitErr("Listening beyond loopback")) {
-            assertThat(server.signal("TERM").err())
+            assertThat(server.signal("TERM").await().err())
                     .contains(
                             "\"level\":\"WARN\",\"msg\":\"Listening beyond loopback without encryption and authentication");
         }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestCluster;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import java.nio.file.Path;
@@ -14,11 +16,11 @@ import org.junit.jupiter.api.io.TempDir;
 class LeaderCrashE2eTest {
     @Test
     void S12_locksRecordsAndTokensSurviveTheKillOfTheLeader(@TempDir Path folder) throws Exception {
-        try (TestCluster cluster = new TestCluster(folder);
-                Program leader = cluster.startProcess("a", cluster.directory("a"))) {
+        try (TestCluster cluster = TestCluster.of(3, folder);
+                Program leader = ClusterCommands.serve(cluster, "a", cluster.directory("a"))) {
             cluster.start("b", "c");
-            cluster.makeLeader("a");
-            String uri = cluster.uri(TestCluster.ALL) + "&session-ttl=5m";
+            ClusterCommands.makeLeader(cluster, "a");
+            String uri = cluster.url() + "&session-ttl=5m";
             try (LockClient holder = LockClient.connect(uri);
                     LockClient other = LockClient.connect(uri)) {
                 Lease lease = holder.lock("migrate").acquire();

@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.cli.command.BackendClientFactory;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -21,14 +20,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that no mistyped word becomes a name, and that the advice leads the right way. */
 @SuppressWarnings("NullAway.Init") // The fields are set before the tests.
 class MisreadWordsTest {
-    private static ClavigerServer server;
+    private static TestServer server;
     private static String url;
 
     @BeforeAll
     static void start() throws Exception {
-        server = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build());
-        url = "claviger://127.0.0.1:" + server.fronts().get(0).address().getPort();
+        server = TestServer.start();
+        url = server.url();
     }
 
     @AfterAll
@@ -37,23 +35,23 @@ class MisreadWordsTest {
     }
 
     /** Runs words that blanks separate. The character ␣ stands for a blank within a word. */
-    private static InJvm run(int status, Map<String, String> variables, String line) throws Exception {
+    private static InProcessCli run(int status, Map<String, String> variables, String line) throws Exception {
         Map<String, String> environment = new HashMap<>(variables);
         environment.put("CLAVIGER_URL", url);
         String[] words = Stream.of(line.split(" ", -1))
                 .map(word -> word.replace('␣', ' '))
                 .toArray(String[]::new);
-        InJvm run = InJvm.start(new BackendClientFactory(), environment, words);
+        InProcessCli run = InProcessCli.start(new BackendClientFactory(), environment, words);
         assertThat(run.status()).as(line + ": " + run.err()).isEqualTo(status);
         return run;
     }
 
-    private static InJvm run(int status, String line) throws Exception {
+    private static InProcessCli run(int status, String line) throws Exception {
         return run(status, Map.of(), line);
     }
 
     private static String refusal(String line) throws Exception {
-        InJvm run = run(2, line);
+        InProcessCli run = run(2, line);
         assertThat(run.out()).isEmpty();
         return run.err();
     }

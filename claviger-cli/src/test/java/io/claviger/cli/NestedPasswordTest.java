@@ -3,8 +3,8 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.command.BackendClientFactory;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.server.TestServer;
+import io.claviger.server.FrontAddress;
 import io.claviger.server.security.Security;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,12 +26,8 @@ class NestedPasswordTest {
                 .build();
         for (String line : List.of("run a -- true", "hold a", "kv get a", "once ls", "ls", "cluster status")) {
             // A new server has no delay from the earlier attempts.
-            try (ClavigerServer server = ClavigerServer.start(ServerConfig.builder()
-                    .textPort(0)
-                    .grpcPort(ServerConfig.OFF)
-                    .security(security)
-                    .build())) {
-                String url = server.fronts().get(0).text();
+            try (TestServer server = TestServer.builder().security(security).start()) {
+                String url = FrontAddress.text(server.text());
                 assertThat(error(line, Map.of("CLAVIGER_URL", url, "CLAVIGER_LOCK", "job")))
                         .as(line)
                         .contains(HINT);
@@ -43,7 +39,7 @@ class NestedPasswordTest {
     }
 
     private static String error(String line, Map<String, String> environment) throws Exception {
-        InJvm command = InJvm.start(new BackendClientFactory(), environment, line.split(" ", -1));
+        InProcessCli command = InProcessCli.start(new BackendClientFactory(), environment, line.split(" ", -1));
         assertThat(command.status()).as(line).isPositive();
         return command.err();
     }

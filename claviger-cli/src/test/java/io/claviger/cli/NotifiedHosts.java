@@ -29,7 +29,7 @@ final class NotifiedHosts {
 
     /** Runs a command, and returns all that it has printed. */
     String claviger(int status, String... words) throws Exception {
-        InJvm command = InJvm.start(opener, environment, words);
+        InProcessCli command = InProcessCli.start(opener, environment, words);
         int actual = command.status();
         assertThat(actual).as(command.out() + command.err()).isEqualTo(status);
         return command.out() + command.err();
@@ -47,11 +47,11 @@ final class NotifiedHosts {
     String check(int hosts, String... options) throws Exception {
         List<String> words = new ArrayList<>(List.of("once", "check", "--on-change", command()));
         words.addAll(List.of(options));
-        List<InJvm> checks = new ArrayList<>();
+        List<InProcessCli> checks = new ArrayList<>();
         for (int host = 0; host < hosts; host++) {
-            checks.add(InJvm.start(opener, environment, words.toArray(String[]::new)));
+            checks.add(InProcessCli.start(opener, environment, words.toArray(String[]::new)));
         }
-        for (InJvm check : checks) {
+        for (InProcessCli check : checks) {
             int status = check.status();
             assertThat(check.out() + check.err()).isEmpty();
             assertThat(status).isZero();

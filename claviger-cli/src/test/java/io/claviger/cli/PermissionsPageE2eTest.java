@@ -2,6 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Program;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Identity;
 import java.io.IOException;
@@ -100,6 +101,6 @@ class PermissionsPageE2eTest {
         Path programs = Path.of(System.getProperty("claviger.distribution"), "bin");
         environment.put("PATH", programs + ":" + System.getenv("PATH"));
         environment.put("HOME", folder.toString());
-        return Program.start(environment, List.of("bash", "-c", shell + "exec " + line));
+        return CliPrograms.start(environment, List.of("bash", "-c", shell + "exec " + line));
     }
 }

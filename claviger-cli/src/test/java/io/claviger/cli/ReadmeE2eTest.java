@@ -2,6 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +46,7 @@ class ReadmeE2eTest {
 
     @Test
     void theCommandsForDynamoDbMakeTablesThatHoldLocks() throws Exception {
-        environment.putAll(Emulated.environment());
+        environment.putAll(DynamoTestSettings.environment());
         run(commandOf("lynk"));
         run("claviger run --url 'dynamodb:lynk-quickstart?layout=lynk' job -- true");
         run(commandOf("dynalock"));
@@ -75,6 +76,6 @@ class ReadmeE2eTest {
     private Program start(String commands) throws IOException {
         // The README appends to the PATH. A program that is installed on this machine must not come first.
         String path = find("`(PATH=.*?)`").get(0) + "; PATH=${PATH##*:}:$PATH";
-        return Program.start(environment, List.of("bash", "-ec", "cd ..; " + path + "\n" + commands));
+        return CliPrograms.start(environment, List.of("bash", "-ec", "cd ..; " + path + "\n" + commands));
     }
 }

@@ -1,6 +1,6 @@
 package io.claviger.cli;
 
-import static io.claviger.cli.process.ToolProcess.until;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,11 +15,12 @@ import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.election.LeaderElection;
+import io.claviger.fixtures.server.Identities;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmException;
 import io.claviger.ldlm.LdlmRefusedException;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.server.FrontAddress;
 import io.claviger.server.SocketConfig;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.security.Security;
@@ -46,18 +47,17 @@ class RefusedCommandsE2eTest {
     @TempDir
     Path folder;
 
-    private ClavigerServer server;
+    private TestServer server;
 
     @BeforeEach
     void start() throws Exception {
-        Path file = Identities.write(
+        Path file = AccessFiles.write(
                 folder.resolve("access.yaml"), "allow: {'billing/*': [lock], pool: [lock]}, limits: {claims: 3}");
-        server = ClavigerServer.start(ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(0)
-                .socket(new SocketConfig(folder.resolve("socket"), true))
+        server = TestServer.builder()
+                .grpc()
                 .security(Security.builder().accessFile(file).build())
-                .build());
+                .config(config -> config.socket(new SocketConfig(folder.resolve("socket"), true)))
+                .start();
     }
 
     @AfterEach
@@ -66,7 +66,7 @@ class RefusedCommandsE2eTest {
     }
 
     private String url() {
-        return "claviger://" + server.fronts().get(0).text();
+        return server.url();
     }
 
     private RemoteConfig as(String identity) {
@@ -75,15 +75,15 @@ class RefusedCommandsE2eTest {
                 .build();
     }
 
-    private InJvm claviger(String identity, String... words) {
-        return InJvm.start(
+    private InProcessCli claviger(String identity, String... words) {
+        return InProcessCli.start(
                 new BackendClientFactory(),
                 Map.of("CLAVIGER_URL", url(), "CLAVIGER_PASSWORD", Identities.password(identity)),
                 words);
     }
 
     private String output(String identity, String line) throws Exception {
-        InJvm command = claviger(identity, line.split(" ", -1));
+        InProcessCli command = claviger(identity, line.split(" ", -1));
         assertThat(command.status()).as(line + ": " + command.err()).isZero();
         return command.out();
     }
@@ -93,7 +93,7 @@ class RefusedCommandsE2eTest {
         Path password = Files.writeString(folder.resolve("password"), Identities.password("billing"));
         Path gate = folder.resolve("gate");
         String script = "touch \"$0.started\"; until test -e \"$0\"; do sleep 0.05; done";
-        InJvm job = InJvm.start(
+        InProcessCli job = InProcessCli.start(
                 new BackendClientFactory(),
                 Map.of("CLAVIGER_URL", url(), "CLAVIGER_PASSWORD_FILE", password.toString()),
                 "run",
@@ -106,13 +106,14 @@ class RefusedCommandsE2eTest {
                 script,
                 gate.toString());
         try {
-            until("the job runs", () -> Files.exists(folder.resolve("gate.started")));
+            await("the job runs").until(() -> Files.exists(folder.resolve("gate.started")));
             Path access = folder.resolve("access.yaml");
             Files.writeString(
                     access,
                     Files.readString(access)
                             .replace(AccessRules.hash(Identities.password("billing")), AccessRules.hash("new")));
-            until("the job is told", () -> job.err().contains("WARNING: the server no longer accepts this client"));
+            await("the job is told")
+                    .until(() -> job.err().contains("WARNING: the server no longer accepts this client"));
             Files.writeString(password, "new\n");
         } finally {
             Files.createFile(gate);
@@ -123,7 +124,7 @@ class RefusedCommandsE2eTest {
     @Test
     void anEmptyHistoryDoesNotDenyTheEventsOfOthers() throws Exception {
         output("billing", "run billing/1 -- true");
-        InJvm history = claviger("billing", "history");
+        InProcessCli history = claviger("billing", "history");
         assertThat(history.status()).isZero();
         assertThat(history.err()).contains("no event that this client may read");
     }
@@ -150,7 +151,7 @@ class RefusedCommandsE2eTest {
             cluster remove b                  | change the cluster. Add the role admin for '*'
             """)
     void aRefusalNamesTheIdentityAndTheRole(String line, String refusal) throws Exception {
-        InJvm command = claviger("billing", line.split(" ", -1));
+        InProcessCli command = claviger("billing", line.split(" ", -1));
         assertThat(command.status()).as(command.err()).isEqualTo(125);
         assertThat(command.err()).contains("billing may not " + refusal).hasLineCount(1);
         assertThat(command.out()).isEmpty();
@@ -163,7 +164,7 @@ class RefusedCommandsE2eTest {
         output("billing", "run --once v billing/job -- false");
         output("billing", "run --one-of a,b pool -- true");
         assertThat(output("billing", "once ls")).contains("billing/job").doesNotContain("hr/");
-        InJvm forget = claviger("billing", "once", "forget", "billing/job", "v");
+        InProcessCli forget = claviger("billing", "once", "forget", "billing/job", "v");
         assertThat(forget.status()).isEqualTo(125);
         assertThat(forget.err()).contains("Add the role write for 'billing/job'");
         output("ops", "once forget billing/job v");
@@ -179,17 +180,16 @@ class RefusedCommandsE2eTest {
     void A4_aJobEndsWellAfterItsRoleWasRemoved_andTheNextOneIsRefused() throws Exception {
         Path started = folder.resolve("started");
         String script = "touch \"$0\"; while [ -e \"$0\" ]; do sleep 0.05; done";
-        InJvm job =
+        InProcessCli job =
                 claviger("billing", "run", "--once", "v", "billing/1", "--", "sh", "-c", script, started.toString());
         try (LockClient client = as("billing").connect();
                 RemoteAdmin admin = as("ops").connectAdmin()) {
-            until("the job runs", () -> Files.exists(started));
+            await("the job runs").until(() -> Files.exists(started));
             Lease held = client.lock("billing/2").acquire();
             CompletableFuture<Lease> waiter = client.lock("billing/1").acquireAsync();
-            until(
-                    "the client waits",
-                    () -> admin.lock("billing/1").orElseThrow().lock().waiting() == 1);
-            Identities.write(folder.resolve("access.yaml"), "allow: {other: [lock]}");
+            await("the client waits")
+                    .until(() -> admin.lock("billing/1").orElseThrow().lock().waiting() == 1);
+            AccessFiles.write(folder.resolve("access.yaml"), "allow: {other: [lock]}");
             assertThatThrownBy(() -> waiter.get(30, TimeUnit.SECONDS))
                     .cause()
                     .isInstanceOf(RejectedException.class)
@@ -242,7 +242,7 @@ class RefusedCommandsE2eTest {
 
     @Test
     void theClientOfLdlmReportsRefusalsWithoutRetries() throws Exception {
-        try (LdlmClient client = LdlmClient.builder(server.fronts().get(1).text())
+        try (LdlmClient client = LdlmClient.builder(FrontAddress.text(server.grpc()))
                 .password(Identities.password("billing"))
                 .retries(-1)
                 .connect()) {
@@ -308,7 +308,7 @@ class RefusedCommandsE2eTest {
             assertThatThrownBy(() -> client.lock("hr/1").acquire()).isInstanceOf(RejectedException.class);
             assertThat(output("ops", "ls")).contains("billing: export.py on ");
             output("ops", "unlock --all --now billing/1");
-            try (LdlmClient ldlm = LdlmClient.builder(server.fronts().get(1).text())
+            try (LdlmClient ldlm = LdlmClient.builder(FrontAddress.text(server.grpc()))
                     .password(Identities.password("billing"))
                     .connect()) {
                 ldlm.lock("billing/2");

@@ -21,7 +21,7 @@ class ReleaseWorkflowTest {
         Path variables = folder.resolve("variables");
         Map<String, String> environment =
                 Map.of("GITHUB_REPOSITORY", "Acme/Claviger", "GITHUB_ENV", variables.toString());
-        assertThat(Program.start(environment, List.of("bash", "-c", step))
+        assertThat(CliPrograms.start(environment, List.of("bash", "-c", step))
                         .await()
                         .status())
                 .isZero();

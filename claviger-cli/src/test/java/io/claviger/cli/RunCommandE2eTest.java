@@ -1,5 +1,6 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.DistributedLock;
@@ -8,8 +9,8 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.ConnectionSettings;
+import io.claviger.cli.process.JobFiles;
 import io.claviger.cli.process.Signals;
-import io.claviger.cli.process.ToolProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,14 +52,14 @@ class RunCommandE2eTest {
         return directory.resolve("file");
     }
 
-    private InJvm run(String... args) {
+    private InProcessCli run(String... args) {
         return run(Map.of(), args);
     }
 
-    private InJvm run(Map<String, String> environment, String... args) {
+    private InProcessCli run(Map<String, String> environment, String... args) {
         List<String> all = new ArrayList<>(List.of("run"));
         all.addAll(List.of(args));
-        return InJvm.start(opener, environment, all.toArray(String[]::new));
+        return InProcessCli.start(opener, environment, all.toArray(String[]::new));
     }
 
     private void assertFree(DistributedLock lock) {
@@ -68,7 +69,7 @@ class RunCommandE2eTest {
     @ParameterizedTest
     @CsvSource({"exit 0, 0", "exit 8, 8", "exit 255, 255", "kill -TERM $$, 143", "kill -KILL $$, 137"})
     void statusIsTheCommands_andTheLockIsReleased(String script, int status) throws Exception {
-        InJvm run = run("n", "--", "sh", "-c", script);
+        InProcessCli run = run("n", "--", "sh", "-c", script);
         assertThat(run.status()).as(run.err()).isEqualTo(status);
         assertThat(run.out() + run.err()).isEmpty();
         assertFree(others.lock("n"));
@@ -76,15 +77,15 @@ class RunCommandE2eTest {
 
     @Test
     void commandKnowsWhatItHolds_andTheLockIsHeldMeanwhile() throws Exception {
-        InJvm run = run(
+        InProcessCli run = run(
                 "n",
                 "--",
                 "sh",
                 "-c",
                 "echo $CLAVIGER_LOCK $CLAVIGER_TOKEN $CLAVIGER_KEY >" + file() + ".part; mv " + file() + ".part "
                         + file() + "; sleep 300");
-        ToolProcess.until("the command runs", () -> Files.exists(file()));
-        assertThat(ToolProcess.read(file())).matches("n \\d+ \\S+\n");
+        await("the command runs").until(() -> Files.exists(file()));
+        assertThat(JobFiles.read(file())).matches("n \\d+ \\S+\n");
         assertThat(others.lock("n").tryAcquire()).isEmpty();
         run.signal(Signals.Kind.TERM);
         assertThat(run.status()).isEqualTo(143);
@@ -96,31 +97,32 @@ class RunCommandE2eTest {
     void urlOfTheCommandLineIsTheCommandsToo(String words) throws Exception {
         List<String> all = new ArrayList<>(List.of(words.split(" ")));
         all.addAll(List.of("--", "sh", "-c", "echo $CLAVIGER_URL >" + file()));
-        InJvm given = InJvm.start(opener, Map.of("CLAVIGER_URL", "claviger://variable:1"), all.toArray(String[]::new));
+        InProcessCli given =
+                InProcessCli.start(opener, Map.of("CLAVIGER_URL", "claviger://variable:1"), all.toArray(String[]::new));
         assertThat(given.status()).as(given.err()).isZero();
-        assertThat(ToolProcess.read(file())).isEqualTo("claviger://given:1\n");
+        assertThat(JobFiles.read(file())).isEqualTo("claviger://given:1\n");
     }
 
     @Test
     void withoutAUrlOnTheCommandLine_theCommandHasTheEnvironmentsOnly() throws Exception {
-        InJvm run = run("n", "--", "sh", "-c", "echo ${CLAVIGER_URL-none} >" + file());
+        InProcessCli run = run("n", "--", "sh", "-c", "echo ${CLAVIGER_URL-none} >" + file());
         assertThat(run.status()).as(run.err()).isZero();
         String inherited = System.getenv("CLAVIGER_URL");
-        assertThat(ToolProcess.read(file())).isEqualTo((inherited == null ? "none" : inherited) + "\n");
+        assertThat(JobFiles.read(file())).isEqualTo((inherited == null ? "none" : inherited) + "\n");
     }
 
     @Test
     void severalNames_allOrNone_inTheOrderGiven() throws Exception {
-        InJvm all = run("b", "a", "--", "sh", "-c", "echo $CLAVIGER_LOCK $CLAVIGER_TOKEN >" + file());
+        InProcessCli all = run("b", "a", "--", "sh", "-c", "echo $CLAVIGER_LOCK $CLAVIGER_TOKEN >" + file());
         assertThat(all.status()).isZero();
-        assertThat(ToolProcess.read(file())).matches("b,a \\d+,\\d+\n");
-        String[] tokens = ToolProcess.read(file()).strip().split("[ ,]", -1);
+        assertThat(JobFiles.read(file())).matches("b,a \\d+,\\d+\n");
+        String[] tokens = JobFiles.read(file()).strip().split("[ ,]", -1);
         // The locks are taken in the byte order of their names, regardless of the command line.
         assertThat(Long.parseLong(tokens[3])).isLessThan(Long.parseLong(tokens[2]));
 
         try (Lease b = others.lock("b").tryAcquire().orElseThrow()) {
             assertThat(b.isValid()).isTrue();
-            InJvm none = run("--no-wait", "a", "b", "--", "true");
+            InProcessCli none = run("--no-wait", "a", "b", "--", "true");
             assertThat(none.status()).isEqualTo(123);
             assertThat(none.err()).matches("claviger run: b is taken: .+\n");
             assertFree(others.lock("a"));
@@ -131,10 +133,10 @@ class RunCommandE2eTest {
     void notGrantedIs123_inOneLine() throws Exception {
         try (Lease held = others.lock("n").tryAcquire().orElseThrow()) {
             assertThat(held.isValid()).isTrue();
-            InJvm atOnce = run("--no-wait", "n", "--", "touch", file().toString());
+            InProcessCli atOnce = run("--no-wait", "n", "--", "touch", file().toString());
             assertThat(atOnce.status()).isEqualTo(123);
             assertThat(atOnce.err()).matches("claviger run: n is taken: .+\n");
-            InJvm later = run("--wait", "200ms", "n", "--", "touch", file().toString());
+            InProcessCli later = run("--wait", "200ms", "n", "--", "touch", file().toString());
             assertThat(later.status()).isEqualTo(123);
             assertThat(later.err()).matches("claviger run: n is still taken after 200ms: .+\n");
             assertThat(file()).doesNotExist();
@@ -143,7 +145,7 @@ class RunCommandE2eTest {
 
     @Test
     void waitsUntilTheLockIsFree() throws Exception {
-        InJvm run;
+        InProcessCli run;
         try (Lease held = others.lock("n").tryAcquire().orElseThrow()) {
             assertThat(held.isValid()).isTrue();
             run = run("n", "--", "touch", file().toString());
@@ -160,7 +162,7 @@ class RunCommandE2eTest {
     void signalWhileWaitingWithdraws(Signals.Kind signal, int status) throws Exception {
         try (Lease held = others.lock("n").tryAcquire().orElseThrow()) {
             assertThat(held.isValid()).isTrue();
-            InJvm run = run("n", "--", "touch", file().toString());
+            InProcessCli run = run("n", "--", "touch", file().toString());
             run.signal(signal);
             assertThat(run.status()).isEqualTo(status);
             assertThat(run.err()).isEmpty();
@@ -176,7 +178,7 @@ class RunCommandE2eTest {
             assertThat(run("--no-wait", "--shared", "n", "--", "true").status()).isZero();
             assertThat(run("--no-wait", "--exclusive", "n", "--", "true").status())
                     .isEqualTo(123);
-            InJvm plain = run("n", "--", "true");
+            InProcessCli plain = run("n", "--", "true");
             assertThat(plain.status()).isEqualTo(123);
             assertThat(plain.err())
                     .startsWith("claviger run: 'n' is in use with another capacity")
@@ -202,7 +204,7 @@ class RunCommandE2eTest {
     @Tag("full") // RunLossE2eTest has the same in virtual time
     void leaseIsRenewed_alsoWithALongGrace() throws Exception {
         // Without an early renewal, the command would get TERM after 1.9 s. The client itself renews after 2 s.
-        InJvm run = run("--lease=6s", "--grace=4s", "n", "--", "sleep", "3");
+        InProcessCli run = run("--lease=6s", "--grace=4s", "n", "--", "sleep", "3");
         assertThat(run.status()).as(run.err()).isZero();
         assertThat(run.err()).isEmpty();
     }
@@ -211,7 +213,7 @@ class RunCommandE2eTest {
     void S15_theLockStaysTakenForItsMinimumTime_alsoWhenTheCommandHasEnded() throws Exception {
         assertThat(run("--no-wait", "--at-least=1h", "n", "m", "--", "true").status())
                 .isZero();
-        InJvm second = run("--no-wait", "--at-least=1h", "n", "--", "touch", file().toString());
+        InProcessCli second = run("--no-wait", "--at-least=1h", "n", "--", "touch", file().toString());
         assertThat(second.status()).isEqualTo(123);
         assertThat(second.err()).startsWith("claviger run: n is taken");
         assertThat(others.lock("m").tryAcquire()).isEmpty();
@@ -228,13 +230,13 @@ class RunCommandE2eTest {
 
     @Test
     void commandThatCannotBeRunIsAsInAShell_andNobodyIsAsked() throws Exception {
-        InJvm missing = run("n", "--", "no-such-command-here");
+        InProcessCli missing = run("n", "--", "no-such-command-here");
         assertThat(missing.status()).isEqualTo(127);
         assertThat(missing.err()).isEqualTo("claviger run: command not found: 'no-such-command-here'\n");
-        InJvm folder = run("n", "--", directory.toString());
+        InProcessCli folder = run("n", "--", directory.toString());
         assertThat(folder.status()).isEqualTo(126);
         assertThat(folder.err()).isEqualTo("claviger run: cannot execute: '" + directory + "': Is a directory\n");
-        InJvm tooLong = run("n", "--", "true", "x".repeat(3_000_000));
+        InProcessCli tooLong = run("n", "--", "true", "x".repeat(3_000_000));
         assertThat(tooLong.status()).isEqualTo(126);
         assertThat(tooLong.err()).isEqualTo("claviger run: cannot execute: 'true': Argument list too long\n");
         assertFree(others.lock("n"));
@@ -242,9 +244,10 @@ class RunCommandE2eTest {
 
     @Test
     void commandMayHaveSeparatorsAndOptionsOfItsOwn() throws Exception {
-        InJvm run = run("n", "--", "sh", "-c", "printf '%s|' \"$@\" >" + file(), "_", "--", "--wait", "@x", "", "'q'");
+        InProcessCli run =
+                run("n", "--", "sh", "-c", "printf '%s|' \"$@\" >" + file(), "_", "--", "--wait", "@x", "", "'q'");
         assertThat(run.status()).as(run.err()).isZero();
-        assertThat(ToolProcess.read(file())).isEqualTo("--|--wait|@x||'q'|");
+        assertThat(JobFiles.read(file())).isEqualTo("--|--wait|@x||'q'|");
     }
 
     @Test
@@ -253,21 +256,21 @@ class RunCommandE2eTest {
             throw new UnavailableException(
                     "no server at " + connection.backend().url() + ": refused");
         };
-        InJvm gone = InJvm.start(nobody, "--url", "claviger://h:1", "run", "n", "--", "true");
+        InProcessCli gone = InProcessCli.start(nobody, "--url", "claviger://h:1", "run", "n", "--", "true");
         assertThat(gone.status()).isEqualTo(125);
         assertThat(gone.err()).isEqualTo("claviger run: no server at claviger://h:1: refused\n");
         ConnectionSettings.ClientFactory strict = connection -> {
             throw new RejectedException("wrong password");
         };
-        InJvm refused = InJvm.start(strict, "hold", "--url", "claviger://h:1", "n");
+        InProcessCli refused = InProcessCli.start(strict, "hold", "--url", "claviger://h:1", "n");
         assertThat(refused.status()).isEqualTo(125);
         assertThat(refused.err()).isEqualTo("claviger hold: wrong password\n");
     }
 
     @Test
     void holdPrintsItsToken_andReleasesAtASignal() throws Exception {
-        InJvm hold = InJvm.start(opener, "hold", "n");
-        ToolProcess.until("it holds", () -> hold.out().endsWith("\n"));
+        InProcessCli hold = InProcessCli.start(opener, "hold", "n");
+        await("it holds").until(() -> hold.out().endsWith("\n"));
         assertThat(hold.out()).matches("held n token \\d+\n");
         assertThat(others.lock("n").tryAcquire()).isEmpty();
         Thread.sleep(200);
@@ -284,7 +287,7 @@ class RunCommandE2eTest {
                 .tryAcquire()
                 .orElseThrow()) {
             assertThat(held.isValid()).isTrue();
-            InJvm hold = InJvm.start(opener, "hold", "--no-wait", "n");
+            InProcessCli hold = InProcessCli.start(opener, "hold", "--no-wait", "n");
             assertThat(hold.status()).isEqualTo(123);
             assertThat(hold.err()).matches("claviger hold: n is taken: .+\n");
         }

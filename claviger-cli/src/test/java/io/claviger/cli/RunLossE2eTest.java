@@ -1,12 +1,14 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.LossReason;
+import io.claviger.cli.process.JobFiles;
 import io.claviger.cli.process.Signals;
-import io.claviger.cli.process.TestProcesses;
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.fixtures.DefaultSignals;
+import io.claviger.fixtures.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests the loss of a lock while a real command runs. The test controls the lock. */
 class RunLossE2eTest {
     /** Longer than a test waits, so a command that has ended did not need its grace. */
-    private static final Duration GRACE = ToolProcess.LIMIT.multipliedBy(2);
+    private static final Duration GRACE = Program.TIMEOUT.multipliedBy(2);
 
     private static final String LONG_GRACE = "--grace=" + GRACE.toSeconds() + "s";
 
@@ -32,13 +34,13 @@ class RunLossE2eTest {
     @SuppressWarnings("NullAway.Init") // set by JUnit
     private Path directory;
 
-    private InJvm run(FakeLocks locks, String script, String... options) {
+    private InProcessCli run(FakeLocks locks, String script, String... options) {
         List<String> words = new ArrayList<>(List.of("run"));
         words.addAll(List.of(options));
         words.addAll(List.of("n", "--"));
         // The shell would print messages about killed children.
-        words.addAll(TestProcesses.withDefaultSignals(List.of("sh", "-c", "exec 2>/dev/null; " + script)));
-        return InJvm.start(connection -> LockClient.over(locks), words.toArray(String[]::new));
+        words.addAll(DefaultSignals.wrap(List.of("sh", "-c", "exec 2>/dev/null; " + script)));
+        return InProcessCli.start(connection -> LockClient.over(locks), words.toArray(String[]::new));
     }
 
     private Path pids() {
@@ -64,13 +66,9 @@ class RunLossE2eTest {
         return directory.resolve("alive");
     }
 
-    private void untilFamily(int size) throws InterruptedException {
-        ToolProcess.until("the family runs", () -> ToolProcess.survivors(pids()).size() == size);
-    }
-
-    private void assertStopped(InJvm run, FakeLocks locks) throws Exception {
+    private void assertStopped(InProcessCli run, FakeLocks locks) throws Exception {
         assertThat(run.status()).as(run.err()).isEqualTo(122);
-        assertThat(ToolProcess.survivors(pids())).isEmpty();
+        assertThat(JobFiles.survivors(pids())).isEmpty();
         assertThat(locks.allReleased()).isTrue();
     }
 
@@ -86,8 +84,8 @@ class RunLossE2eTest {
     })
     void lossStopsTheCommandAndAllItStarted(LossReason reason, String words) throws Exception {
         FakeLocks locks = new FakeLocks(Duration.ofHours(1));
-        InJvm run = run(locks, family(), LONG_GRACE);
-        untilFamily(4);
+        InProcessCli run = run(locks, family(), LONG_GRACE);
+        await().until(() -> JobFiles.survivors(pids()).size() == 4);
         locks.lose(reason);
 
         assertStopped(run, locks);
@@ -97,8 +95,8 @@ class RunLossE2eTest {
     @Test
     void whatIgnoresTermIsKilledAfterTheGrace() throws Exception {
         FakeLocks locks = new FakeLocks();
-        InJvm run = run(locks, stubborn(), "--grace=1s");
-        untilFamily(1);
+        InProcessCli run = run(locks, stubborn(), "--grace=1s");
+        await().until(() -> JobFiles.survivors(pids()).size() == 1);
         long start = System.nanoTime();
         locks.lose(LossReason.REVOKED);
 
@@ -110,33 +108,32 @@ class RunLossE2eTest {
     @Test
     void afterARevocationTheCommandGetsTermFirst_andRunsOnInItsGrace() throws Exception {
         FakeLocks locks = new FakeLocks();
-        InJvm run = run(locks, stubborn(), LONG_GRACE);
-        untilFamily(1);
+        InProcessCli run = run(locks, stubborn(), LONG_GRACE);
+        await().until(() -> JobFiles.survivors(pids()).size() == 1);
         locks.lose(LossReason.REVOKED);
-        untilItRunsOnAfterTerm();
+        assertRunsOnAfterTerm();
         assertThat(locks.allReleased()).isFalse();
-        ProcessHandle.of(ToolProcess.survivors(pids()).get(0)).orElseThrow().destroyForcibly();
+        ProcessHandle.of(JobFiles.survivors(pids()).get(0)).orElseThrow().destroyForcibly();
         assertStopped(run, locks);
     }
 
-    private void untilItRunsOnAfterTerm() throws Exception {
-        ToolProcess.until(
-                "it got TERM", () -> ToolProcess.read(directory.resolve("log")).equals("term\n"));
+    private void assertRunsOnAfterTerm() throws Exception {
+        await("it got TERM").until(() -> JobFiles.read(directory.resolve("log")).equals("term\n"));
         Files.deleteIfExists(lifeSign());
-        ToolProcess.until("it runs on", () -> Files.exists(lifeSign()));
+        await("it runs on").until(() -> Files.exists(lifeSign()));
     }
 
     /** Waits until the tool has acted on the current validity. It asks up to three times in each of its turns. */
-    private static void untilLooked(FakeLocks locks) throws InterruptedException {
+    private static void letToolCheckLock(FakeLocks locks) throws InterruptedException {
         int enough = locks.looks.get() + 10;
-        ToolProcess.until("the tool has looked at its lock", () -> locks.looks.get() > enough);
+        await("the tool has looked at its lock").until(() -> locks.looks.get() > enough);
     }
 
     @Test
     void lossWhileTheCommandStarts_stopsIt_evenIfNoListenerIsCalled() throws Exception {
         FakeLocks locks = new FakeLocks();
         locks.beforeListening(() -> locks.loseSilently(LossReason.REVOKED));
-        InJvm run = run(locks, "sleep 20; touch " + lifeSign());
+        InProcessCli run = run(locks, "sleep 20; touch " + lifeSign());
 
         assertStopped(run, locks);
         assertThat(lifeSign()).doesNotExist();
@@ -146,8 +143,8 @@ class RunLossE2eTest {
     @EnumSource(names = {"EXPIRED", "SUSPENDED"})
     void validityThatIsOverLeavesNoGrace(LossReason reason) throws Exception {
         FakeLocks locks = new FakeLocks(Duration.ofHours(1));
-        InJvm run = run(locks, stubborn(), LONG_GRACE);
-        untilFamily(1);
+        InProcessCli run = run(locks, stubborn(), LONG_GRACE);
+        await().until(() -> JobFiles.survivors(pids()).size() == 1);
         locks.lose(reason);
 
         assertStopped(run, locks);
@@ -157,18 +154,18 @@ class RunLossE2eTest {
     @Test
     void S7_lockThatCannotBeRenewed_termAGraceBeforeItsEnd_andGoneAtItsEnd() throws Exception {
         FakeLocks locks = new FakeLocks(GRACE.plus(SPARE));
-        InJvm run = run(locks, stubborn(), LONG_GRACE);
-        untilFamily(1);
+        InProcessCli run = run(locks, stubborn(), LONG_GRACE);
+        await().until(() -> JobFiles.survivors(pids()).size() == 1);
         locks.becomeUnreachable();
         locks.pass(SPARE.minusMillis(1));
-        untilLooked(locks);
+        letToolCheckLock(locks);
         assertThat(run.err()).isEmpty();
 
         locks.pass(Duration.ofMillis(1));
-        untilItRunsOnAfterTerm();
+        assertRunsOnAfterTerm();
         locks.pass(GRACE.minusSeconds(1));
-        untilLooked(locks);
-        assertThat(ToolProcess.survivors(pids())).hasSize(1);
+        letToolCheckLock(locks);
+        assertThat(JobFiles.survivors(pids())).hasSize(1);
 
         locks.pass(Duration.ofMillis(950));
         assertStopped(run, locks);
@@ -182,13 +179,14 @@ class RunLossE2eTest {
     void leaseIsRenewedEarly_ifTheGraceIsLong() throws Exception {
         FakeLocks locks = new FakeLocks(GRACE.plus(SPARE));
         Path go = directory.resolve("go");
-        InJvm run = run(locks, "echo $$ >" + pids() + "; until [ -e " + go + " ]; do sleep 0.05; done", LONG_GRACE);
-        untilFamily(1);
+        InProcessCli run =
+                run(locks, "echo $$ >" + pids() + "; until [ -e " + go + " ]; do sleep 0.05; done", LONG_GRACE);
+        await().until(() -> JobFiles.survivors(pids()).size() == 1);
         for (int i = 0; i < 2; i++) {
             int before = locks.renewals.get();
             locks.pass(SPARE.minusMillis(1));
-            ToolProcess.until("it is renewed", () -> locks.renewals.get() > before);
-            untilLooked(locks);
+            await("it is renewed").until(() -> locks.renewals.get() > before);
+            letToolCheckLock(locks);
         }
         Files.createFile(go);
         assertThat(run.status()).as(run.err()).isZero();
@@ -198,7 +196,7 @@ class RunLossE2eTest {
     @Test
     void lockThatIsRenewedTooLateForAnyGrace_is122_sinceNoOptionIsWrong() throws Exception {
         FakeLocks locks = new FakeLocks(Duration.ofSeconds(4));
-        InJvm run = run(locks, "touch " + directory.resolve("ran"), "--grace=5s");
+        InProcessCli run = run(locks, "touch " + directory.resolve("ran"), "--grace=5s");
         assertThat(run.status()).isEqualTo(122);
         assertThat(run.err()).isEqualTo("""
                         claviger run: the server did not respond in time. Asking for 'n' again
@@ -211,8 +209,8 @@ class RunLossE2eTest {
     @Test
     void commandThatEndsInTheGrace_isStill122() throws Exception {
         FakeLocks locks = new FakeLocks(GRACE.plus(SPARE));
-        InJvm run = run(locks, family(), LONG_GRACE);
-        untilFamily(4);
+        InProcessCli run = run(locks, family(), LONG_GRACE);
+        await().until(() -> JobFiles.survivors(pids()).size() == 4);
         locks.becomeUnreachable();
         locks.pass(SPARE);
         assertStopped(run, locks);
@@ -223,7 +221,7 @@ class RunLossE2eTest {
     void lossThatTheReleaseFinds_is122() throws Exception {
         FakeLocks locks = new FakeLocks();
         locks.beforeRelease(() -> locks.loseSilently(LossReason.RELEASED));
-        InJvm run = run(locks, "exit 3");
+        InProcessCli run = run(locks, "exit 3");
         assertThat(run.status()).isEqualTo(122);
         assertThat(run.err())
                 .isEqualTo(
@@ -233,23 +231,22 @@ class RunLossE2eTest {
     @ParameterizedTest
     @CsvSource({"TERM, 3", "INT, 3", "HUP, 3"})
     void signalIsPassedOn_andTheLockHeldUntilAllHasEnded(Signals.Kind signal, int status) throws Exception {
-        TestProcesses.assumeNotIgnored(signal.name());
+        DefaultSignals.assumeNotIgnored(signal.name());
         FakeLocks locks = new FakeLocks();
         Path go = directory.resolve("go");
         String script = "trap 'echo got >" + directory.resolve("log") + "; until [ -e " + go
                 + " ]; do sleep 0.05; done; exit 3' " + signal
                 + "; setsid sleep 300 & echo $! >" + pids() + "; echo $$ >>" + pids()
                 + "; while :; do sleep 0.05; done";
-        InJvm run = run(locks, script);
-        untilFamily(2);
+        InProcessCli run = run(locks, script);
+        await().until(() -> JobFiles.survivors(pids()).size() == 2);
         run.signal(signal);
-        ToolProcess.until(
-                "it got it", () -> !ToolProcess.read(directory.resolve("log")).isEmpty());
+        await("it got it").until(() -> !JobFiles.read(directory.resolve("log")).isEmpty());
         assertThat(locks.allReleased()).isFalse();
         Files.createFile(go);
 
         assertThat(run.status()).as(run.err()).isEqualTo(status);
-        assertThat(ToolProcess.survivors(pids())).isEmpty();
+        assertThat(JobFiles.survivors(pids())).isEmpty();
         assertThat(locks.allReleased()).isTrue();
         assertThat(run.err()).isEmpty();
     }
@@ -257,18 +254,18 @@ class RunLossE2eTest {
     @Test
     void commandThatEndsByItselfMayLeaveADaemonBehind() throws Exception {
         FakeLocks locks = new FakeLocks();
-        InJvm run = run(locks, "setsid sleep 300 >/dev/null 2>&1 </dev/null & echo $! >" + pids() + "; exit 4");
+        InProcessCli run = run(locks, "setsid sleep 300 >/dev/null 2>&1 </dev/null & echo $! >" + pids() + "; exit 4");
         assertThat(run.status()).isEqualTo(4);
         assertThat(locks.allReleased()).isTrue();
-        assertThat(ToolProcess.survivors(pids())).hasSize(1);
-        ProcessHandle.of(ToolProcess.survivors(pids()).get(0)).ifPresent(ProcessHandle::destroyForcibly);
+        assertThat(JobFiles.survivors(pids())).hasSize(1);
+        ProcessHandle.of(JobFiles.survivors(pids()).get(0)).ifPresent(ProcessHandle::destroyForcibly);
     }
 
     @Test
     void holdTellsOfALoss() throws Exception {
         FakeLocks locks = new FakeLocks();
-        InJvm hold = InJvm.start(connection -> LockClient.over(locks), "hold", "n");
-        ToolProcess.until("it holds", () -> hold.out().equals("held n token 1\n"));
+        InProcessCli hold = InProcessCli.start(connection -> LockClient.over(locks), "hold", "n");
+        await("it holds").until(() -> hold.out().equals("held n token 1\n"));
         locks.lose(LossReason.REVOKED);
         assertThat(hold.status()).isEqualTo(122);
         assertThat(hold.err()).isEqualTo("claviger hold: lost 'n' (an administrator revoked it)\n");

@@ -1,10 +1,11 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.command.GraceErrorMessages;
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.fixtures.Program;
 import io.claviger.testkit.DynamoEmulator;
 import io.claviger.testkit.FaultProxy;
 import io.claviger.testkit.UnknownHost;
@@ -40,21 +41,21 @@ class RunOnTableE2eTest {
 
     @BeforeEach
     void makeTable() throws Exception {
-        assertThat(InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "create", table)
+        assertThat(InProcessCli.start(new BackendClientFactory(), DynamoTestSettings.here(), "table", "create", table)
                         .status())
                 .isZero();
     }
 
-    private InJvm here(String url, String... args) throws Exception {
-        InJvm run = InJvm.start(
+    private InProcessCli here(String url, String... args) throws Exception {
+        InProcessCli run = InProcessCli.start(
                 new BackendClientFactory(),
-                Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT),
+                Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", DynamoTestSettings.CONNECT_TIMEOUT),
                 args);
         run.status();
         return run;
     }
 
-    private static void assertRefused(InJvm run, int status, String line) throws Exception {
+    private static void assertRefused(InProcessCli run, int status, String line) throws Exception {
         assertThat(run.err()).isEqualTo(line + "\n");
         assertThat(run.status()).isEqualTo(status);
         assertThat(run.out()).isEmpty();
@@ -62,21 +63,21 @@ class RunOnTableE2eTest {
 
     @Test
     void twoRunsExcludeEachOther_andTokensGrow_byProcessesOfTheirOwn() throws Exception {
-        Map<String, String> environment = new HashMap<>(Emulated.environment());
+        Map<String, String> environment = new HashMap<>(DynamoTestSettings.environment());
         environment.put("CLAVIGER_URL", "dynamodb:" + table);
         Path up = directory.resolve("up");
         Path go = directory.resolve("go");
         String script =
                 "echo $CLAVIGER_LOCK $CLAVIGER_TOKEN; touch " + up + "; until [ -e " + go + " ]; do sleep 0.05; done";
-        try (Program first = Program.java("claviger", environment, "run", "n", "--", "sh", "-c", script)) {
-            ToolProcess.until("the first runs", () -> Files.exists(up));
+        try (Program first = CliPrograms.start("claviger", environment, "run", "n", "--", "sh", "-c", script)) {
+            await("the first runs").until(() -> Files.exists(up));
             String taken = "n is taken: sh on \\S+ \\(pid \\d+\\)";
             assertNotGranted(taken, "--no-wait", "n");
             assertNotGranted(taken.replace("taken", "still taken after 300ms"), "--wait=300ms", "n");
             assertNotGranted(taken, "--no-wait", "m", "n");
             Files.createFile(go);
             Program.Result one = first.await();
-            Program.Result two = Program.java(
+            Program.Result two = CliPrograms.start(
                             "claviger", environment, "run", "n", "--", "sh", "-c", "echo n $CLAVIGER_TOKEN; exit 7")
                     .await();
             assertThat(one.err() + two.err()).isEmpty();
@@ -90,7 +91,7 @@ class RunOnTableE2eTest {
         List<String> all = new ArrayList<>(List.of("run"));
         all.addAll(List.of(words));
         all.addAll(List.of("--", "true"));
-        InJvm run = here(Emulated.url(table), all.toArray(String[]::new));
+        InProcessCli run = here(DynamoTestSettings.url(table), all.toArray(String[]::new));
         assertThat(run.status()).isEqualTo(123);
         assertThat(run.err()).matches("claviger run: " + line + "\n");
     }
@@ -102,11 +103,12 @@ class RunOnTableE2eTest {
 
     @Test
     void hold_releasesAfterASignal() throws Exception {
-        InJvm hold = InJvm.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", Emulated.url(table)), "hold", "n");
-        ToolProcess.until("it holds", () -> hold.out().startsWith("held n token "));
+        InProcessCli hold = InProcessCli.start(
+                new BackendClientFactory(), Map.of("CLAVIGER_URL", DynamoTestSettings.url(table)), "hold", "n");
+        await("it holds").until(() -> hold.out().startsWith("held n token "));
         hold.signal(io.claviger.cli.process.Signals.Kind.TERM);
         assertThat(hold.status()).isZero();
-        assertThat(here(Emulated.url(table), "run", "--no-wait", "n", "--", "true")
+        assertThat(here(DynamoTestSettings.url(table), "run", "--no-wait", "n", "--", "true")
                         .status())
                 .isZero();
     }
@@ -115,7 +117,7 @@ class RunOnTableE2eTest {
     void aJobRunsThoughTheTableAnswersOnlyAfterEightSeconds() throws Exception {
         try (FaultProxy proxy = proxy()) {
             proxy.hold(FaultProxy.Direction.TO_CLIENT);
-            InJvm run = InJvm.start(
+            InProcessCli run = InProcessCli.start(
                     new BackendClientFactory(), Map.of("CLAVIGER_URL", url(proxy)), "run", "n", "--", "true");
             Thread.sleep(8_000);
             proxy.heal();
@@ -126,14 +128,20 @@ class RunOnTableE2eTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aHolderWhoseTableIsDeletedIsWarned_andItsLossNamesTheCause(boolean runs) throws Exception {
-        Map<String, String> environment = new HashMap<>(Emulated.environment());
+        Map<String, String> environment = new HashMap<>(DynamoTestSettings.environment());
         environment.put("CLAVIGER_URL", "dynamodb:" + table + "?lease=15s");
         String[] words = runs
                 ? new String[] {"run", "--grace", "1s", "n", "--", "sh", "-c", "echo held; exec sleep 600"}
                 : new String[] {"hold", "n"};
-        try (Program holder = Program.java("claviger", environment, words)) {
+        try (Program holder = CliPrograms.start("claviger", environment, words)) {
             holder.awaitOut("held");
-            assertThat(InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "delete", "--yes", table)
+            assertThat(InProcessCli.start(
+                                    new BackendClientFactory(),
+                                    DynamoTestSettings.here(),
+                                    "table",
+                                    "delete",
+                                    "--yes",
+                                    table)
                             .status())
                     .isZero();
 
@@ -155,7 +163,7 @@ class RunOnTableE2eTest {
     }
 
     private String url(FaultProxy proxy) {
-        return "dynamodb:" + table + "?region=" + Emulated.REGION + "&endpoint=http://127.0.0.1:"
+        return "dynamodb:" + table + "?region=" + DynamoTestSettings.REGION + "&endpoint=http://127.0.0.1:"
                 + proxy.address().getPort();
     }
 
@@ -163,16 +171,16 @@ class RunOnTableE2eTest {
     void aJobSurvivesATableThatDoesNotAnswerForTenSeconds() throws Exception {
         try (FaultProxy proxy = proxy()) {
             Path up = directory.resolve("up");
-            InJvm run = InJvm.start(
+            InProcessCli run = InProcessCli.start(
                     new BackendClientFactory(),
-                    Map.of("CLAVIGER_URL", url(proxy), "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT),
+                    Map.of("CLAVIGER_URL", url(proxy), "CLAVIGER_CONNECT_TIMEOUT", DynamoTestSettings.CONNECT_TIMEOUT),
                     "run",
                     "n",
                     "--",
                     "sh",
                     "-c",
                     "touch " + up + "; sleep 18");
-            ToolProcess.until("it runs", () -> Files.exists(up));
+            await("it runs").until(() -> Files.exists(up));
             // The pause begins when the first renewal is almost due.
             Thread.sleep(6_000);
             proxy.hold(FaultProxy.Direction.TO_SERVER);
@@ -193,19 +201,22 @@ class RunOnTableE2eTest {
                 "--connect-timeout=1h | --connect-timeout is invalid: the connect timeout of a table is from 100 ms to 5 min, but this is 1 h",
             })
     void optionsOfServers_areRefused(String option, String line) throws Exception {
-        assertRefused(here(Emulated.url(table), "run", option, "n", "--", "true"), 2, "claviger run: " + line.strip());
+        assertRefused(
+                here(DynamoTestSettings.url(table), "run", option, "n", "--", "true"),
+                2,
+                "claviger run: " + line.strip());
     }
 
     @Test
     void graceThatIsNotShorterThanTheLease_isRefused_andALongOneMakesTheLeaseLonger() throws Exception {
         assertRefused(
-                here(Emulated.url(table) + "&lease=4s", "run", "n", "--", "true"),
+                here(DynamoTestSettings.url(table) + "&lease=4s", "run", "n", "--", "true"),
                 2,
                 "claviger run: --grace 5s is too long for the lease of 4s" + GraceErrorMessages.LEASE);
-        assertThat(here(Emulated.url(table), "run", "--grace=30s", "n", "--", "true")
+        assertThat(here(DynamoTestSettings.url(table), "run", "--grace=30s", "n", "--", "true")
                         .status())
                 .isZero();
-        assertThat(here(Emulated.url(table) + "&lease=4s", "run", "--lease=20s", "n", "--", "true")
+        assertThat(here(DynamoTestSettings.url(table) + "&lease=4s", "run", "--lease=20s", "n", "--", "true")
                         .status())
                 .isZero();
     }
@@ -213,13 +224,13 @@ class RunOnTableE2eTest {
     @Test
     void wrongPlaces_areOneLine() throws Exception {
         assertRefused(
-                here(Emulated.url("absent"), "run", "n", "--", "true"),
+                here(DynamoTestSettings.url("absent"), "run", "n", "--", "true"),
                 125,
                 "claviger run: there is no table 'absent'; create it (claviger table create), or see whether region and "
                         + "endpoint are right");
         ForeignTables.create(table + "-foreign");
         assertRefused(
-                here(Emulated.url(table + "-foreign"), "hold", "n"),
+                here(DynamoTestSettings.url(table + "-foreign"), "hold", "n"),
                 125,
                 "claviger hold: the table '" + table
                         + "-foreign' has the key pk (S), but locks in the layout native need " + "the key lockKey (S)");
@@ -255,10 +266,10 @@ class RunOnTableE2eTest {
 
     @Test
     void theDefaultRegionOfOtherTools_isTaken() throws Exception {
-        Map<String, String> environment = new HashMap<>(Emulated.environment());
+        Map<String, String> environment = new HashMap<>(DynamoTestSettings.environment());
         environment.put("AWS_REGION", "");
-        environment.put("AWS_DEFAULT_REGION", Emulated.REGION);
-        Program.Result run = Program.java(
+        environment.put("AWS_DEFAULT_REGION", DynamoTestSettings.REGION);
+        Program.Result run = CliPrograms.start(
                         "claviger", environment, "run", "--url", "dynamodb:" + table, "default", "--", "true")
                 .await();
         assertThat(run).isEqualTo(new Program.Result(0, "", ""));
@@ -266,8 +277,8 @@ class RunOnTableE2eTest {
 
     @Test
     void withoutRegionOrCredentials_itIsOneLine() throws Exception {
-        Map<String, String> environment = new HashMap<>(Emulated.withoutAws());
-        Program.Result noRegion = Program.java(
+        Map<String, String> environment = new HashMap<>(DynamoTestSettings.withoutAws());
+        Program.Result noRegion = CliPrograms.start(
                         "claviger", environment, "run", "--url", "dynamodb:" + table, "n", "--", "true")
                 .await();
         assertThat(noRegion)
@@ -276,8 +287,8 @@ class RunOnTableE2eTest {
                         "",
                         "claviger run: no AWS region: set AWS_REGION, name a profile that has one, or give it: "
                                 + "dynamodb:TABLE?region=… or, to 'claviger table', --region\n"));
-        environment.put("AWS_REGION", Emulated.REGION);
-        Program.Result noCredentials = Program.java(
+        environment.put("AWS_REGION", DynamoTestSettings.REGION);
+        Program.Result noCredentials = CliPrograms.start(
                         "claviger", environment, "run", "--url", "dynamodb:" + table, "n", "--", "true")
                 .await();
         assertThat(noCredentials)
@@ -291,12 +302,12 @@ class RunOnTableE2eTest {
     @Test
     void aMetadataServiceThatDoesNotAnswer_isNotWaitedForBeyondTheLimit() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-            Map<String, String> environment = new HashMap<>(Emulated.withoutAws());
+            Map<String, String> environment = new HashMap<>(DynamoTestSettings.withoutAws());
             environment.put("AWS_EC2_METADATA_DISABLED", "false");
             environment.put("AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://127.0.0.1:" + silent.getLocalPort());
             // The SDK would wait a minute for each request to this service.
             environment.put("AWS_METADATA_SERVICE_TIMEOUT", "60");
-            Program.Result run = Program.java(
+            Program.Result run = CliPrograms.start(
                             "claviger",
                             environment,
                             "run",

@@ -1,8 +1,11 @@
 package io.claviger.cli;
 
+import static io.claviger.cli.JobLauncher.wrapper;
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,14 +17,14 @@ import org.junit.jupiter.api.Test;
 @Tag("full")
 class RunOnceE2eTest {
     private static final String CLAVIGER =
-            JobServer.HOME.resolve("bin/claviger").toString();
+            JobLauncher.HOME.resolve("bin/claviger").toString();
 
-    private final JobServer server;
+    private final TestServer server;
     private final List<Program> programs = new ArrayList<>();
 
     RunOnceE2eTest() throws Exception {
-        JobServer.assumeLinuxWith("perl");
-        server = new JobServer();
+        JobLauncher.assumeLinuxWith("perl");
+        server = TestServer.start();
     }
 
     @AfterEach
@@ -31,13 +34,13 @@ class RunOnceE2eTest {
     }
 
     private Program start(Map<String, String> environment, List<String> words) throws Exception {
-        Program program = Program.start(environment, words);
+        Program program = CliPrograms.start(environment, words);
         programs.add(program);
         return program;
     }
 
     private Program host(Map<String, String> environment, String script, String... options) throws Exception {
-        List<String> words = server.wrapper("run", "job", options);
+        List<String> words = wrapper(server, "run", "job", options);
         words.addAll(List.of("sh", "-c", script));
         return start(environment, words);
     }
@@ -54,17 +57,17 @@ class RunOnceE2eTest {
         String[] options = {"--once", "v1", "--session-ttl", "0"};
         Program first = host(Map.of(), script, options).awaitOut("attempt 1");
         Program second = host(Map.of(), script, options);
-        ToolProcess.until("the second host waits", () -> server.waiters("job") == 1);
+        await("the second host waits").until(() -> server.waiters("job") == 1);
         Program third = host(Map.of(), script, options);
-        ToolProcess.until("the third host waits", () -> server.waiters("job") == 2);
-        first.send("KILL");
+        await("the third host waits").until(() -> server.waiters("job") == 2);
+        first.signal("KILL");
         assertThat(second.await()).isEqualTo(new Program.Result(0, "attempt 2\n", ""));
         assertThat(third.await()).isEqualTo(new Program.Result(0, "", ""));
     }
 
     @Test
     void O5_aDayWithTwoTimesHalfPastTwoHasOneRun_andMidnightBeginsTheNext() throws Exception {
-        JobServer.assumeLinuxWith("faketime");
+        JobLauncher.assumeLinuxWith("faketime");
         assertThat(keyAt("2026-10-25 00:30 UTC")).isEqualTo("2026-10-25\n");
         assertThat(keyAt("2026-10-25 01:30 UTC")).isEmpty();
         assertThat(keyAt("2026-10-25 23:00:01 UTC")).isEqualTo("2026-10-26\n");
@@ -73,7 +76,7 @@ class RunOnceE2eTest {
     @Test
     @Tag("full")
     void O7_aRepetitionInTheMorningLeavesTheEveningItsRun() throws Exception {
-        JobServer.assumeLinuxWith("faketime");
+        JobLauncher.assumeLinuxWith("faketime");
         assertThat(startAt("2030-03-05 06:10 UTC", "30 20 * * *").out()).isEqualTo("2030-03-04T19:30Z\n");
         assertThat(startAt("2030-03-05 19:29:57 UTC", "30 20 * * *").out()).isEqualTo("2030-03-05T19:30Z\n");
         Program.Result late = startAt("2030-03-05 23:30 UTC", "30 20 * * *");
@@ -86,7 +89,7 @@ class RunOnceE2eTest {
     @Test
     @Tag("full")
     void O8_aHostGivesUpAtTheNextScheduledTime() throws Exception {
-        JobServer.assumeLinuxWith("faketime");
+        JobLauncher.assumeLinuxWith("faketime");
         host(Map.of(), "echo hung; exec sleep 600").awaitOut("hung");
         Program.Result waited = startAt("2030-03-05 06:10:50 UTC", "* * * * *");
         assertThat(waited.status()).isEqualTo(123);
@@ -95,7 +98,7 @@ class RunOnceE2eTest {
 
     @Test
     void O20_aStartAtATerminalSaysWhyItDoesNothing() throws Exception {
-        JobServer.assumeLinuxWith("script");
+        JobLauncher.assumeLinuxWith("script");
         assertThat(host(Map.of(), "true", "--once", "v1").await().status()).isZero();
         assertThat(atTerminal("--once", "v1")).contains("has succeeded with the key 'v1'", "--again");
         host(Map.of(), "echo held; exec sleep 600").awaitOut("held");
@@ -104,7 +107,7 @@ class RunOnceE2eTest {
     }
 
     private String atTerminal(String... options) throws Exception {
-        String line = String.join(" ", server.wrapper("run", "job", options)) + " false >/dev/null";
+        String line = String.join(" ", wrapper(server, "run", "job", options)) + " false >/dev/null";
         Program.Result result = start(Map.of("SHELL", "/bin/sh"), List.of("script", "-qec", line, "/dev/null"))
                 .await();
         assertThat(result.status()).as(result.out()).isZero();
@@ -122,7 +125,7 @@ class RunOnceE2eTest {
         // faketime fails if a killed process with the same id has left these files.
         String faketime = "rm -f /dev/shm/faketime_shm_$$ /dev/shm/sem.faketime_sem_$$; exec faketime \"$@\"";
         List<String> words = new ArrayList<>(List.of("sh", "-c", faketime, "sh", time));
-        words.addAll(server.wrapper("run", "job", "--once-per", period));
+        words.addAll(wrapper(server, "run", "job", "--once-per", period));
         words.addAll(List.of("printenv", "CLAVIGER_ONCE_KEY"));
         return start(Map.of("TZ", "CET-1CEST,M3.5.0,M10.5.0/3"), words).await();
     }

@@ -1,11 +1,11 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.cli.process.Signals;
-import io.claviger.cli.process.ToolProcess;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
 import java.lang.reflect.Proxy;
@@ -23,7 +23,7 @@ class RunOnceFullDiskTest {
     private final AtomicInteger writesLeft = new AtomicInteger();
     private final LockClient local = LockClient.connect("local:" + UUID.randomUUID());
 
-    private InJvm run(String... command) {
+    private InProcessCli run(String... command) {
         LockBackend backend = local.backend();
         KeyValueBackend records = backend.keyValues();
         KeyValueBackend filling = replacing(
@@ -34,7 +34,7 @@ class RunOnceFullDiskTest {
                         ? records
                         : CompletableFuture.failedFuture(new RejectedException("the disk is full")));
         LockClient client = LockClient.over(replacing(LockBackend.class, backend, "keyValues", () -> filling));
-        return InJvm.start(connection -> client, "run", "--once", "v1", "job", "--", command[0], command[1]);
+        return InProcessCli.start(connection -> client, "run", "--once", "v1", "job", "--", command[0], command[1]);
     }
 
     /** Replaces the result of a method. If the replacement is the original object, that handles the call. */
@@ -45,16 +45,16 @@ class RunOnceFullDiskTest {
         }));
     }
 
-    private InJvm unrecordedSuccess() throws InterruptedException {
+    private InProcessCli unrecordedSuccess() throws InterruptedException {
         writesLeft.set(1);
-        InJvm host = run("test", "succeeds");
-        ToolProcess.until("it reports the delay", () -> host.err().contains("not recorded yet"));
+        InProcessCli host = run("test", "succeeds");
+        await("it reports the delay").until(() -> host.err().contains("not recorded yet"));
         return host;
     }
 
     @Test
     void O3_theJobDoesNotStartWithoutItsRecord(@TempDir Path folder) throws Exception {
-        InJvm host = run("touch", folder.resolve("ran").toString());
+        InProcessCli host = run("touch", folder.resolve("ran").toString());
         assertThat(host.status()).isEqualTo(123);
         assertThat(host.err()).contains("was not started", "the disk is full");
         assertThat(folder).isEmptyDirectory();
@@ -63,7 +63,7 @@ class RunOnceFullDiskTest {
     @Test
     @Tag("full")
     void O4_theSuccessIsRecordedWhenThereIsSpaceAgain() throws Exception {
-        InJvm host = unrecordedSuccess();
+        InProcessCli host = unrecordedSuccess();
         writesLeft.set(Integer.MAX_VALUE);
         assertThat(host.status()).isZero();
         assertThat(host.err()).contains("the success is recorded");
@@ -72,7 +72,7 @@ class RunOnceFullDiskTest {
     @Test
     @Tag("full")
     void O4_aSignalEndsTheRetries_withAStatusOfItsOwn() throws Exception {
-        InJvm host = unrecordedSuccess();
+        InProcessCli host = unrecordedSuccess();
         host.signal(Signals.Kind.TERM);
         assertThat(host.status()).isEqualTo(120);
         assertThat(host.err()).contains("may run again");
@@ -81,7 +81,7 @@ class RunOnceFullDiskTest {
     @Test
     @Tag("full")
     void O4_aLossAfterTheEndOfTheJobIsNotReportedAsALossDuringIt() throws Exception {
-        InJvm host = unrecordedSuccess();
+        InProcessCli host = unrecordedSuccess();
         local.close();
         assertThat(host.status()).as(host.err()).isEqualTo(120);
         assertThat(host.err()).contains("may run again").doesNotContain("before the command ended");

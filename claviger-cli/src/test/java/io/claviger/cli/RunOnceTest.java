@@ -1,5 +1,6 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
@@ -7,7 +8,6 @@ import io.claviger.LockClient;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.Signals;
-import io.claviger.cli.process.ToolProcess;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import io.claviger.once.JobRun;
@@ -47,18 +47,18 @@ class RunOnceTest {
     }
 
     /** Starts a script. Its output goes to the file {@code log}. */
-    private InJvm run(Map<String, String> environment, String options, String script) {
+    private InProcessCli run(Map<String, String> environment, String options, String script) {
         List<String> words = new ArrayList<>(List.of(("run " + options).split(" ", -1)));
         words.addAll(List.of("--", "sh", "-c", "cd '" + folder + "'; exec >>log; " + script));
-        return InJvm.start(opener, environment, words.toArray(String[]::new));
+        return InProcessCli.start(opener, environment, words.toArray(String[]::new));
     }
 
-    private InJvm run(String options, String script) {
+    private InProcessCli run(String options, String script) {
         return run(Map.of(), options, script);
     }
 
-    private InJvm command(String words, int status) throws Exception {
-        InJvm command = InJvm.start(opener, words.split(" ", -1));
+    private InProcessCli command(String words, int status) throws Exception {
+        InProcessCli command = InProcessCli.start(opener, words.split(" ", -1));
         assertThat(command.status()).as(command.err()).isEqualTo(status);
         return command;
     }
@@ -71,15 +71,11 @@ class RunOnceTest {
         Files.writeString(folder.resolve("go"), "");
     }
 
-    private void awaitFile(String name) throws InterruptedException {
-        ToolProcess.until("the job creates " + name, () -> Files.exists(folder.resolve(name)));
-    }
-
     private JobRun record() {
         return JobRuns.of(others).get("job", "v1").orElseThrow();
     }
 
-    private static void assertSilent(InJvm run, int status) throws Exception {
+    private static void assertSilent(InProcessCli run, int status) throws Exception {
         assertThat(run.status()).as(run.err()).isEqualTo(status);
         assertThat(run.out() + run.err()).isEmpty();
     }
@@ -87,7 +83,7 @@ class RunOnceTest {
     @Test
     void O1_ofThreeHostsOneRunsTheJob_andAnotherKeyRunsAgain() throws Exception {
         String script = "echo $CLAVIGER_ONCE_KEY $CLAVIGER_ATTEMPT";
-        for (InJvm host :
+        for (InProcessCli host :
                 List.of(run("--once v1 job", script), run("--once v1 job", script), run("--once v1 job", script))) {
             assertSilent(host, 0);
         }
@@ -111,7 +107,7 @@ class RunOnceTest {
         for (int host = 0; host < 3; host++) {
             assertSilent(run("--once v1 job", script), 7);
         }
-        InJvm last = run("--once v1 job", script);
+        InProcessCli last = run("--once v1 job", script);
         assertThat(last.status()).isEqualTo(121);
         assertThat(last.err()).contains("no attempt left (--attempts 3): attempt 3 on ", "failed with status 7");
         command(last.err().strip().replaceFirst(".*: claviger ", ""), 0);
@@ -122,8 +118,8 @@ class RunOnceTest {
 
     @Test
     void O2_aJobThatASignalHasStoppedIsNoSuccess_evenWithStatusZero() throws Exception {
-        InJvm host = run("--once v1 job", "trap 'exit 0' TERM; touch started; " + UNTIL_GO);
-        awaitFile("started");
+        InProcessCli host = run("--once v1 job", "trap 'exit 0' TERM; touch started; " + UNTIL_GO);
+        await().until(() -> Files.exists(folder.resolve("started")));
         host.signal(Signals.Kind.TERM);
         assertThat(host.status()).isEqualTo(143);
         assertThat(host.err()).contains("Attempt 1 counts as failed");
@@ -132,8 +128,8 @@ class RunOnceTest {
 
     @Test
     void O3_theAttemptIsRecordedWhenTheJobStarts_andCannotBeForgotten() throws Exception {
-        InJvm host = run("--once v1 job", "touch started; " + UNTIL_GO);
-        awaitFile("started");
+        InProcessCli host = run("--once v1 job", "touch started; " + UNTIL_GO);
+        await().until(() -> Files.exists(folder.resolve("started")));
         assertThat(record().state()).isEqualTo(JobRun.State.RUNNING);
         assertThat(command("once forget job v1", 123).err()).contains("is running");
         go();
@@ -158,7 +154,7 @@ class RunOnceTest {
     @Test
     void O3_aDamagedRecordStartsNoJob() throws Exception {
         others.keyValues().put(".claviger/once/job/v1", Value.text("mine"));
-        InJvm host = run("--once v1 job", "true");
+        InProcessCli host = run("--once v1 job", "true");
         assertThat(host.status()).isEqualTo(123);
         assertThat(host.err()).contains("damaged");
         assertThat(folder.resolve("log")).doesNotExist();
@@ -177,9 +173,10 @@ class RunOnceTest {
 
     @Test
     void O5_aJobThatOutlastsItsDayDelaysThatOfTheNextDay() throws Exception {
-        InJvm first = run(Map.of("TZ", "UTC+12"), "--once-per day job", "touch started; " + UNTIL_GO + "; echo first");
-        awaitFile("started");
-        InJvm next = run(Map.of("TZ", "UTC-14"), "--once-per day job", "echo next");
+        InProcessCli first =
+                run(Map.of("TZ", "UTC+12"), "--once-per day job", "touch started; " + UNTIL_GO + "; echo first");
+        await().until(() -> Files.exists(folder.resolve("started")));
+        InProcessCli next = run(Map.of("TZ", "UTC-14"), "--once-per day job", "echo next");
         go();
         assertSilent(first, 0);
         assertThat(next.status()).isZero();
@@ -189,10 +186,10 @@ class RunOnceTest {
 
     @Test
     void O5_aMisspelledZoneIsReported() throws Exception {
-        InJvm host = run(Map.of("TZ", "Europe/Berln"), "--once-per week job", "true");
+        InProcessCli host = run(Map.of("TZ", "Europe/Berln"), "--once-per week job", "true");
         assertThat(host.status()).isZero();
         assertThat(host.err()).contains("no time zone 'Europe/Berln'");
-        InJvm city = run(Map.of("TZ", "Berlin"), "--once-per week job", "true");
+        InProcessCli city = run(Map.of("TZ", "Berlin"), "--once-per week job", "true");
         assertThat(city.status()).isZero();
         assertThat(city.err()).contains("no time zone 'Berlin'");
     }
@@ -218,15 +215,15 @@ class RunOnceTest {
     @Test
     void I1_eachJobHasAnItem_whoseLockAndTokenGuardWrites() throws Exception {
         String script = "echo $CLAVIGER_LOCK:$CLAVIGER_TOKEN; touch $CLAVIGER_SLOT; " + UNTIL_GO;
-        List<InJvm> jobs =
+        List<InProcessCli> jobs =
                 List.of(run("--one-of a,b gpus", script), run(Map.of("CLAVIGER_ONE_OF", " b, a"), "gpus", script));
-        awaitFile("a");
-        awaitFile("b");
+        await().until(() -> Files.exists(folder.resolve("a")));
+        await().until(() -> Files.exists(folder.resolve("b")));
         assertThat(run("--one-of a,b --no-wait gpus", "true").status()).isEqualTo(123);
         assertThat(log()).hasSize(2).allMatch(line -> line.matches("gpus/.item/[ab]:[0-9]+"));
         command("kv put --if-holding " + log().get(0) + " key value", 0);
         go();
-        for (InJvm job : jobs) {
+        for (InProcessCli job : jobs) {
             assertSilent(job, 0);
         }
         command("kv put --if-holding " + log().get(0) + " key value", 123);
@@ -235,7 +232,7 @@ class RunOnceTest {
     @Test
     void I4_otherItemsAreRefused_alsoWithSkip() throws Exception {
         try (Lease held = others.pool("gpus", List.of("a", "b")).acquire()) {
-            InJvm job = run("--one-of a,c --skip gpus", "true");
+            InProcessCli job = run("--one-of a,c --skip gpus", "true");
             assertThat(job.status()).isEqualTo(123);
             assertThat(job.err()).contains("in use with the items a,b");
             assertThat(held.isValid()).isTrue();
@@ -245,7 +242,7 @@ class RunOnceTest {
     @Test
     void aCallerThatForgetsTheItemsOfAPoolIsToldTheOption() throws Exception {
         try (Lease held = others.pool("gpus", List.of("a", "b")).acquire()) {
-            InJvm job = run("gpus", "true");
+            InProcessCli job = run("gpus", "true");
             assertThat(job.status()).isEqualTo(123);
             assertThat(job.err()).contains("--one-of for a pool");
             assertThat(held.isValid()).isTrue();
@@ -305,7 +302,8 @@ class RunOnceTest {
                 .replace(' ', '\n')
                 .replace('_', ' ')
                 .split("\n", -1);
-        InJvm run = InJvm.start(unreachable, emptyVariable == null ? Map.of() : Map.of(emptyVariable, ""), words);
+        InProcessCli run =
+                InProcessCli.start(unreachable, emptyVariable == null ? Map.of() : Map.of(emptyVariable, ""), words);
         assertThat(run.status()).as(run.err()).isEqualTo(2);
         assertThat(run.err()).contains(message);
     }

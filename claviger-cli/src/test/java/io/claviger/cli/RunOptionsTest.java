@@ -14,7 +14,7 @@ class RunOptionsTest {
         throw new AssertionError("somebody was asked");
     };
 
-    private static void assertRefused(InJvm claviger, String... parts) throws Exception {
+    private static void assertRefused(InProcessCli claviger, String... parts) throws Exception {
         assertThat(claviger.status()).as(claviger.err()).isEqualTo(2);
         assertThat(claviger.out()).isEmpty();
         assertThat(claviger.err()).startsWith("claviger").contains(parts).doesNotContain("Exception", "\tat ");
@@ -70,20 +70,20 @@ class RunOptionsTest {
                     --url lock1                                  | no command after --url
                     """)
     void wrongUsageIs2_inOneLine(String words, String message) throws Exception {
-        assertRefused(InJvm.start(NOBODY, words.split(" ")), message);
+        assertRefused(InProcessCli.start(NOBODY, words.split(" ")), message);
     }
 
     @Test
     void emptyWordsAre2() throws Exception {
-        assertRefused(InJvm.start(NOBODY, "run", "", "--", "true"), "the name of a lock is empty");
-        assertRefused(InJvm.start(NOBODY, "run", "a", "--", ""), "the command after '--' is empty");
-        assertRefused(InJvm.start(NOBODY, "run", "--actor=", "a", "--", "true"), "--actor ");
+        assertRefused(InProcessCli.start(NOBODY, "run", "", "--", "true"), "the name of a lock is empty");
+        assertRefused(InProcessCli.start(NOBODY, "run", "a", "--", ""), "the command after '--' is empty");
+        assertRefused(InProcessCli.start(NOBODY, "run", "--actor=", "a", "--", "true"), "--actor ");
     }
 
     @Test
     void variablesCountAsOptions_andAreNamed() throws Exception {
         assertRefused(
-                InJvm.start(NOBODY, Map.of("CLAVIGER_WAIT", "soon"), "run", "a", "--", "true"),
+                InProcessCli.start(NOBODY, Map.of("CLAVIGER_WAIT", "soon"), "run", "a", "--", "true"),
                 "--wait 'soon' is not a duration",
                 "(environment variable CLAVIGER_WAIT)");
     }
@@ -91,6 +91,6 @@ class RunOptionsTest {
     @Test
     void theVersionInTheEnvironmentIsNoOption() throws Exception {
         Map<String, String> environment = Map.of("CLAVIGER_VERSION", "0.1.0");
-        assertRefused(InJvm.start(NOBODY, environment, "run", "a"), "no command");
+        assertRefused(InProcessCli.start(NOBODY, environment, "run", "a"), "no command");
     }
 }

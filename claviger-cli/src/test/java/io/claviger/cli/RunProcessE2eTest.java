@@ -1,9 +1,11 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.cli.process.JobFiles;
+import io.claviger.fixtures.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,22 +32,22 @@ class RunProcessE2eTest {
     }
 
     private List<String> command(String... args) {
-        return ToolProcess.command(RunProcess.class, args);
+        return CliPrograms.command(FakeLocksMain.class, args);
     }
 
-    private ToolProcess run(String script) throws Exception {
-        return ToolProcess.start(directory, command("run", "n", "--", "sh", "-c", script));
+    private Program run(String script) throws Exception {
+        return CliPrograms.startInteractive(directory, command("run", "n", "--", "sh", "-c", script));
     }
 
     @ParameterizedTest
     @CsvSource({"TERM, 143", "INT, 130", "HUP, 129"})
     void signalThatKillsTheCommand_leavesNothingBehind(String signal, int status) throws Exception {
         Path pids = file("pids");
-        try (ToolProcess run = run("echo $$ >" + pids + "; sleep 300 & echo $! >>" + pids + "; exec sleep 300")) {
-            ToolProcess.until("both run", () -> ToolProcess.survivors(pids).size() == 2);
+        try (Program run = run("echo $$ >" + pids + "; sleep 300 & echo $! >>" + pids + "; exec sleep 300")) {
+            await("both run").until(() -> JobFiles.survivors(pids).size() == 2);
             run.signal(signal);
             assertThat(run.status()).as(run.err()).isEqualTo(status);
-            assertThat(ToolProcess.survivors(pids)).isEmpty();
+            assertThat(JobFiles.survivors(pids)).isEmpty();
             assertThat(run.out() + run.err()).isEmpty();
         }
     }
@@ -55,7 +57,7 @@ class RunProcessE2eTest {
         List<String> words = new ArrayList<>(List.of("env", "CLAVIGER_PASSWORD=secret", "CLAVIGER_URL=claviger://h"));
         words.addAll(command(
                 "run", "n", "m", "--", "sh", "-c", "read x; echo got $x; env | grep ^CLAVIGER_ | sort; echo e >&2"));
-        try (ToolProcess run = ToolProcess.start(directory, words)) {
+        try (Program run = CliPrograms.startInteractive(directory, words)) {
             run.type("word\n");
             assertThat(run.status()).isZero();
             assertThat(run.out()).isEqualTo("""
@@ -76,8 +78,9 @@ class RunProcessE2eTest {
         String words = command("run", "n", "--", "sh", "-c", script).stream()
                 .map(word -> "'" + word + "'")
                 .collect(Collectors.joining(" "));
-        try (ToolProcess run = ToolProcess.start(directory, List.of("/bin/sh", "-c", "trap '' HUP; exec " + words))) {
-            ToolProcess.until("the command runs", () -> Files.exists(log));
+        try (Program run =
+                CliPrograms.startInteractive(directory, List.of("/bin/sh", "-c", "trap '' HUP; exec " + words))) {
+            await("the command runs").until(() -> Files.exists(log));
             run.signal("HUP");
             Files.delete(log);
             assertThat(run.status()).isZero();
@@ -95,12 +98,12 @@ class RunProcessE2eTest {
                         + "\nn=0; while [ $n -lt 10 ]; do sleep 0.1; n=$((n+1)); done; echo end >>" + log
                         + "; exit 6\n");
         String words = String.join(" ", command("run", "n", "--", "sh", script.toString()));
-        try (ToolProcess terminal =
-                ToolProcess.start(directory, List.of("/usr/bin/script", "-qec", "exec " + words, "/dev/null"))) {
-            ToolProcess.until("the command runs", () -> Files.exists(log));
+        try (Program terminal = CliPrograms.startInteractive(
+                directory, List.of("/usr/bin/script", "-qec", "exec " + words, "/dev/null"))) {
+            await("the command runs").until(() -> Files.exists(log));
             terminal.type("\u0003");
             assertThat(terminal.status()).isEqualTo(6);
-            assertThat(ToolProcess.read(log)).isEqualTo("begin\nint\nend\n");
+            assertThat(JobFiles.read(log)).isEqualTo("begin\nint\nend\n");
         }
     }
 
@@ -117,18 +120,17 @@ class RunProcessE2eTest {
                 "trap 'echo term >" + file("log") + "' TERM; echo $$ >" + pids + "; while :; do sleep 0.05; done");
         // The grace is longer than the test waits, and the tool must look at its lock every 100 ms.
         words.addAll(1, List.of("-Dvalidity=240200ms", "-Dexpire=" + file("expire")));
-        try (ToolProcess run = ToolProcess.start(directory, words)) {
-            ToolProcess.until("it runs", () -> ToolProcess.survivors(pids).size() == 1);
+        try (Program run = CliPrograms.startInteractive(directory, words)) {
+            await("it runs").until(() -> JobFiles.survivors(pids).size() == 1);
             run.signal("STOP");
             Path stat = Path.of("/proc", String.valueOf(run.handle().pid()), "stat");
-            ToolProcess.until(
-                    "it is stopped",
-                    () -> !Files.exists(stat) || ToolProcess.read(stat).contains(") T "));
+            await("it is stopped")
+                    .until(() -> !Files.exists(stat) || JobFiles.read(stat).contains(") T "));
             Files.createFile(file("expire"));
-            assertThat(ToolProcess.survivors(pids)).hasSize(1);
+            assertThat(JobFiles.survivors(pids)).hasSize(1);
             run.signal("CONT");
             assertThat(run.status()).as(run.err()).isEqualTo(122);
-            assertThat(ToolProcess.survivors(pids)).isEmpty();
+            assertThat(JobFiles.survivors(pids)).isEmpty();
             assertThat(file("log")).doesNotExist();
             assertThat(run.err())
                     .startsWith("claviger run: lost 'n' (its lease was not renewed in time). Stopping the command\n")
@@ -140,8 +142,8 @@ class RunProcessE2eTest {
     void revokedHoldIs122() throws Exception {
         List<String> words = command("hold", "n");
         words.add(1, "-Drevoke=" + file("revoke"));
-        try (ToolProcess hold = ToolProcess.start(directory, words)) {
-            hold.untilOutput("held n token 1\n");
+        try (Program hold = CliPrograms.startInteractive(directory, words)) {
+            hold.awaitOut("held n token 1\n");
             Files.createFile(file("revoke"));
             assertThat(hold.status()).isEqualTo(122);
             assertThat(hold.err()).isEqualTo("claviger hold: lost 'n' (an administrator revoked it)\n");
@@ -151,8 +153,8 @@ class RunProcessE2eTest {
     @ParameterizedTest
     @CsvSource({"TERM", "INT", "HUP"})
     void holdEndsWith0AtASignal(String signal) throws Exception {
-        try (ToolProcess hold = ToolProcess.start(directory, command("hold", "n"))) {
-            hold.untilOutput("held n token 1\n");
+        try (Program hold = CliPrograms.startInteractive(directory, command("hold", "n"))) {
+            hold.awaitOut("held n token 1\n");
             hold.signal(signal);
             assertThat(hold.status()).isZero();
             assertThat(hold.err()).isEmpty();
@@ -164,13 +166,13 @@ class RunProcessE2eTest {
         String shell = "exec \"$@\" </dev/null";
         List<String> words = new ArrayList<>(List.of("sh", "-c", shell, "sh"));
         words.addAll(command("hold", "n"));
-        try (ToolProcess hold = ToolProcess.start(directory, words)) {
-            hold.untilOutput("held n token 1\n");
+        try (Program hold = CliPrograms.startInteractive(directory, words)) {
+            hold.awaitOut("held n token 1\n");
             Thread.sleep(300);
-            assertThat(hold.running()).isTrue();
+            assertThat(hold.isAlive()).isTrue();
         }
         words.add(words.size() - 1, "--until-eof");
-        try (ToolProcess hold = ToolProcess.start(directory, words)) {
+        try (Program hold = CliPrograms.startInteractive(directory, words)) {
             assertThat(hold.status()).isZero();
             assertThat(hold.out()).isEqualTo("held n token 1\n");
         }

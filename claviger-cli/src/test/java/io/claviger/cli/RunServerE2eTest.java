@@ -1,12 +1,12 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.cli.process.ToolProcess;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.testkit.internal.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,16 +24,15 @@ class RunServerE2eTest {
     private Path directory;
 
     @SuppressWarnings("NullAway.Init") // set before each test
-    private ClavigerServer server;
+    private TestServer server;
 
     @SuppressWarnings("NullAway.Init") // set before each test
     private String url;
 
     @BeforeEach
     void start() throws Exception {
-        server = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build());
-        url = "claviger://127.0.0.1:" + server.fronts().get(0).address().getPort();
+        server = TestServer.start();
+        url = server.url();
     }
 
     @AfterEach
@@ -42,7 +41,7 @@ class RunServerE2eTest {
     }
 
     private Program claviger(String... args) throws Exception {
-        return Program.java("claviger", Map.of("CLAVIGER_URL", url), args);
+        return CliPrograms.start("claviger", Map.of("CLAVIGER_URL", url), args);
     }
 
     private Path file(String name) {
@@ -59,7 +58,7 @@ class RunServerE2eTest {
                 "-c",
                 "echo $CLAVIGER_TOKEN; touch " + file("up") + "; until [ -e " + file("go")
                         + " ]; do sleep 0.05; done")) {
-            ToolProcess.until("the first runs", () -> Files.exists(file("up")));
+            await("the first runs").until(() -> Files.exists(file("up")));
             Program.Result refused =
                     claviger("run", "--no-wait", "n", "--", "true").await();
             assertThat(refused.status()).isEqualTo(123);
@@ -102,7 +101,7 @@ class RunServerE2eTest {
         }
         Program hold = claviger("hold", "--label", "night shift", "n").awaitOut("\n");
         assertThat(claviger("why", "n").await().out()).contains("night shift");
-        Program.Result result = hold.signal("TERM");
+        Program.Result result = hold.signal("TERM").await();
         assertThat(result.status()).as(result.err()).isZero();
         assertThat(result.out()).matches("held n token \\d+\n");
         assertThat(result.err()).isEmpty();
@@ -113,7 +112,7 @@ class RunServerE2eTest {
     void serverThatGoesAway_stopsTheCommandInTime() throws Exception {
         String script = "trap 'echo term; exit 0' TERM; touch " + file("up") + "; while :; do sleep 0.05; done";
         try (Program run = claviger("run", "--session-ttl=6s", "--grace=1s", "n", "--", "sh", "-c", script)) {
-            ToolProcess.until("the command runs", () -> Files.exists(file("up")));
+            await("the command runs").until(() -> Files.exists(file("up")));
             server.close();
             Program.Result result = run.await();
             assertThat(result.status()).isEqualTo(122);

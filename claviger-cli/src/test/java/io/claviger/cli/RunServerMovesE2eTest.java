@@ -1,12 +1,12 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.process.ToolProcess;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,20 +25,18 @@ class RunServerMovesE2eTest {
     @TempDir
     private Path folder;
 
-    private ClavigerServer serve(String address, int port) throws Exception {
-        ClavigerServer server = ClavigerServer.start(ServerConfig.builder()
-                .listenHost(address)
-                .textPort(port)
-                .grpcPort(ServerConfig.OFF)
+    private TestServer serve(String address, int port) throws Exception {
+        TestServer server = TestServer.builder()
                 .dataDirectory(folder.resolve("data"))
-                .build());
+                .config(config -> config.listenHost(address).textPort(port))
+                .start();
         Files.writeString(folder.resolve("hosts"), address + " lock1\n");
         return server;
     }
 
     /** The session is shorter than the 30 s for which Java keeps an address by default. */
     private Program job(int port) throws Exception {
-        return Program.start(
+        return CliPrograms.start(
                 Map.of("CLAVIGER_JAVA_OPTS", "-Djdk.net.hosts.file=" + folder.resolve("hosts")),
                 List.of(
                         System.getProperty("claviger.distribution") + "/bin/claviger",
@@ -63,18 +61,18 @@ class RunServerMovesE2eTest {
     @Test
     @SuppressWarnings("try") // The servers must only run.
     void theJobKeepsItsLock() throws Exception {
-        try (ClavigerServer first = serve("127.0.0.2", 0)) {
-            int port = first.fronts().get(0).address().getPort();
+        try (TestServer first = serve("127.0.0.2", 0)) {
+            int port = first.text().getPort();
             try (Program job = job(port)) {
                 job.awaitOut("started");
                 // A container that is gone has no name either.
                 Files.writeString(folder.resolve("hosts"), "");
                 first.close();
                 Thread.sleep(2_000);
-                try (ClavigerServer second = serve("127.0.0.3", port);
+                try (TestServer second = serve("127.0.0.3", port);
                         RemoteAdmin admin = RemoteConfig.parse("claviger://127.0.0.3:" + port)
                                 .connectAdmin()) {
-                    ToolProcess.until("the job has found the new address", () -> hasReconnected(admin));
+                    await("the job has found the new address").until(() -> hasReconnected(admin));
                     Files.createFile(folder.resolve("go"));
                     assertThat(job.await()).isEqualTo(new Program.Result(0, "started\n", ""));
                 }

@@ -24,11 +24,11 @@ class RunSkipTest {
     }
 
     /** Runs a job that fails, so that status 0 proves that it has not run. */
-    private InJvm run(Map<String, String> environment, String words) {
-        return InJvm.start(opener, environment, ("run " + words + " -- false").split(" ", -1));
+    private InProcessCli run(Map<String, String> environment, String words) {
+        return InProcessCli.start(opener, environment, ("run " + words + " -- false").split(" ", -1));
     }
 
-    private static void assertSilent(InJvm run, int status) throws Exception {
+    private static void assertSilent(InProcessCli run, int status) throws Exception {
         assertThat(run.status()).as(run.err()).isEqualTo(status);
         assertThat(run.out() + run.err()).isEmpty();
     }
@@ -53,14 +53,15 @@ class RunSkipTest {
         Map<String, String> environment = Map.of("CLAVIGER_SKIP", "true");
         assertSilent(run(environment, "n"), 0);
         assertThat(run(environment, "--skip=false --no-wait n").status()).isEqualTo(123);
-        assertThat(InJvm.start(opener, environment, "hold", "--no-wait", "n").status())
+        assertThat(InProcessCli.start(opener, environment, "hold", "--no-wait", "n")
+                        .status())
                 .isEqualTo(123);
     }
 
     @Test
     void aLockOfAnotherKindIsAnError() throws Exception {
         assertThat(others.semaphore("n", 3).permits(1).tryAcquire()).isPresent();
-        InJvm run = run(Map.of(), "--skip n");
+        InProcessCli run = run(Map.of(), "--skip n");
         assertThat(run.status()).isEqualTo(123);
         assertThat(run.err()).contains("capacity");
     }
@@ -70,7 +71,7 @@ class RunSkipTest {
         ConnectionSettings.ClientFactory unreachable = connection -> {
             throw new UnavailableException("cannot reach lock1");
         };
-        InJvm run = InJvm.start(unreachable, "run", "--skip", "n", "--", "true");
+        InProcessCli run = InProcessCli.start(unreachable, "run", "--skip", "n", "--", "true");
         assertThat(run.status()).isEqualTo(125);
         assertThat(run.err()).contains("cannot reach lock1");
     }
@@ -78,12 +79,13 @@ class RunSkipTest {
     @Test
     void aMissingCommandIsAnError_alsoIfTheLockIsTaken() throws Exception {
         assertThat(others.lock("n").tryAcquire()).isPresent();
-        assertThat(InJvm.start(opener, "run", "--skip", "n", "--", "/none/job").status())
+        assertThat(InProcessCli.start(opener, "run", "--skip", "n", "--", "/none/job")
+                        .status())
                 .isEqualTo(127);
     }
 
     @Test
     void holdCannotSkip() throws Exception {
-        assertThat(InJvm.start(opener, "hold", "--skip", "n").status()).isEqualTo(2);
+        assertThat(InProcessCli.start(opener, "hold", "--skip", "n").status()).isEqualTo(2);
     }
 }

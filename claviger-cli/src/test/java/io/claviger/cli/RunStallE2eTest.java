@@ -2,6 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Program;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -23,7 +24,7 @@ class RunStallE2eTest {
 
     @BeforeEach
     void start() throws Exception {
-        server = Program.java(
+        server = CliPrograms.start(
                         "claviger",
                         Map.of(),
                         "serve",
@@ -42,13 +43,14 @@ class RunStallE2eTest {
 
     private Program run(int seconds) throws Exception {
         String job = "echo started; sleep " + seconds + "; echo ended";
-        return Program.java("claviger", Map.of("CLAVIGER_URL", url), "run", "--no-wait", "n", "--", "sh", "-c", job);
+        return CliPrograms.start(
+                "claviger", Map.of("CLAVIGER_URL", url), "run", "--no-wait", "n", "--", "sh", "-c", job);
     }
 
     private static void standStill(Program program, int seconds) throws Exception {
-        program.send("STOP");
+        program.signal("STOP");
         TimeUnit.SECONDS.sleep(seconds);
-        program.send("CONT");
+        program.signal("CONT");
     }
 
     private static void assertRanToItsEnd(Program run) throws Exception {
@@ -59,11 +61,11 @@ class RunStallE2eTest {
 
     @Test
     void serverStandsStillWhileTheSessionOpens() throws Exception {
-        server.send("STOP");
+        server.signal("STOP");
         // Without a heartbeat, the command would get TERM 15 s after its start.
         try (Program run = run(17)) {
             TimeUnit.SECONDS.sleep(9);
-            server.send("CONT");
+            server.signal("CONT");
             assertRanToItsEnd(run);
         }
     }

@@ -33,7 +33,7 @@ class ScheduledJobsTest {
     }
 
     private String inZone(String zone, int status, String... words) throws Exception {
-        InJvm command = InJvm.start(opener, Map.of("TZ", zone), words);
+        InProcessCli command = InProcessCli.start(opener, Map.of("TZ", zone), words);
         assertThat(command.status()).as(command.err()).isEqualTo(status);
         return command.out() + command.err();
     }
@@ -121,7 +121,7 @@ class ScheduledJobsTest {
 
     @Test
     void aScheduleThatItsSchedulerMayReadDifferentlyWarns() throws Exception {
-        InJvm cronie = InJvm.start(
+        InProcessCli cronie = InProcessCli.start(
                 opener, Map.of("TZ", "UTC", "CRON_TZ", "JST-9"), "run", "--once-per", RARE, "a", "--", "true");
         assertThat(cronie.status()).isZero();
         assertThat(cronie.err()).contains("does not use CRON_TZ");

@@ -8,14 +8,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.AppenderBase;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
-import java.io.BufferedReader;
-import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -65,14 +60,11 @@ class SecretsInLogsTest {
     }
 
     /** Sends lines and returns all answers. */
-    private static List<String> talk(ClavigerServer server, String... requests) throws Exception {
-        int port = server.fronts().get(0).address().getPort();
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            socket.setSoTimeout(20_000);
-            String text = String.join("\n", requests) + "\n";
-            socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
-            socket.shutdownOutput();
-            return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))
+    private static List<String> talk(TestServer server, String... requests) throws Exception {
+        try (RawSocket socket = new RawSocket(server.text())) {
+            return socket.send(String.join("\n", requests) + "\n")
+                    .halfClose()
+                    .rest()
                     .lines()
                     .toList();
         }
@@ -81,14 +73,12 @@ class SecretsInLogsTest {
     @Test
     void passwordsAndKeysAreNotLogged() throws Exception {
         String auth = ".auth,password:" + SECRET;
-        ServerConfig config = ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
-                .security(Security.builder().password(SECRET).build())
-                .build();
+
         List<String> granted;
         String key;
-        try (ClavigerServer server = ClavigerServer.start(config)) {
+        try (TestServer server = TestServer.builder()
+                .security(Security.builder().password(SECRET).build())
+                .start()) {
             granted = talk(server, auth, "lock,name:a,info:1", "release");
             assertThat(granted).hasSize(3);
             key = granted.get(1).replaceAll(".*,key:", "");
@@ -104,8 +94,7 @@ class SecretsInLogsTest {
             assertThat(talk(server, auth, ".auth,pasword:" + SECRET)).containsExactly("ok", "bad-action");
             assertThat(talk(server, auth, ".AUTH:" + SECRET)).containsExactly("ok", "bad-action");
         }
-        try (ClavigerServer open = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build())) {
+        try (TestServer open = TestServer.start()) {
             assertThat(talk(open, auth, ".ping")).containsExactly("ok", "pong");
             assertThat(talk(open, auth, auth + ",x", "nothing")).contains("bad-action");
         }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.command.ExitCodes;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.RawSocket;
 import io.claviger.testkit.UnknownHost;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -40,15 +42,15 @@ class ServeE2eTest {
         variables.putIfAbsent("CLAVIGER_GRPC_PORT", "off");
         variables.putIfAbsent("CLAVIGER_HTTP_PORT", "off");
         variables.putIfAbsent("CLAVIGER_IPC_SOCKET", "off");
-        return Program.java("claviger", variables, all);
+        return CliPrograms.start("claviger", variables, all);
     }
 
     /** Returns the result of a server that cannot start. */
     private static Program.Result inThisJvm(String argument) throws Exception {
         Map<String, String> variables =
                 Map.of("CLAVIGER_VOLATILE", "true", "CLAVIGER_GRPC_PORT", "off", "CLAVIGER_HTTP_PORT", "off");
-        InJvm server = InJvm.start(new BackendClientFactory(), variables, "serve", argument);
-        return new Program.Result(server.status(), server.out(), server.err());
+        InProcessCli server = InProcessCli.start(new BackendClientFactory(), variables, "serve", argument);
+        return server.result();
     }
 
     private static void assertRefused(Program.Result result, int status, String... parts) {
@@ -66,9 +68,9 @@ class ServeE2eTest {
     void serves_untilTerm() throws Exception {
         try (Program server = serve("--volatile", "--text-port", "0")) {
             int port = server.awaitOut("ready\n").port(TEXT_FRONT);
-            assertThat(Program.ask(port, "lock,name:a")).startsWith("ok");
-            assertThat(Program.ask(port, ".server-shutdown")).isEqualTo("err,shutdown not allowed");
-            Program.Result result = server.signal("TERM");
+            assertThat(RawSocket.askOnce(port, "lock,name:a")).startsWith("ok");
+            assertThat(RawSocket.askOnce(port, ".server-shutdown")).isEqualTo("err,shutdown not allowed");
+            Program.Result result = server.signal("TERM").await();
             assertThat(result.status()).isZero();
             assertThat(result.out()).isEqualTo("data in memory\ntext 127.0.0.1:" + port + "\nready\n");
             // The log may have a line about the refused shutdown.
@@ -88,7 +90,7 @@ class ServeE2eTest {
     @Test
     void allowShutdown_endsItByTheProtocol() throws Exception {
         try (Program server = serve("--text-port=0", "--allow-shutdown").awaitOut("ready")) {
-            Program.ask(server.port(TEXT_FRONT), ".server-shutdown");
+            RawSocket.askOnce(server.port(TEXT_FRONT), ".server-shutdown");
             assertThat(server.await().status()).isZero();
         }
     }
@@ -99,7 +101,7 @@ class ServeE2eTest {
         assertRefused(serve("--text-port=0", "--listen=0.0.0.0").await(), 2, "--listen '0.0.0.0'", "--insecure");
         try (Program server =
                 serve("--text-port=0", "--listen=0.0.0.0", "--insecure").awaitOut("ready")) {
-            assertThat(server.signal("TERM").err())
+            assertThat(server.signal("TERM").await().err())
                     .contains("WARNING: 0.0.0.0 accepts other hosts without encryption and authentication");
         }
     }
@@ -107,11 +109,12 @@ class ServeE2eTest {
     @Test
     void grpcFront_isAnnounced_andCanBeTheOnlyOne() throws Exception {
         try (Program server = serve("--text-port=0", "--grpc-port=0").awaitOut("ready")) {
-            assertThat(server.signal("TERM").out())
+            assertThat(server.signal("TERM").await().out())
                     .matches("data in memory\ntext 127\\.0\\.0\\.1:\\d+\ngrpc 127\\.0\\.0\\.1:\\d+\nready\n");
         }
         try (Program server = serve("--text-port=off", "--grpc-port=0").awaitOut("ready")) {
-            assertThat(server.signal("TERM").out()).matches("data in memory\ngrpc 127\\.0\\.0\\.1:\\d+\nready\n");
+            assertThat(server.signal("TERM").await().out())
+                    .matches("data in memory\ngrpc 127\\.0\\.0\\.1:\\d+\nready\n");
         }
     }
 
@@ -121,10 +124,10 @@ class ServeE2eTest {
         try (Program server = serve("--text-port=0", "--ipc-socket=" + socket).awaitOut("ready")) {
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
                     .isEqualTo("rw-------");
-            Program.Result list = Program.java("ldlm-lock", Map.of(), "-s", socket.toString(), "list")
+            Program.Result list = CliPrograms.start("ldlm-lock", Map.of(), "-s", socket.toString(), "list")
                     .await();
             assertThat(list).isEqualTo(new Program.Result(0, "No locks found\n", ""));
-            assertThat(server.signal("TERM").out()).endsWith("\nsocket " + socket + "\nready\n");
+            assertThat(server.signal("TERM").await().out()).endsWith("\nsocket " + socket + "\nready\n");
         }
         assertThat(socket).doesNotExist();
     }
@@ -136,13 +139,13 @@ class ServeE2eTest {
         Map<String, String> usual = Map.of("TMPDIR", folder.toString(), "CLAVIGER_IPC_SOCKET", "");
         try (Program first = serve(usual, "--text-port=0").awaitOut("socket " + socket + "\nready\n")) {
             try (Program second = serve(usual, "--text-port=0").awaitOut("ready")) {
-                Program.Result result = second.signal("TERM");
+                Program.Result result = second.signal("TERM").await();
                 assertThat(result.out()).doesNotContain("socket");
                 assertThat(result.err().lines().filter(line -> line.contains(socket + " is in use")))
                         .hasSize(1);
             }
             assertThat(socket).exists();
-            first.signal("KILL");
+            first.signal("KILL").await();
         }
         assertThat(socket).exists();
         try (Program third = serve(usual, "--text-port=0").awaitOut("socket " + socket + "\nready\n")) {
@@ -160,7 +163,7 @@ class ServeE2eTest {
             try (LdlmCalls client = new LdlmCalls(server.port("grpc 127\\.0\\.0\\.1:(\\d+)"), "")) {
                 assertThat(client.tryLock("kept").getLocked()).isTrue();
             }
-            Program.Result list = Program.java("ldlm-lock", Map.of(), "-s", socket.toString(), "list")
+            Program.Result list = CliPrograms.start("ldlm-lock", Map.of(), "-s", socket.toString(), "list")
                     .await();
             assertThat(list.out()).startsWith("{Name: kept, Key: ").hasLineCount(1);
         }
@@ -196,19 +199,19 @@ class ServeE2eTest {
     @Tag("full")
     void unknownOrMissingSubcommand() throws Exception {
         assertRefused(
-                Program.java("claviger", Map.of(), "sreve").await(),
+                CliPrograms.start("claviger", Map.of(), "sreve").await(),
                 2,
                 "claviger: unknown command 'sreve'. Did you mean serve?");
         assertRefused(
-                Program.java("claviger", Map.of(), "lock", "nightly").await(),
+                CliPrograms.start("claviger", Map.of(), "lock", "nightly").await(),
                 2,
                 "claviger: unknown command 'lock'. To run a command under a lock: claviger run NAME -- COMMAND");
-        assertRefused(Program.java("claviger", Map.of(), "version").await(), 2, "Did you mean --version?");
-        Program.Result missing = Program.java("claviger", Map.of()).await();
+        assertRefused(CliPrograms.start("claviger", Map.of(), "version").await(), 2, "Did you mean --version?");
+        Program.Result missing = CliPrograms.start("claviger", Map.of()).await();
         assertThat(missing.status()).isEqualTo(2);
         assertThat(missing.out()).isEmpty();
         assertThat(missing.err()).contains("Usage: claviger COMMAND", "serve");
-        Program.Result help = Program.java("claviger", Map.of(), "help").await();
+        Program.Result help = CliPrograms.start("claviger", Map.of(), "help").await();
         assertThat(help).isEqualTo(new Program.Result(0, missing.err(), ""));
     }
 
@@ -260,13 +263,14 @@ class ServeE2eTest {
                     "claviger://127.0.0.1:" + server.port(TEXT_FRONT),
                     "CLAVIGER_PASSWORD",
                     "very-secret");
-            try (Program job = Program.java("claviger", client, "run", "nightly", "--", "sh", "-c", "echo on; sleep 99")
+            try (Program job = CliPrograms.start(
+                            "claviger", client, "run", "nightly", "--", "sh", "-c", "echo on; sleep 99")
                     .awaitOut("on")) {
-                Program.java("claviger", client, "unlock", "nightly", "--all", "--wait=60s")
+                CliPrograms.start("claviger", client, "unlock", "nightly", "--all", "--wait=60s")
                         .await();
                 assertThat(job.await().status()).isEqualTo(ExitCodes.LOST);
             }
-            String history = Program.java("claviger", client, "history", "nightly")
+            String history = CliPrograms.start("claviger", client, "history", "nightly")
                     .await()
                     .out();
             assertThat(history).contains("Revoked", "nightly", "sh on ", ", by ", "claviger unlock");
@@ -385,11 +389,11 @@ class ServeE2eTest {
                         "--print-config",
                         "--data-dir",
                         "CLAVIGER_TEXT_PORT");
-        assertThat(Program.java("claviger", Map.of(), "--version").await().out())
+        assertThat(CliPrograms.start("claviger", Map.of(), "--version").await().out())
                 .matches("claviger \\d+\\.\\d+\\.\\d+\\S*\\n");
-        assertThat(Program.java("claviger", Map.of(), "completion").await().out())
+        assertThat(CliPrograms.start("claviger", Map.of(), "completion").await().out())
                 .contains("complete -F", "--text-port", "--no-wait", "--until-eof", "--session-ttl");
-        assertThat(Program.java("claviger", Map.of(), "completion", "fish")
+        assertThat(CliPrograms.start("claviger", Map.of(), "completion", "fish")
                         .await()
                         .out())
                 .contains("complete -c claviger ", " -a kv", " -l at-least -r", " -l no-wait\n")

@@ -2,13 +2,10 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.netty.pkitesting.CertificateBuilder;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.pki.TestPki;
 import io.netty.pkitesting.X509Bundle;
-import java.io.BufferedReader;
-import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -37,7 +34,7 @@ class ServeSecurityE2eTest {
         all[3] = "--http-port=off";
         all[4] = "--ipc-socket=off";
         System.arraycopy(args, 0, all, 5, args.length);
-        return Program.java("claviger", environment, all);
+        return CliPrograms.start("claviger", environment, all);
     }
 
     private static Program serve(String... args) throws Exception {
@@ -57,12 +54,7 @@ class ServeSecurityE2eTest {
     }
 
     private X509Bundle identity() throws Exception {
-        X509Bundle identity = new CertificateBuilder()
-                .ecp256()
-                .subject("CN=localhost")
-                .addSanDnsName("localhost")
-                .setIsCertificateAuthority(true)
-                .buildSelfSigned();
+        X509Bundle identity = TestPki.selfSigned("localhost", settings -> settings.addSanDnsName("localhost"));
         file("server.pem", identity.getCertificatePEM());
         file("server.key", identity.getPrivateKeyPEM());
         return identity;
@@ -81,17 +73,14 @@ class ServeSecurityE2eTest {
         trusting.init(null, new TrustManager[] {identity.toTrustManager()}, null);
         try (Program server = serve(options).awaitOut("ready")) {
             int port = server.port(TEXT_FRONT);
-            try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), port);
-                    Socket socket = trusting.getSocketFactory().createSocket(plain, "localhost", port, true)) {
-                socket.setSoTimeout(20_000);
-                socket.getOutputStream()
-                        .write((".auth,password:" + SECRET + "\nlock,name:a\n").getBytes(StandardCharsets.UTF_8));
-                BufferedReader responses =
-                        new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-                assertThat(responses.readLine()).isEqualTo("ok");
-                assertThat(responses.readLine()).isEqualTo("ok");
+            try (RawSocket plain = new RawSocket(port);
+                    RawSocket socket = new RawSocket(
+                            trusting.getSocketFactory().createSocket(plain.socket(), "localhost", port, true))) {
+                socket.send(".auth,password:" + SECRET + "\nlock,name:a\n");
+                assertThat(socket.line()).isEqualTo("ok");
+                assertThat(socket.line()).isEqualTo("ok");
             }
-            assertThat(server.signal("TERM").err()).doesNotContain("WARNING", SECRET);
+            assertThat(server.signal("TERM").await().err()).doesNotContain("WARNING", SECRET);
         }
     }
 
@@ -100,7 +89,7 @@ class ServeSecurityE2eTest {
     void aTrustedProxyWithoutAPasswordCausesAWarning() throws Exception {
         try (Program server =
                 serve(Map.of("CLAVIGER_TRUSTED_PROXY", "127.0.0.1, ::1")).awaitOut("ready")) {
-            assertThat(server.signal("TERM").err()).contains("WARNING: with --trusted-proxy and no password");
+            assertThat(server.signal("TERM").await().err()).contains("WARNING: with --trusted-proxy and no password");
         }
     }
 
@@ -108,10 +97,10 @@ class ServeSecurityE2eTest {
     void password_fromTheEnvironment() throws Exception {
         try (Program server = serve(Map.of("CLAVIGER_PASSWORD", SECRET)).awaitOut("ready")) {
             int port = server.port(TEXT_FRONT);
-            assertThat(Program.ask(port, "lock,name:a")).isEqualTo("err,authentication required");
-            assertThat(Program.ask(port, ".auth,password:" + SECRET)).isEqualTo("ok");
-            assertThat(Program.ask(port, ".auth,password:x")).isEqualTo("err,wrong password");
-            Program.Result result = server.signal("TERM");
+            assertThat(RawSocket.askOnce(port, "lock,name:a")).isEqualTo("err,authentication required");
+            assertThat(RawSocket.askOnce(port, ".auth,password:" + SECRET)).isEqualTo("ok");
+            assertThat(RawSocket.askOnce(port, ".auth,password:x")).isEqualTo("err,wrong password");
+            Program.Result result = server.signal("TERM").await();
             assertThat(result.out() + result.err()).doesNotContain(SECRET).contains("Wrong password from /127.0.0.1");
         }
     }
@@ -130,7 +119,7 @@ class ServeSecurityE2eTest {
         assertRefused(serve("--listen=0.0.0.0").await(), "without encryption and authentication");
         try (Program server =
                 serve("--listen=0.0.0.0", "--password=" + SECRET, "--insecure").awaitOut("ready")) {
-            assertThat(server.signal("TERM").err())
+            assertThat(server.signal("TERM").await().err())
                     .contains("WARNING: 0.0.0.0 accepts other hosts without encryption (--insecure)");
         }
     }
@@ -190,10 +179,10 @@ class ServeSecurityE2eTest {
     @Test
     void tcpnetlockServer_staysPlain() throws Exception {
         try (Program server =
-                Program.java("tcpnetlock_server", Map.of("CLAVIGER_PASSWORD", SECRET), "--port=0", "--info")) {
+                CliPrograms.start("tcpnetlock_server", Map.of("CLAVIGER_PASSWORD", SECRET), "--port=0", "--info")) {
             server.awaitErr("tnl_server:Started server");
             int port = server.awaitErr("\n").port("listening on localhost:(\\d+)");
-            assertThat(Program.ask(port, "lock,name:a")).startsWith("ok");
+            assertThat(RawSocket.askOnce(port, "lock,name:a")).startsWith("ok");
         }
     }
 }

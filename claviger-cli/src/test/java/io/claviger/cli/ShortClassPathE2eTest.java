@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.output.ProgramName;
+import io.claviger.fixtures.Program;
 import io.claviger.testkit.internal.FreePorts;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,17 +25,30 @@ class ShortClassPathE2eTest {
                 System.getProperty("claviger.distribution") + "/lib/claviger-commands.jar",
                 Main.class.getName()));
         command.addAll(List.of(args));
-        return Program.start(environment, command).await();
+        return CliPrograms.start(environment, command).await();
     }
 
     @Test
     void aTableWorks_althoughTheLauncherHasNotSeenItsUrl() throws Exception {
-        InJvm create = InJvm.start(
-                new BackendClientFactory(), Emulated.here(), "table", "create", "--layout=dynalock", "short-path");
+        InProcessCli create = InProcessCli.start(
+                new BackendClientFactory(),
+                DynamoTestSettings.here(),
+                "table",
+                "create",
+                "--layout=dynalock",
+                "short-path");
         assertThat(create.status()).as(create.err()).isZero();
 
-        String url = "--url=" + Emulated.url("short-path") + "&layout=dynalock";
-        assertThat(claviger(Emulated.environment(), "run", url, "--once-per=* * * * *", "job", "--", "echo", "ran"))
+        String url = "--url=" + DynamoTestSettings.url("short-path") + "&layout=dynalock";
+        assertThat(claviger(
+                        DynamoTestSettings.environment(),
+                        "run",
+                        url,
+                        "--once-per=* * * * *",
+                        "job",
+                        "--",
+                        "echo",
+                        "ran"))
                 .isEqualTo(new Program.Result(0, "ran\n", ""));
     }
 

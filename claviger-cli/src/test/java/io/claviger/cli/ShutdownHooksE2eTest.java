@@ -2,6 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,11 +36,11 @@ class ShutdownHooksE2eTest {
     }
 
     private static Program.Result terminate(String javaOption) throws Exception {
-        List<String> command = new ArrayList<>(Program.command("claviger", SERVE.split(" ", -1)));
+        List<String> command = new ArrayList<>(CliPrograms.command("claviger", SERVE.split(" ", -1)));
         command.set(command.indexOf(Main.class.getName()), WithHook.class.getName());
         command.add(command.indexOf(WithHook.class.getName()), javaOption);
-        try (Program server = Program.start(Map.of(), command)) {
-            return server.awaitOut("ready\n").signal("TERM");
+        try (Program server = CliPrograms.start(Map.of(), command)) {
+            return server.awaitOut("ready\n").signal("TERM").await();
         }
     }
 

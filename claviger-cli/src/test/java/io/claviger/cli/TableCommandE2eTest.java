@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.fixtures.Program;
 import io.claviger.testkit.UnknownHost;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,17 +31,17 @@ class TableCommandE2eTest {
 
     @BeforeEach
     void findEmulator() {
-        environment = Emulated.here();
+        environment = DynamoTestSettings.here();
     }
 
-    private InJvm claviger(String... args) throws Exception {
-        InJvm run = InJvm.start(new BackendClientFactory(), environment, args);
+    private InProcessCli claviger(String... args) throws Exception {
+        InProcessCli run = InProcessCli.start(new BackendClientFactory(), environment, args);
         run.status();
         return run;
     }
 
     private void assertRun(int status, String out, String err, String... args) throws Exception {
-        InJvm run = claviger(args);
+        InProcessCli run = claviger(args);
         assertThat(run.err()).isEqualTo(err);
         assertThat(run.out()).isEqualTo(out);
         assertThat(run.status()).isEqualTo(status);
@@ -67,7 +68,7 @@ class TableCommandE2eTest {
                 "create",
                 name,
                 "--layout=" + layout);
-        InJvm listing = claviger("table", "list");
+        InProcessCli listing = claviger("table", "list");
         assertThat(listing.out().lines().findFirst().orElseThrow()).matches("TABLE +LAYOUT +STATUS +PROTECTED +KEY");
         assertThat(listing.out().lines().filter(line -> line.startsWith(name + " ")))
                 .singleElement()
@@ -130,7 +131,7 @@ class TableCommandE2eTest {
     @Test
     void foreignTable_isNeitherListedNorDeleted_unlessThatIsAskedFor() throws Exception {
         ForeignTables.create(table);
-        InJvm listing = claviger("table", "list");
+        InProcessCli listing = claviger("table", "list");
         assertThat(listing.out()).doesNotContain(table);
         assertThat(listing.err()).containsPattern("\\d+ tables? without a tag not shown. --all");
         assertThat(claviger("table", "list", "--all").out()).containsPattern(table + " +- +ACTIVE +no +pk \\(S\\)");
@@ -152,7 +153,7 @@ class TableCommandE2eTest {
         claviger("table", "create", table);
         Map<String, String> eager = new HashMap<>(environment);
         eager.put("CLAVIGER_YES", "true");
-        InJvm run = InJvm.start(new BackendClientFactory(), eager, "table", "delete", table);
+        InProcessCli run = InProcessCli.start(new BackendClientFactory(), eager, "table", "delete", table);
         assertThat(run.status()).isEqualTo(2);
         assertThat(run.err())
                 .isEqualTo("claviger table delete: ignoring CLAVIGER_YES. Write --yes on the command line: "
@@ -175,8 +176,8 @@ class TableCommandE2eTest {
     private Program.Result deleteAtTerminal(String response) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 "sh", "-c", "answer=$1; shift; echo \"$answer\" | script -qec \"$*\" /dev/null", "_", response));
-        command.addAll(Program.command("claviger", "table", "delete", table));
-        return Program.start(Emulated.environment(), command).await();
+        command.addAll(CliPrograms.command("claviger", "table", "delete", table));
+        return CliPrograms.start(DynamoTestSettings.environment(), command).await();
     }
 
     @Test
@@ -190,7 +191,7 @@ class TableCommandE2eTest {
                 "--endpoint-url",
                 "localhost:8000");
         assertWrong("unknown option --url", "--url", "dynamodb:x", "list");
-        InJvm none = claviger("table");
+        InProcessCli none = claviger("table");
         assertThat(none.status()).isEqualTo(2);
         assertThat(none.err()).contains("Usage: claviger table", "create", "list", "delete");
     }
@@ -198,7 +199,7 @@ class TableCommandE2eTest {
     private void assertWrong(String message, String... words) throws Exception {
         List<String> all = new ArrayList<>(List.of("table"));
         all.addAll(List.of(words));
-        InJvm run = claviger(all.toArray(String[]::new));
+        InProcessCli run = claviger(all.toArray(String[]::new));
         assertThat(run.status()).isEqualTo(2);
         assertThat(run.out()).isEmpty();
         assertThat(run.err()).startsWith("claviger table ").contains(": " + message);

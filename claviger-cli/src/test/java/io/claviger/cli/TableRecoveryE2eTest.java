@@ -56,14 +56,15 @@ class TableRecoveryE2eTest {
         }
     }
 
-    private InJvm create(String option) throws Exception {
-        Emulated.useTestCredentials();
+    private InProcessCli create(String option) throws Exception {
+        DynamoTestSettings.useTestCredentials();
         Map<String, String> environment = Map.of(
                 "CLAVIGER_ENDPOINT_URL",
                 "http://127.0.0.1:" + service.getAddress().getPort(),
                 "CLAVIGER_REGION",
-                Emulated.REGION);
-        InJvm run = InJvm.start(new BackendClientFactory(), environment, "table", "create", "locks", option);
+                DynamoTestSettings.REGION);
+        InProcessCli run =
+                InProcessCli.start(new BackendClientFactory(), environment, "table", "create", "locks", option);
         run.status();
         return run;
     }
@@ -71,7 +72,7 @@ class TableRecoveryE2eTest {
     @Test
     void recoveryThatIsRefusedAtFirst_isSwitchedOn_withAdviceForARestore() throws Exception {
         refusals.add("ContinuousBackupsUnavailableException");
-        InJvm run = create("--point-in-time-recovery");
+        InProcessCli run = create("--point-in-time-recovery");
         assertThat(run.out()).isEqualTo("table locks exists already, layout native. Added: point-in-time recovery\n");
         assertThat(run.err()).contains("A restored table repeats fencing tokens", "new, empty table");
         assertThat(run.status()).isZero();
@@ -80,7 +81,7 @@ class TableRecoveryE2eTest {
     @Test
     void recoveryThatStaysOff_isAFailure() throws Exception {
         refusals.add("AccessDeniedException");
-        InJvm run = create("--point-in-time-recovery");
+        InProcessCli run = create("--point-in-time-recovery");
         assertThat(run.err()).contains("point-in-time recovery could not be set on 'locks'", "Run the command again");
         assertThat(run.status()).isEqualTo(1);
     }
@@ -88,7 +89,7 @@ class TableRecoveryE2eTest {
     @Test
     void protectionThatStaysOff_isAFailure() throws Exception {
         refusals.add("AccessDeniedException");
-        InJvm run = create("--deletion-protection");
+        InProcessCli run = create("--deletion-protection");
         assertThat(run.err()).contains("deletion protection could not be set on 'locks'");
         assertThat(run.status()).isEqualTo(1);
     }

@@ -1,12 +1,17 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.RawSocket;
 import io.claviger.testkit.UnknownHost;
 import io.claviger.testkit.internal.FreePorts;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -17,15 +22,15 @@ class TcpnetlockServerE2eTest {
             "INFO:tcpnetlock\\.cli\\.tnl_server:Started server v\\S+ listening on localhost:(\\d+)\\n";
 
     private static Program server(String... args) throws Exception {
-        return Program.java("tcpnetlock_server", Map.of(), args);
+        return CliPrograms.start("tcpnetlock_server", Map.of(), args);
     }
 
     @Test
     void serves_untilServerShutdown() throws Exception {
         try (Program server = server("--port", "0", "--info").awaitErr("tnl_server:Started server")) {
             int port = server.awaitErr("\n").port(STARTED);
-            assertThat(Program.ask(port, "lock,name:a")).startsWith("ok");
-            Program.ask(port, ".server-shutdown");
+            assertThat(RawSocket.askOnce(port, "lock,name:a")).startsWith("ok");
+            RawSocket.askOnce(port, ".server-shutdown");
             Program.Result result = server.await();
             assertThat(result.status()).as(result.err()).isZero();
             assertThat(result.out()).isEmpty();
@@ -43,15 +48,10 @@ class TcpnetlockServerE2eTest {
     void quietWithoutInfo() throws Exception {
         int port = FreePorts.next();
         try (Program server = server("--port", String.valueOf(port))) {
-            while (true) {
-                try {
-                    assertThat(Program.ask(port, "lock,name:a")).startsWith("ok");
-                    break;
-                } catch (java.net.ConnectException e) {
-                    Thread.sleep(20);
-                }
-            }
-            Program.Result result = server.signal("TERM");
+            assertThat(await().ignoreExceptionsMatching(failure -> failure.getCause() instanceof ConnectException)
+                            .until(() -> RawSocket.askOnce(port, "lock,name:a"), Objects::nonNull))
+                    .startsWith("ok");
+            Program.Result result = server.signal("TERM").await();
             assertThat(result.out()).isEmpty();
             assertThat(result.err()).isEmpty();
         }
@@ -61,11 +61,11 @@ class TcpnetlockServerE2eTest {
     void beyondLoopback_startsAndWarns() throws Exception {
         try (Program server =
                 server("--info", "--listen", "0.0.0.0", "--port", "0").awaitErr("tnl_server:Started server")) {
-            assertThat(server.signal("TERM").err())
+            assertThat(server.signal("TERM").await().err())
                     .startsWith("WARNING:tcpnetlock.cli.tnl_server:0.0.0.0 is beyond loopback");
         }
         try (Program server = server("--info", "--listen", "", "--port", "0").awaitErr("tnl_server:Started server")) {
-            assertThat(server.signal("TERM").err()).contains("beyond loopback");
+            assertThat(server.signal("TERM").await().err()).contains("beyond loopback");
         }
     }
 
@@ -91,10 +91,10 @@ class TcpnetlockServerE2eTest {
     @Test
     void backgroundPeriod_anyInteger() throws Exception {
         String variable = "TCPNETLOCK_BACKGROUND_THREAD_PERIOD";
-        Program.Result bad = Program.java("tcpnetlock_server", Map.of(variable, "often"), "--port=0")
+        Program.Result bad = CliPrograms.start("tcpnetlock_server", Map.of(variable, "often"), "--port=0")
                 .await();
         assertThat(bad).isEqualTo(new Program.Result(2, "", variable + ": 'often' is not an integer\n"));
-        try (Program server = Program.java("tcpnetlock_server", Map.of(variable, "-3"), "--port=0", "--info")) {
+        try (Program server = CliPrograms.start("tcpnetlock_server", Map.of(variable, "-3"), "--port=0", "--info")) {
             server.awaitErr("tnl_server:Started server");
         }
     }

@@ -2,7 +2,8 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.netty.pkitesting.CertificateBuilder;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.pki.TestPki;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,14 +22,11 @@ class TlsReloadLogE2eTest {
     @TempDir
     private Path folder;
 
-    private static X509Bundle issue(Duration life) throws Exception {
-        return new CertificateBuilder()
-                .ecp256()
-                .subject("CN=localhost")
-                .notBefore(Instant.now().minus(Duration.ofDays(9)))
-                .notAfter(Instant.now().plus(life))
-                .setIsCertificateAuthority(true)
-                .buildSelfSigned();
+    private static X509Bundle issue(Duration life) {
+        return TestPki.selfSigned(
+                "localhost",
+                settings -> settings.notBefore(Instant.now().minus(Duration.ofDays(9)))
+                        .notAfter(Instant.now().plus(life)));
     }
 
     @Test
@@ -36,7 +34,7 @@ class TlsReloadLogE2eTest {
         X509Bundle expired = issue(Duration.ofDays(-1));
         Path certificate = Files.writeString(folder.resolve("server.pem"), expired.getCertificatePEM());
         Path key = Files.writeString(folder.resolve("server.key"), expired.getPrivateKeyPEM());
-        try (Program server = Program.java(
+        try (Program server = CliPrograms.start(
                         "claviger",
                         Map.of(),
                         "serve",
@@ -52,7 +50,7 @@ class TlsReloadLogE2eTest {
             server.awaitErr("TLS key file " + key + ": does not fit the certificate. " + UNUSED);
             Files.delete(key);
             server.awaitErr("TLS key file " + key + ": no such file. " + UNUSED);
-            String err = server.signal("TERM").err();
+            String err = server.signal("TERM").await().err();
             assertThat(err.lines().filter(line -> line.contains("does not fit")))
                     .hasSize(1);
             assertThat(err).doesNotContain("\tat ", "BEGIN");

@@ -29,19 +29,19 @@ class TypedValuesTest {
     @TempDir
     private Path home;
 
-    private InJvm run(String... words) throws Exception {
+    private InProcessCli run(String... words) throws Exception {
         environment.putIfAbsent("HOME", home.toString());
         ConnectionSettings.ClientFactory opener = connection -> {
             opened.add(((ServerBackend) connection.backend()).config(connection));
             throw new UnavailableException("there is no server");
         };
-        InJvm run = InJvm.start(opener, environment, words);
+        InProcessCli run = InProcessCli.start(opener, environment, words);
         run.status();
         return run;
     }
 
     private RemoteConfig client() throws Exception {
-        InJvm run = run("run", "nightly", "--", "true");
+        InProcessCli run = run("run", "nightly", "--", "true");
         assertThat(run.status()).as(run.err()).isEqualTo(125);
         return opened.get(opened.size() - 1);
     }
@@ -51,12 +51,12 @@ class TypedValuesTest {
                 Files.createDirectories(home.resolve(".config/claviger")).resolve(name), content);
     }
 
-    private InJvm printConfig(String content) throws Exception {
+    private InProcessCli printConfig(String content) throws Exception {
         write("server.yaml", content);
         return run("serve", "--config=~/.config/claviger/server.yaml", "--print-config");
     }
 
-    private static void assertRefused(InJvm run, String... parts) throws Exception {
+    private static void assertRefused(InProcessCli run, String... parts) throws Exception {
         assertThat(run.status()).as(run.out()).isEqualTo(2);
         assertThat(run.err()).contains(parts);
     }
@@ -133,7 +133,7 @@ class TypedValuesTest {
     @ValueSource(strings = {"http://localhost:3145", "tcp://a:1", "a:port"})
     void anotherUrlGetsTheFormOfAServer(String url) throws Exception {
         assertRefused(
-                InJvm.start(new BackendClientFactory(), "run", "--url", url, "nightly", "--", "true"),
+                InProcessCli.start(new BackendClientFactory(), "run", "--url", url, "nightly", "--", "true"),
                 "Write HOST:PORT (by default the port is 7654)");
     }
 
@@ -150,7 +150,7 @@ class TypedValuesTest {
             {node: a, cluster: {a: x, b: y, c: 'z:1'}} | cluster: 'a=x,b=y,c=z:1'
             """)
     void formsOfTheServersFile_arePrintedSoThatTheyAreReadBack(String content, String line) throws Exception {
-        InJvm first = printConfig(content);
+        InProcessCli first = printConfig(content);
         assertThat(first.out().lines()).as(first.err()).contains(line);
         assertThat(printConfig(first.out()).out()).isEqualTo(first.out());
     }

@@ -1,5 +1,6 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
@@ -8,15 +9,14 @@ import io.claviger.LockClient;
 import io.claviger.Watch;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.process.Signals;
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.security.Security;
-import java.io.BufferedReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -28,15 +28,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("full")
 class WatchCommandTest {
-    private ClavigerServer server;
+    private TestServer server;
     private String url;
     private LockClient client;
 
     @BeforeEach
     void start() throws Exception {
-        server = ClavigerServer.start(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build());
-        url = "claviger://127.0.0.1:" + server.fronts().get(0).address().getPort();
+        server = TestServer.start();
+        url = server.url();
         client = LockClient.connect(url);
     }
 
@@ -46,16 +45,11 @@ class WatchCommandTest {
         server.close();
     }
 
-    private InJvm watch(String arguments) {
-        return InJvm.start(
+    private InProcessCli watch(String arguments) {
+        return InProcessCli.start(
                 new BackendClientFactory(),
                 Map.of("CLAVIGER_URL", url, "CLAVIGER_WAIT", "1ms"),
                 ("watch " + arguments).split(" ", -1));
-    }
-
-    private static void awaitOutput(InJvm watch, String text) throws InterruptedException {
-        ToolProcess.until("it prints " + text, () -> watch.out().contains(text) || !watch.running());
-        assertThat(watch.out()).as(watch.err()).contains(text);
     }
 
     @Test
@@ -64,12 +58,12 @@ class WatchCommandTest {
         Lease first = client.lock("deploy").acquire();
         CompletableFuture<Lease> second = client.lock("deploy").acquireAsync();
         assertThat(watch("--until free --wait 10ms --prefix dep").status()).isEqualTo(1);
-        InJvm stopped = watch("--until free deploy");
+        InProcessCli stopped = watch("--until free deploy");
         stopped.signal(Signals.Kind.TERM);
         assertThat(stopped.status()).isEqualTo(143);
 
-        InJvm watch = watch("--until free deploy");
-        awaitOutput(watch, "token " + first.token().value());
+        InProcessCli watch = watch("--until free deploy");
+        watch.awaitOut("token " + first.token().value());
         first.release();
         second.join().release();
         assertThat(watch.status()).isZero();
@@ -80,14 +74,14 @@ class WatchCommandTest {
 
     @Test
     void eachChangeOfARecordIsOneLine() throws Exception {
-        InJvm json = watch("--records --prefix config/ --json");
-        InJvm text = watch("--records config/mode");
-        awaitOutput(json, "snapshot");
-        awaitOutput(text, "snapshot");
+        InProcessCli json = watch("--records --prefix config/ --json");
+        InProcessCli text = watch("--records config/mode");
+        json.awaitOut("snapshot");
+        text.awaitOut("snapshot");
         client.keyValues().put("config/mode", Value.text("quiet\n\u001b[2J"));
         client.keyValues().delete("config/mode");
-        for (InJvm watch : List.of(json, text)) {
-            awaitOutput(watch, "deleted");
+        for (InProcessCli watch : List.of(json, text)) {
+            watch.awaitOut("deleted");
             watch.signal(Signals.Kind.INT);
             assertThat(watch.status()).isZero();
             assertThat(watch.out()).hasLineCount(3).contains("quiet").doesNotContain("\u001b");
@@ -109,12 +103,10 @@ class WatchCommandTest {
 
     private void restartWith(Path access) throws Exception {
         stop();
-        server = ClavigerServer.start(ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
+        server = TestServer.builder()
                 .security(Security.builder().accessFile(access).build())
-                .build());
-        url = "claviger://127.0.0.1:" + server.fronts().get(0).address().getPort();
+                .start();
+        url = server.url();
     }
 
     @Test
@@ -126,10 +118,9 @@ class WatchCommandTest {
         Watch watch = client.watchPrefix("jobs/deploy/", change -> {});
         Files.writeString(password, "second");
         access(folder, "second");
-        ToolProcess.until("the server closes the connection", () -> !lease.isValid());
-        ToolProcess.until(
-                "the watch continues or ends",
-                () -> watch.isCurrent() || watch.ended().isDone());
+        await("the server closes the connection").until(() -> !lease.isValid());
+        await("the watch continues or ends")
+                .until(() -> watch.isCurrent() || watch.ended().isDone());
         assertThat(watch.ended()).isNotDone();
         assertThat(client.lock("jobs/deploy/new").tryAcquire()).isPresent();
     }
@@ -140,20 +131,20 @@ class WatchCommandTest {
         assertThat(watch("--password secret --until free --prefix jobs/deploy/").status())
                 .isZero();
         for (String prefix : List.of("jobs/", "other/")) {
-            InJvm refused = watch("--password secret --until free --prefix " + prefix);
+            InProcessCli refused = watch("--password secret --until free --prefix " + prefix);
             assertThat(refused.status()).isEqualTo(125);
             assertThat(refused.out()).isEmpty();
             assertThat(refused.err()).contains("Add the role lock or read for '" + prefix + "*'");
         }
-        InJvm part = watch("--password secret --wait 0s --prefix jobs/");
+        InProcessCli part = watch("--password secret --wait 0s --prefix jobs/");
         assertThat(part.status()).isZero();
         assertThat(part.err()).contains("only a part of the prefix");
     }
 
     @Test
     void W8_aWatchThatEndsInAnOutageIsNoSuccess() throws Exception {
-        InJvm watch = watch("--wait 5s deploy");
-        awaitOutput(watch, "snapshot");
+        InProcessCli watch = watch("--wait 5s deploy");
+        watch.awaitOut("snapshot");
         server.close();
         assertThat(watch.status()).isEqualTo(125);
         assertThat(watch.err()).contains("changes may be missing");
@@ -161,16 +152,11 @@ class WatchCommandTest {
 
     @Test
     void aWatchEndsWithTheReaderOfItsOutput() throws Exception {
-        Process watch = new ProcessBuilder(ToolProcess.command(Main.class, "watch", "--url", url, "deploy"))
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        try {
-            try (BufferedReader lines = watch.inputReader()) {
-                assertThat(lines.readLine()).contains("snapshot");
-            }
-            assertThat(watch.waitFor()).isZero();
-        } finally {
-            watch.destroyForcibly();
+        List<String> pipeline = new ArrayList<>(List.of("bash", "-o", "pipefail", "-c", "\"$@\" | head -n 1", "bash"));
+        pipeline.addAll(CliPrograms.command(Main.class, "watch", "--url", url, "deploy"));
+        try (Program watch = Program.of(pipeline).inheritErr().start()) {
+            assertThat(watch.firstLine()).contains("snapshot");
+            assertThat(watch.status()).isZero();
         }
     }
 
@@ -185,7 +171,7 @@ class WatchCommandTest {
                 "--until free deploy\r",
                 "--until free jobs/*",
                 "--prefix jobs/*")) {
-            InJvm watch = watch(arguments);
+            InProcessCli watch = watch(arguments);
             assertThat(watch.status()).as("%s: %s", arguments, watch.err()).isEqualTo(2);
             assertThat(watch.out()).isEmpty();
         }

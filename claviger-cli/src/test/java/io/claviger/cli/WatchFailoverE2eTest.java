@@ -3,6 +3,8 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestCluster;
 import io.claviger.kv.Entry;
 import io.claviger.kv.RecordChange;
 import io.claviger.kv.Value;
@@ -24,11 +26,11 @@ class WatchFailoverE2eTest {
 
     @Test
     void W3_noChangeIsMissingOrRepeatedWhenTheLeaderIsKilled(@TempDir Path folder) throws Exception {
-        try (TestCluster cluster = new TestCluster(folder);
-                Program leader = cluster.startProcess("a", cluster.directory("a"))) {
+        try (TestCluster cluster = TestCluster.of(3, folder);
+                Program leader = ClusterCommands.serve(cluster, "a", cluster.directory("a"))) {
             cluster.start("b", "c");
-            cluster.makeLeader("a");
-            String uri = cluster.uri(TestCluster.ALL) + "&session-ttl=5m";
+            ClusterCommands.makeLeader(cluster, "a");
+            String uri = cluster.url() + "&session-ttl=5m";
             try (LockClient watcher = LockClient.connect(uri);
                     LockClient writer = LockClient.connect(uri)) {
                 BlockingQueue<RecordChange> seen = new LinkedBlockingQueue<>();
@@ -39,7 +41,7 @@ class WatchFailoverE2eTest {
                 for (int i = 0; i < WRITES; i++) {
                     writes.add(writer.keyValues().putAsync("key", Value.bytes(new byte[] {(byte) i})));
                     if (i == WRITES / 2) {
-                        leader.send("KILL");
+                        leader.signal("KILL");
                     }
                     Thread.sleep(10);
                 }

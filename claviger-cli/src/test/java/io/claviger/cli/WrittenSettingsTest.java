@@ -28,8 +28,8 @@ class WrittenSettingsTest {
         folder = Files.createDirectories(home.resolve(".config/claviger"));
     }
 
-    private InJvm run(String... words) throws Exception {
-        InJvm run = InJvm.start(
+    private InProcessCli run(String... words) throws Exception {
+        InProcessCli run = InProcessCli.start(
                 connection -> {
                     opened.add(connection);
                     throw new UnavailableException("there is no server");
@@ -40,12 +40,12 @@ class WrittenSettingsTest {
         return run;
     }
 
-    private InJvm client(String yaml) throws Exception {
+    private InProcessCli client(String yaml) throws Exception {
         Files.writeString(folder.resolve("client.yaml"), yaml);
         return run("watch", "nightly");
     }
 
-    private InJvm server(String yaml) throws Exception {
+    private InProcessCli server(String yaml) throws Exception {
         Path file = Files.writeString(folder.resolve("server.yaml"), yaml);
         return run("serve", "--config", file.toString(), "--print-config");
     }
@@ -87,7 +87,7 @@ class WrittenSettingsTest {
 
     @Test
     void ordinaryFormsAreRead() throws Exception {
-        InJvm server = server(
+        InProcessCli server = server(
                 "trusted-proxy:\n  - 10.0.0.1\n  - 10.1.0.0/16\nlog-level: WARNING\ntext-port:\t7000\t# usual\n");
         assertThat(server.out())
                 .as(server.err())
@@ -110,7 +110,7 @@ class WrittenSettingsTest {
             log-level: loud        | error, warn, info, debug
             """)
     void otherFormsAreRefusedWithARemedy(String line, String remedy) throws Exception {
-        InJvm server = server(line);
+        InProcessCli server = server(line);
         assertThat(server.status()).isEqualTo(2);
         assertThat(server.err()).contains(remedy);
     }

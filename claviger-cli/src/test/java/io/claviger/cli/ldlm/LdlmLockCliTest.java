@@ -2,15 +2,12 @@ package io.claviger.cli.ldlm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.Program.Result;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.SocketConfig;
-import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
-import java.io.InputStreamReader;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -39,41 +36,31 @@ class LdlmLockCliTest {
     @TempDir
     private Path folder;
 
-    private final List<Socket> holders = new ArrayList<>();
+    private final List<RawSocket> holders = new ArrayList<>();
     private Path socket = Path.of("");
 
     @SuppressWarnings("NullAway.Init") // Set before each test.
-    private ClavigerServer server;
-
-    private record Result(int status, String out, String err) {}
+    private TestServer server;
 
     @BeforeEach
     void start() throws Exception {
         socket = folder.resolve("ldlm-ipc.sock");
-        server = ClavigerServer.start(ServerConfig.builder()
-                .textPort(0)
-                .grpcPort(ServerConfig.OFF)
-                .socket(new SocketConfig(socket, true))
-                .build());
+        server = TestServer.builder()
+                .config(config -> config.socket(new SocketConfig(socket, true)))
+                .start();
     }
 
     @AfterEach
     void stop() throws Exception {
-        for (Socket holder : holders) {
-            holder.close();
-        }
+        holders.forEach(RawSocket::close);
         server.close();
     }
 
     /** Takes a lock and returns its key. */
     private String hold(String request) throws Exception {
-        Socket holder = new Socket(
-                InetAddress.getLoopbackAddress(),
-                server.fronts().get(0).address().getPort());
+        RawSocket holder = new RawSocket(server.text());
         holders.add(holder);
-        holder.getOutputStream().write((request + ",info:1\n").getBytes(StandardCharsets.UTF_8));
-        String response = String.valueOf(
-                new BufferedReader(new InputStreamReader(holder.getInputStream(), StandardCharsets.UTF_8)).readLine());
+        String response = holder.ask(request + ",info:1");
         assertThat(response).startsWith("ok,");
         return response.substring(response.indexOf("key:") + "key:".length());
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
 import io.claviger.dynamodb.TableOptions;
+import io.claviger.fixtures.Program.Result;
 import io.claviger.testkit.DynamoEmulator;
 import io.claviger.testkit.UnknownHost;
 import java.io.ByteArrayOutputStream;
@@ -24,8 +25,6 @@ class LynkCliE2eTest {
     private final String table = "lynk-" + TABLES.incrementAndGet();
 
     /** The exit status and the output of a command. */
-    private record Result(int status, String out, String err) {}
-
     @BeforeEach
     void giveCredentials() {
         System.setProperty("aws.accessKeyId", "test");

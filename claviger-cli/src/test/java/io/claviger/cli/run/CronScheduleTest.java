@@ -1,10 +1,12 @@
 package io.claviger.cli.run;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.cli.process.HostTimeZone;
+import io.claviger.fixtures.Program;
 import io.claviger.once.CronTimetable;
 import io.claviger.once.Occurrence;
 import java.nio.file.Files;
@@ -20,7 +22,6 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -143,14 +144,11 @@ class CronScheduleTest {
     /** croniter gets local times. It differs from cron at daylight saving, and if a day is a step or a whole range. */
     @Test
     @Tag("full")
-    void O7_randomSchedulesHaveTheTimesOfCroniter(@TempDir Path folder) throws Exception {
+    void O7_randomSchedulesHaveTheTimesOfCroniter() throws Exception {
         String python = "/usr/bin/python3";
         assumeTrue(
                 Files.exists(Path.of(python))
-                        && new ProcessBuilder(python, "-c", "import croniter")
-                                        .start()
-                                        .waitFor()
-                                == 0,
+                        && Program.of(python, "-c", "import croniter").run().status() == 0,
                 "skipped: there is no python3-croniter");
         List<String> questions = new ArrayList<>();
         List<String> ours = new ArrayList<>();
@@ -178,12 +176,11 @@ class CronScheduleTest {
                     schedule, now = line.split("|")
                     print(line, croniter(schedule, datetime.fromisoformat(now)).get_next(datetime).isoformat()[:16])
                 """;
-        Process croniter = new ProcessBuilder(python, "-c", script)
-                .redirectErrorStream(true)
-                .redirectInput(
-                        Files.write(folder.resolve("questions"), questions).toFile())
-                .start();
-        ours.removeAll(croniter.inputReader().lines().toList());
+        Program.Result croniter = Program.of(python, "-c", script)
+                .mergeErr()
+                .input(String.join("\n", questions).getBytes(UTF_8))
+                .run();
+        ours.removeAll(croniter.out().lines().toList());
         assertThat(ours)
                 .as("times that croniter does not have, -Dclaviger.seed=%d", SEED)
                 .isEmpty();

@@ -4,13 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
-import io.claviger.server.ClavigerServer;
-import io.claviger.server.ServerConfig;
+import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.server.TestServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.Socket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -49,14 +47,13 @@ class RequestIdsInLogsTest {
     @Tag("full")
     void neitherGoodNorBadCallsAreLoggedWithTheirId() throws Exception {
         ServerLogging.usePlainForm(Level.DEBUG);
-        ServerConfig config = ServerConfig.builder()
-                .textPort(ServerConfig.OFF)
-                .grpcPort(ServerConfig.OFF)
-                .httpPort(0)
-                .console(true)
-                .build();
-        try (ClavigerServer server = ClavigerServer.start(config)) {
-            int port = server.fronts().get(0).address().getPort();
+
+        try (TestServer server = TestServer.builder()
+                .withoutText()
+                .http()
+                .config(config -> config.console(true))
+                .start()) {
+            int port = server.http().getPort();
             String length = "Content-Length: 12\r\n";
             assertThat(status(port, "PUT " + PATH, length, "{\"name\":\"a\"}")).isEqualTo(200);
             assertThat(status(port, "PUT " + PATH, length, "{\"name\":\"b\"}")).isEqualTo(409);
@@ -73,12 +70,10 @@ class RequestIdsInLogsTest {
         assertThat(log.toString(UTF_8)).contains("io.claviger").doesNotContain(ID);
     }
 
-    private static int status(int port, String call, String headers, String body) throws IOException {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            socket.setSoTimeout(60_000);
+    private static int status(int port, String call, String headers, String body) {
+        try (RawSocket socket = new RawSocket(port)) {
             String request = call + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n" + headers + "\r\n" + body;
-            socket.getOutputStream().write(request.getBytes(UTF_8));
-            return Integer.parseInt(new String(socket.getInputStream().readNBytes(12), UTF_8).substring(9));
+            return socket.send(request).response().status();
         }
     }
 }

@@ -2,8 +2,9 @@ package io.claviger.cli.tcpnetlock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.cli.CliPrograms;
 import io.claviger.cli.process.Signals;
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.fixtures.Program;
 import io.claviger.testkit.UnknownHost;
 import io.claviger.testkit.internal.FreePorts;
 import java.nio.file.Path;
@@ -24,20 +25,21 @@ class TcpnetlockClientE2eTest {
     @SuppressWarnings("NullAway.Init") // set by JUnit
     private Path directory;
 
-    private static InJvm run(ScriptedServer server, String... args) throws InterruptedException {
-        return InJvm.tnlClient(Map.of("TCPNETLOCK_PORT", server.port()), args);
+    private static Program.Result run(ScriptedServer server, String... args) throws InterruptedException {
+        return InProcessTools.tnlClient(Map.of("TCPNETLOCK_PORT", server.port()), args);
     }
 
     @Test
     void refusedConnectionIs2() throws Exception {
         int port = FreePorts.next();
-        assertThat(InJvm.tnlClient(Map.of(), "--port=" + port, "n"))
-                .isEqualTo(new InJvm(2, "", "[Errno 111] Connection refused. Server: 'localhost:" + port + "'\n"));
+        assertThat(InProcessTools.tnlClient(Map.of(), "--port=" + port, "n"))
+                .isEqualTo(new Program.Result(
+                        2, "", "[Errno 111] Connection refused. Server: 'localhost:" + port + "'\n"));
     }
 
     @Test
     void unresolvableHostIs3() throws Exception {
-        InJvm result = InJvm.tnlClient(Map.of("TCPNETLOCK_HOST", UnknownHost.NAME), "n");
+        Program.Result result = InProcessTools.tnlClient(Map.of("TCPNETLOCK_HOST", UnknownHost.NAME), "n");
         assertThat(result.status()).isEqualTo(3);
         assertThat(result.err()).hasLineCount(1).endsWith(". Server: '" + UnknownHost.NAME + ":7654'\n");
     }
@@ -45,19 +47,21 @@ class TcpnetlockClientE2eTest {
     @Test
     void notGrantedIs123() throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> "not-granted")) {
-            assertThat(run(server, "n")).isEqualTo(new InJvm(123, "", "ERROR: lock 'n' not granted by server\n"));
+            assertThat(run(server, "n"))
+                    .isEqualTo(new Program.Result(123, "", "ERROR: lock 'n' not granted by server\n"));
         }
         try (ScriptedServer server = new ScriptedServer((c, line) -> "err,invalid lock name")) {
             assertThat(run(server, "n"))
-                    .isEqualTo(new InJvm(123, "", "ERROR: lock 'n' not granted by server: invalid lock name\n"));
+                    .isEqualTo(
+                            new Program.Result(123, "", "ERROR: lock 'n' not granted by server: invalid lock name\n"));
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"a b", "a.b", "", "ñ"})
     void invalidLockNameIs4(String name) throws Exception {
-        assertThat(InJvm.tnlClient(Map.of(), name))
-                .isEqualTo(new InJvm(4, "", "Lock name is invalid: '" + name + "'\n"));
+        assertThat(InProcessTools.tnlClient(Map.of(), name))
+                .isEqualTo(new Program.Result(4, "", "Lock name is invalid: '" + name + "'\n"));
     }
 
     @ParameterizedTest
@@ -65,7 +69,8 @@ class TcpnetlockClientE2eTest {
     void noProperAnswerIs4(String response, String reason) throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> response)) {
             assertThat(run(server, "n"))
-                    .isEqualTo(new InJvm(4, "", "ERROR: " + reason + ". Server: 'localhost:" + server.port() + "'\n"));
+                    .isEqualTo(new Program.Result(
+                            4, "", "ERROR: " + reason + ". Server: 'localhost:" + server.port() + "'\n"));
         }
     }
 
@@ -80,7 +85,7 @@ class TcpnetlockClientE2eTest {
                     --keep-alive-secs;-3;n    | argument --keep-alive-secs: -3 is an invalid positive int value
                     """)
     void wrongUsageIs2(String words, String message) throws Exception {
-        InJvm result = InJvm.tnlClient(Map.of(), words.split(";", -1));
+        Program.Result result = InProcessTools.tnlClient(Map.of(), words.split(";", -1));
         assertThat(result.status()).isEqualTo(2);
         assertThat(result.err())
                 .startsWith("usage: tcpnetlock_client [-h]")
@@ -89,20 +94,21 @@ class TcpnetlockClientE2eTest {
 
     @Test
     void wrongEnvironmentIs2() throws Exception {
-        assertThat(InJvm.tnlClient(Map.of("TCPNETLOCK_PORT", "x"), "n").status())
+        assertThat(InProcessTools.tnlClient(Map.of("TCPNETLOCK_PORT", "x"), "n").status())
                 .isEqualTo(2);
-        assertThat(InJvm.tnlClient(Map.of("TCPNETLOCK_CLIENT_ID", ""), "n").status())
+        assertThat(InProcessTools.tnlClient(Map.of("TCPNETLOCK_CLIENT_ID", ""), "n")
+                        .status())
                 .isEqualTo(2);
     }
 
     @Test
     void grantIsPrintedAtOnce_andClientIdSent() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = ToolProcess.start(
+                Program tool = CliPrograms.startInteractive(
                         directory, TcpnetlockClient.class, "--port", server.port(), "--client-id=me@here", "n")) {
-            tool.untilOutput("ok\n");
+            tool.awaitOut("ok\n");
             assertThat(server.record()).containsExactly("1:lock,name:n,client-id:me@here,info:1");
-            assertThat(tool.running()).isTrue();
+            assertThat(tool.isAlive()).isTrue();
             assertThat(tool.err()).isEmpty();
         }
     }
@@ -112,7 +118,7 @@ class TcpnetlockClientE2eTest {
     @CsvSource({"close, --info", "reset, --info", "close, --keep-alive", "reset, --keep-alive"})
     void lostServerIs122_withAndWithoutKeepAlive(String how, String option) throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = ToolProcess.start(
+                Program tool = CliPrograms.startInteractive(
                         directory,
                         TcpnetlockClient.class,
                         "--port",
@@ -120,7 +126,7 @@ class TcpnetlockClientE2eTest {
                         option,
                         "--keep-alive-secs=3600",
                         "n")) {
-            tool.untilOutput("ok\n");
+            tool.awaitOut("ok\n");
             if (how.equals("close")) {
                 server.closeConnections();
             } else {
@@ -139,7 +145,8 @@ class TcpnetlockClientE2eTest {
         };
         try (ScriptedServer server = new ScriptedServer(script)) {
             assertThat(run(server, "--keep-alive", "--keep-alive-secs=1", "n"))
-                    .isEqualTo(new InJvm(4, "ok\n", "ERROR: lost the lock 'n': unexpected response 'bad-action'\n"));
+                    .isEqualTo(new Program.Result(
+                            4, "ok\n", "ERROR: lost the lock 'n': unexpected response 'bad-action'\n"));
             assertThat(server.record()).startsWith("1:lock,name:n,info:1", "1:.keepalive");
         }
     }
@@ -148,8 +155,9 @@ class TcpnetlockClientE2eTest {
     @CsvSource({"TERM, 143, ''", "HUP, 129, ''", "INT, 4, 'Interrupted\n'"})
     void signalReleasesTheLock(String signal, int status, String text) throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = ToolProcess.start(directory, TcpnetlockClient.class, "--port", server.port(), "n")) {
-            tool.untilOutput("ok\n");
+                Program tool =
+                        CliPrograms.startInteractive(directory, TcpnetlockClient.class, "--port", server.port(), "n")) {
+            tool.awaitOut("ok\n");
             tool.signal(signal);
             assertThat(tool.status()).isEqualTo(status);
             assertThat(tool.err()).isEqualTo(text);
@@ -162,13 +170,14 @@ class TcpnetlockClientE2eTest {
         try (ScriptedServer server = new ScriptedServer((c, line) -> ScriptedServer.SILENCE)) {
             BlockingQueue<TcpnetlockEvent> events = new LinkedBlockingQueue<>();
             events.add(new TcpnetlockEvent.SignalReceived(Signals.Kind.TERM));
-            assertThat(InJvm.tnlClient(events, "--port", server.port(), "n")).isEqualTo(new InJvm(143, "", ""));
+            assertThat(InProcessTools.tnlClient(events, "--port", server.port(), "n"))
+                    .isEqualTo(new Program.Result(143, "", ""));
         }
     }
 
     @Test
     void helpIsStatus0OnStandardOutput() throws Exception {
-        InJvm result = InJvm.tnlClient(Map.of(), "-h");
+        Program.Result result = InProcessTools.tnlClient(Map.of(), "-h");
         assertThat(result.status()).isZero();
         assertThat(result.out()).startsWith("usage: tcpnetlock_client [-h]").contains("exit status:");
     }

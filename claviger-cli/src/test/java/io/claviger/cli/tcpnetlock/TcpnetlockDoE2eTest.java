@@ -3,7 +3,8 @@ package io.claviger.cli.tcpnetlock;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.cli.CliPrograms;
+import io.claviger.fixtures.Program;
 import io.claviger.testkit.UnknownHost;
 import io.claviger.testkit.internal.FreePorts;
 import java.io.IOException;
@@ -25,8 +26,8 @@ class TcpnetlockDoE2eTest {
     @SuppressWarnings("NullAway.Init") // set by JUnit
     private Path directory;
 
-    private static InJvm run(ScriptedServer server, String... args) throws InterruptedException {
-        return InJvm.tnlDo(Map.of("TCPNETLOCK_PORT", server.port()), args);
+    private static Program.Result run(ScriptedServer server, String... args) throws InterruptedException {
+        return InProcessTools.tnlDo(Map.of("TCPNETLOCK_PORT", server.port()), args);
     }
 
     private Path program(String name, String text) throws IOException {
@@ -39,9 +40,9 @@ class TcpnetlockDoE2eTest {
     @CsvSource({"exit 0, 0", "exit 8, 8", "exit 255, 255", "kill -TERM $$, 143", "kill -KILL $$, 137"})
     void statusIsTheCommands_andTheLockIsReleased(String script, int status) throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
-            InJvm result = run(server, "--lock-name", "n", "--", "sh", "-c", script);
+            Program.Result result = run(server, "--lock-name", "n", "--", "sh", "-c", script);
 
-            assertThat(result).isEqualTo(new InJvm(status, "", ""));
+            assertThat(result).isEqualTo(new Program.Result(status, "", ""));
             assertThat(server.record()).startsWith("1:lock,name:n,info:1", "1:release");
         }
     }
@@ -49,7 +50,7 @@ class TcpnetlockDoE2eTest {
     @Test
     void commandHasTheStandardStreams() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = ToolProcess.start(
+                Program tool = CliPrograms.startInteractive(
                         directory,
                         TcpnetlockDo.class,
                         "--port",
@@ -80,9 +81,10 @@ class TcpnetlockDoE2eTest {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
             Map<String, String> environment =
                     Map.of("TCPNETLOCK_CLIENT_ID", "me@here", "TCPNETLOCK_HOST", "127.0.0.1", "TCPNETLOCK_PORT", "bad");
-            assertThat(InJvm.tnlDo(environment, "--port", server.port(), "true").status())
+            assertThat(InProcessTools.tnlDo(environment, "--port", server.port(), "true")
+                            .status())
                     .isZero();
-            assertThat(InJvm.tnlDo(environment, "--port", server.port(), "--client-id=x", "true")
+            assertThat(InProcessTools.tnlDo(environment, "--port", server.port(), "--client-id=x", "true")
                             .status())
                     .isZero();
             assertThat(server.record())
@@ -110,7 +112,7 @@ class TcpnetlockDoE2eTest {
                     """)
     void wrongUsageIs2_andNobodyIsAsked(String words, String message) throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
-            InJvm result = run(server, words.split(";", -1));
+            Program.Result result = run(server, words.split(";", -1));
 
             assertThat(result.status()).isEqualTo(2);
             assertThat(result.err())
@@ -122,7 +124,7 @@ class TcpnetlockDoE2eTest {
 
     @Test
     void lockNameWithALineEndIsInvalid_andShownInOneLine() throws Exception {
-        InJvm result = InJvm.tnlDo(Map.of(), "--lock-name", "a\n", "true");
+        Program.Result result = InProcessTools.tnlDo(Map.of(), "--lock-name", "a\n", "true");
 
         assertThat(result.status()).isEqualTo(2);
         assertThat(result.err()).endsWith("\ntcpnetlock_do: error: Lock name is invalid: 'a\\x0a'\n");
@@ -131,20 +133,21 @@ class TcpnetlockDoE2eTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "x", "70000", "-1"})
     void wrongPortInTheEnvironmentIs2(String port) throws Exception {
-        assertThat(InJvm.tnlDo(Map.of("TCPNETLOCK_PORT", port), "true").status())
+        assertThat(InProcessTools.tnlDo(Map.of("TCPNETLOCK_PORT", port), "true").status())
                 .isEqualTo(2);
     }
 
     @Test
     void emptyClientIdInTheEnvironmentIs2() throws Exception {
-        assertThat(InJvm.tnlDo(Map.of("TCPNETLOCK_CLIENT_ID", ""), "true").status())
+        assertThat(InProcessTools.tnlDo(Map.of("TCPNETLOCK_CLIENT_ID", ""), "true")
+                        .status())
                 .isEqualTo(2);
     }
 
     @Test
     void notGrantedIs123_silently() throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> "not-granted")) {
-            assertThat(run(server, "--lock-name", "n", "true")).isEqualTo(new InJvm(123, "", ""));
+            assertThat(run(server, "--lock-name", "n", "true")).isEqualTo(new Program.Result(123, "", ""));
             assertThat(run(server, "--info", "--lock-name", "n", "true").err())
                     .contains("INFO:tcpnetlock.cli.tnl_do:Lock 'n' not granted. Exiting...\n");
         }
@@ -154,7 +157,7 @@ class TcpnetlockDoE2eTest {
     void objectionOfTheServerIs123_saidAndNotTriedAgain() throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> "err,invalid lock name")) {
             assertThat(run(server, "--retry", "5", "--lock-name", "n", "true"))
-                    .isEqualTo(new InJvm(123, "", "ERROR: lock 'n' not granted: invalid lock name\n"));
+                    .isEqualTo(new Program.Result(123, "", "ERROR: lock 'n' not granted: invalid lock name\n"));
             assertThat(server.connections()).isEqualTo(1);
         }
     }
@@ -165,7 +168,7 @@ class TcpnetlockDoE2eTest {
         ScriptedServer.Script script = (c, line) -> c < grantAt ? "not-granted" : ScriptedServer.granting(c, line);
         try (ScriptedServer server = new ScriptedServer(script)) {
             assertThat(run(server, "--retry", "3", "--retry-wait", "0", "--lock-name", "n", "true"))
-                    .isEqualTo(new InJvm(0, "", ""));
+                    .isEqualTo(new Program.Result(0, "", ""));
             assertThat(server.connections()).isEqualTo(connections);
             assertThat(server.record()).contains(grantAt + ":release");
         }
@@ -174,7 +177,8 @@ class TcpnetlockDoE2eTest {
     @Test
     void retriesEnd() throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> "not-granted")) {
-            InJvm result = run(server, "--info", "--retry", "2", "--retry-wait", "0", "--lock-name", "n", "true");
+            Program.Result result =
+                    run(server, "--info", "--retry", "2", "--retry-wait", "0", "--lock-name", "n", "true");
             assertThat(result.status()).isEqualTo(123);
             assertThat(result.err())
                     .contains("Still 2 retries pending. Will retry in 0 seconds...", "Still 1 retries pending");
@@ -194,15 +198,15 @@ class TcpnetlockDoE2eTest {
     @Test
     void refusedConnectionIs125() throws Exception {
         int port = FreePorts.next();
-        assertThat(InJvm.tnlDo(Map.of(), "--port=" + port, "--retry=3", "true"))
-                .isEqualTo(new InJvm(
+        assertThat(InProcessTools.tnlDo(Map.of(), "--port=" + port, "--retry=3", "true"))
+                .isEqualTo(new Program.Result(
                         125, "", "ERROR:tcpnetlock.cli.tnl_do:Connection refused. Server: 'localhost:" + port + "'\n"));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {UnknownHost.NAME, "a b", "[::1", "256.1..1"})
     void unresolvableHostIs125_inOneLine(String host) throws Exception {
-        InJvm result = InJvm.tnlDo(Map.of(), "--host", host, "true");
+        Program.Result result = InProcessTools.tnlDo(Map.of(), "--host", host, "true");
         assertThat(result.status()).isEqualTo(125);
         assertThat(result.err()).hasLineCount(1).contains("Server: '" + host + ":7654'");
     }
@@ -217,7 +221,7 @@ class TcpnetlockDoE2eTest {
     })
     void noProperAnswerIs125_inOneLine(String response, String reason) throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> response)) {
-            InJvm result = run(server, "true");
+            Program.Result result = run(server, "true");
             assertThat(result.status()).isEqualTo(125);
             assertThat(result.err()).hasLineCount(1).contains(reason + ". Server: 'localhost:" + server.port() + "'");
         }
@@ -226,7 +230,7 @@ class TcpnetlockDoE2eTest {
     @Test
     void answerWithoutEndIs125() throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> "x".repeat(100_000))) {
-            InJvm result = run(server, "true");
+            Program.Result result = run(server, "true");
             assertThat(result.status()).isEqualTo(125);
             assertThat(result.err()).contains("a line longer than 65536 bytes");
         }
@@ -235,7 +239,7 @@ class TcpnetlockDoE2eTest {
     @Test
     void serverThatNeverAnswersIs125() throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> ScriptedServer.SILENCE)) {
-            InJvm result = run(server, "true");
+            Program.Result result = run(server, "true");
             assertThat(result.status()).isEqualTo(125);
             assertThat(result.err()).contains("no response within 10 s");
         }
@@ -245,7 +249,7 @@ class TcpnetlockDoE2eTest {
     void answerMayHaveMoreAfterAComma_andWhiteSpace() throws Exception {
         try (ScriptedServer server =
                 new ScriptedServer((c, line) -> line.equals("release") ? "released,x\r" : "ok,token:7\r")) {
-            assertThat(run(server, "true")).isEqualTo(new InJvm(0, "", ""));
+            assertThat(run(server, "true")).isEqualTo(new Program.Result(0, "", ""));
         }
     }
 
@@ -253,11 +257,11 @@ class TcpnetlockDoE2eTest {
     void unknownCommandIs127_andTheLockIsReleased() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
             assertThat(run(server, "no-such-command-here", "x"))
-                    .isEqualTo(new InJvm(127, "", "ERROR: command not found: 'no-such-command-here'\n"));
+                    .isEqualTo(new Program.Result(127, "", "ERROR: command not found: 'no-such-command-here'\n"));
             assertThat(run(server, "--lock-name=n", "/no/such/file"))
-                    .isEqualTo(new InJvm(127, "", "ERROR: command not found: '/no/such/file'\n"));
+                    .isEqualTo(new Program.Result(127, "", "ERROR: command not found: '/no/such/file'\n"));
             assertThat(run(server, "--lock-name=n", ""))
-                    .isEqualTo(new InJvm(127, "", "ERROR: command not found: ''\n"));
+                    .isEqualTo(new Program.Result(127, "", "ERROR: command not found: ''\n"));
             assertThat(server.record()).contains("1:release", "2:release", "3:release");
         }
     }
@@ -267,7 +271,7 @@ class TcpnetlockDoE2eTest {
         Path file = program("script", "#!/no/such/interpreter\n");
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
             assertThat(run(server, file.toString()))
-                    .isEqualTo(new InJvm(
+                    .isEqualTo(new Program.Result(
                             127, "", "ERROR: command not found: '" + file + "' (its interpreter is missing)\n"));
             assertThat(server.record()).contains("1:release");
         }
@@ -278,9 +282,11 @@ class TcpnetlockDoE2eTest {
         Path file = Files.createFile(directory.resolve("text"));
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
             assertThat(run(server, file.toString()))
-                    .isEqualTo(new InJvm(126, "", "ERROR: cannot execute: '" + file + "': Permission denied\n"));
+                    .isEqualTo(
+                            new Program.Result(126, "", "ERROR: cannot execute: '" + file + "': Permission denied\n"));
             assertThat(run(server, directory.toString()))
-                    .isEqualTo(new InJvm(126, "", "ERROR: cannot execute: '" + directory + "': Is a directory\n"));
+                    .isEqualTo(new Program.Result(
+                            126, "", "ERROR: cannot execute: '" + directory + "': Is a directory\n"));
             assertThat(server.record()).contains("1:release", "2:release");
         }
     }
@@ -288,8 +294,9 @@ class TcpnetlockDoE2eTest {
     @Test
     void tooLongArgumentIs126() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
-            InJvm result = run(server, "--lock-name=n", "true", "x".repeat(3_000_000));
-            assertThat(result).isEqualTo(new InJvm(126, "", "ERROR: cannot execute: 'true': Argument list too long\n"));
+            Program.Result result = run(server, "--lock-name=n", "true", "x".repeat(3_000_000));
+            assertThat(result)
+                    .isEqualTo(new Program.Result(126, "", "ERROR: cannot execute: 'true': Argument list too long\n"));
         }
     }
 
@@ -306,7 +313,7 @@ class TcpnetlockDoE2eTest {
     void serverGoneAtTheReleaseDoesNotMaskTheStatus_andIsSaidInOneLine(String response) throws Exception {
         try (ScriptedServer server =
                 new ScriptedServer((c, line) -> line.equals("release") ? response : ScriptedServer.granting(c, line))) {
-            InJvm result = run(server, "--lock-name=n", "--", "sh", "-c", "exit 5");
+            Program.Result result = run(server, "--lock-name=n", "--", "sh", "-c", "exit 5");
             assertThat(result.status()).isEqualTo(5);
             assertThat(result.err())
                     .hasLineCount(1)
@@ -317,8 +324,9 @@ class TcpnetlockDoE2eTest {
     @Test
     void keepAlivesAreSentWhileTheCommandRuns_andDoNotDisturbTheRelease() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
-            InJvm result = run(server, "--keep-alive", "--keep-alive-secs=1", "--lock-name=n", "--", "sleep", "4");
-            assertThat(result).isEqualTo(new InJvm(0, "", ""));
+            Program.Result result =
+                    run(server, "--keep-alive", "--keep-alive-secs=1", "--lock-name=n", "--", "sleep", "4");
+            assertThat(result).isEqualTo(new Program.Result(0, "", ""));
             assertThat(server.record())
                     .startsWith("1:lock,name:n,info:1", "1:.keepalive", "1:.keepalive")
                     .containsOnlyOnce("1:release");
@@ -358,7 +366,7 @@ class TcpnetlockDoE2eTest {
 
     @Test
     void helpIsStatus0OnStandardOutput() throws Exception {
-        InJvm result = InJvm.tnlDo(Map.of("TCPNETLOCK_PORT", "bad"), "--help");
+        Program.Result result = InProcessTools.tnlDo(Map.of("TCPNETLOCK_PORT", "bad"), "--help");
         assertThat(result.status()).isZero();
         assertThat(result.out())
                 .startsWith("usage: tcpnetlock_do [-h]")

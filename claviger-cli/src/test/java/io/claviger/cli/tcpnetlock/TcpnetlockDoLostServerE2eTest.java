@@ -1,8 +1,11 @@
 package io.claviger.cli.tcpnetlock;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.cli.CliPrograms;
+import io.claviger.cli.process.JobFiles;
+import io.claviger.fixtures.Program;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,12 +22,12 @@ class TcpnetlockDoLostServerE2eTest {
     @SuppressWarnings("NullAway.Init") // set by JUnit
     private Path directory;
 
-    private ToolProcess start(ScriptedServer server, String script, String... options) throws Exception {
+    private Program start(ScriptedServer server, String script, String... options) throws Exception {
         String[] args = new String[options.length + 8];
         System.arraycopy(options, 0, args, 0, options.length);
         String[] rest = {"--port", server.port(), "--lock-name=n", "--", "sh", "-c", script, "sh"};
         System.arraycopy(rest, 0, args, options.length, rest.length);
-        return ToolProcess.start(directory, TcpnetlockDo.class, args);
+        return CliPrograms.startInteractive(directory, TcpnetlockDo.class, args);
     }
 
     private Path pids() {
@@ -40,16 +43,12 @@ class TcpnetlockDoLostServerE2eTest {
                 + "; wait' & (setsid sleep 300 & echo $! >>" + pids() + "); " + work;
     }
 
-    private void untilFamily(int size) throws InterruptedException {
-        ToolProcess.until("the family runs", () -> ToolProcess.survivors(pids()).size() == size);
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"close", "reset"})
     void lostServerStopsTheCommandAndAllItStarted_withoutKeepAlive(String how) throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = start(server, familyOf("sleep 300; exit 0"))) {
-            untilFamily(4);
+                Program tool = start(server, familyOf("sleep 300; exit 0"))) {
+            await().until(() -> JobFiles.survivors(pids()).size() == 4);
 
             if (how.equals("close")) {
                 server.closeConnections();
@@ -58,7 +57,7 @@ class TcpnetlockDoLostServerE2eTest {
             }
 
             assertThat(tool.status()).isEqualTo(122);
-            assertThat(ToolProcess.survivors(pids())).isEmpty();
+            assertThat(JobFiles.survivors(pids())).isEmpty();
             // If a process had lasted until the end of the grace, a second line would report the KILL.
             assertThat(tool.err()).hasLineCount(1).startsWith(LOST).endsWith("Stopping the command.\n");
         }
@@ -67,11 +66,11 @@ class TcpnetlockDoLostServerE2eTest {
     @Test
     void lostServerIsNoticedWithKeepAliveToo() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = start(server, familyOf("wait"), "--keep-alive", "--keep-alive-secs=100")) {
-            untilFamily(4);
+                Program tool = start(server, familyOf("wait"), "--keep-alive", "--keep-alive-secs=100")) {
+            await().until(() -> JobFiles.survivors(pids()).size() == 4);
             server.closeConnections();
             assertThat(tool.status()).isEqualTo(122);
-            assertThat(ToolProcess.survivors(pids())).isEmpty();
+            assertThat(JobFiles.survivors(pids())).isEmpty();
         }
     }
 
@@ -81,15 +80,15 @@ class TcpnetlockDoLostServerE2eTest {
         String stubborn = "trap '' TERM; sh -c 'echo $$ >>" + pids() + "; while :; do sleep 0.1; done' & ";
         String script = "echo $$ >" + pids() + "; (" + stubborn + "sleep 0.1) & sleep 300";
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = start(server, script)) {
-            untilFamily(2);
+                Program tool = start(server, script)) {
+            await().until(() -> JobFiles.survivors(pids()).size() == 2);
 
             long start = System.nanoTime();
             server.closeConnections();
 
             assertThat(tool.status()).isEqualTo(122);
             assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(LockedCommandRunner.GRACE);
-            assertThat(ToolProcess.survivors(pids())).isEmpty();
+            assertThat(JobFiles.survivors(pids())).isEmpty();
         }
     }
 
@@ -98,12 +97,12 @@ class TcpnetlockDoLostServerE2eTest {
         String script = "trap 'setsid sleep 300 & echo $! >>" + pids() + "; exit 0' TERM; echo $$ >" + pids()
                 + "; while :; do sleep 0.1; done";
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = start(server, script)) {
-            untilFamily(1);
+                Program tool = start(server, script)) {
+            await().until(() -> JobFiles.survivors(pids()).size() == 1);
             server.closeConnections();
             assertThat(tool.status()).isEqualTo(122);
-            assertThat(ToolProcess.read(pids())).hasLineCount(2);
-            assertThat(ToolProcess.survivors(pids())).isEmpty();
+            assertThat(JobFiles.read(pids())).hasLineCount(2);
+            assertThat(JobFiles.survivors(pids())).isEmpty();
         }
     }
 
@@ -113,7 +112,7 @@ class TcpnetlockDoLostServerE2eTest {
                 ScriptedServer inner = new ScriptedServer(ScriptedServer::granting)) {
             String words = String.join(
                     "' '",
-                    ToolProcess.command(
+                    CliPrograms.command(
                             TcpnetlockDo.class,
                             "--port",
                             inner.port(),
@@ -121,11 +120,11 @@ class TcpnetlockDoLostServerE2eTest {
                             "sh",
                             "-c",
                             familyOf("wait").replace("'", "'\\''")));
-            try (ToolProcess tool = start(server, "'" + words + "'; exit 0")) {
-                untilFamily(4);
+            try (Program tool = start(server, "'" + words + "'; exit 0")) {
+                await().until(() -> JobFiles.survivors(pids()).size() == 4);
                 server.closeConnections();
                 assertThat(tool.status()).isEqualTo(122);
-                assertThat(ToolProcess.survivors(pids())).isEmpty();
+                assertThat(JobFiles.survivors(pids())).isEmpty();
                 assertThat(inner.record()).contains("1:release");
             }
         }
@@ -137,9 +136,9 @@ class TcpnetlockDoLostServerE2eTest {
         ScriptedServer.Script script =
                 (c, line) -> line.equals(".keepalive") ? ScriptedServer.SILENCE : ScriptedServer.granting(c, line);
         try (ScriptedServer server = new ScriptedServer(script);
-                ToolProcess tool = start(server, familyOf("wait"), "--keep-alive", "--keep-alive-secs=1")) {
+                Program tool = start(server, familyOf("wait"), "--keep-alive", "--keep-alive-secs=1")) {
             assertThat(tool.status()).isEqualTo(122);
-            assertThat(ToolProcess.survivors(pids())).isEmpty();
+            assertThat(JobFiles.survivors(pids())).isEmpty();
             assertThat(tool.err()).hasLineCount(1).contains("no response to a keep-alive within 10 s");
         }
     }
@@ -156,10 +155,10 @@ class TcpnetlockDoLostServerE2eTest {
         try (ScriptedServer original =
                         new ScriptedServer((c, line) -> line.startsWith("lock,") ? "ok" : ScriptedServer.SILENCE);
                 ScriptedServer claviger = new ScriptedServer(frozen);
-                ToolProcess staying = start(original, "sleep 300");
-                ToolProcess plain = start(claviger, "sleep 300");
-                ToolProcess rare = start(claviger, "sleep 300", "--keep-alive", "--keep-alive-secs=100")) {
-            for (ToolProcess tool : List.of(plain, rare)) {
+                Program staying = start(original, "sleep 300");
+                Program plain = start(claviger, "sleep 300");
+                Program rare = start(claviger, "sleep 300", "--keep-alive", "--keep-alive-secs=100")) {
+            for (Program tool : List.of(plain, rare)) {
                 assertThat(tool.status()).isEqualTo(122);
                 assertThat(tool.err()).hasLineCount(1).contains("no response for 13 s");
             }
@@ -171,8 +170,8 @@ class TcpnetlockDoLostServerE2eTest {
     @Test
     void lossThatClavigerAnnouncesIsALostServer() throws Exception {
         try (ScriptedServer server = new ScriptedServer(TcpnetlockDoLostServerE2eTest::asClaviger);
-                ToolProcess tool = start(server, familyOf("wait"))) {
-            untilFamily(4);
+                Program tool = start(server, familyOf("wait"))) {
+            await().until(() -> JobFiles.survivors(pids()).size() == 4);
             server.say("lost,name:n,token:7,reason:revoked");
             assertThat(tool.status()).isEqualTo(122);
             assertThat(tool.err()).startsWith(LOST);
@@ -184,9 +183,9 @@ class TcpnetlockDoLostServerE2eTest {
         ScriptedServer.Script script =
                 (c, line) -> line.equals(".keepalive") ? "bad-action" : ScriptedServer.granting(c, line);
         try (ScriptedServer server = new ScriptedServer(script);
-                ToolProcess tool = start(server, familyOf("wait"), "--keep-alive", "--keep-alive-secs=1")) {
+                Program tool = start(server, familyOf("wait"), "--keep-alive", "--keep-alive-secs=1")) {
             assertThat(tool.status()).isEqualTo(122);
-            assertThat(ToolProcess.survivors(pids())).isEmpty();
+            assertThat(JobFiles.survivors(pids())).isEmpty();
             assertThat(tool.err())
                     .isEqualTo("ERROR: lost the lock 'n': unexpected response 'bad-action'. Stopping the command.\n");
         }
@@ -195,24 +194,24 @@ class TcpnetlockDoLostServerE2eTest {
     @Test
     void unaskedLineOfTheServerEndsTheLock() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = start(server, familyOf("wait"))) {
-            untilFamily(4);
+                Program tool = start(server, familyOf("wait"))) {
+            await().until(() -> JobFiles.survivors(pids()).size() == 4);
             server.say("lost,name:n,reason:expired");
             assertThat(tool.status()).isEqualTo(122);
-            assertThat(ToolProcess.survivors(pids())).isEmpty();
+            assertThat(JobFiles.survivors(pids())).isEmpty();
         }
     }
 
     @Test
     void commandThatEndsByItselfMayLeaveADaemonBehind() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = start(
+                Program tool = start(
                         server, "setsid sleep 300 >/dev/null 2>&1 </dev/null & echo $! >" + pids() + "; exit 3")) {
             assertThat(tool.status()).isEqualTo(3);
             // If the daemon had inherited the connection, the lock would stay held.
-            ToolProcess.until("the connection ends", () -> server.record().contains("1:EOF"));
-            assertThat(ToolProcess.survivors(pids())).hasSize(1);
-            ProcessHandle.of(ToolProcess.survivors(pids()).get(0)).ifPresent(ProcessHandle::destroyForcibly);
+            await("the connection ends").until(() -> server.record().contains("1:EOF"));
+            assertThat(JobFiles.survivors(pids())).hasSize(1);
+            ProcessHandle.of(JobFiles.survivors(pids()).get(0)).ifPresent(ProcessHandle::destroyForcibly);
         }
     }
 }

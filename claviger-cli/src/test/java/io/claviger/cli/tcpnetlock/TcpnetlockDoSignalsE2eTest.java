@@ -1,11 +1,14 @@
 package io.claviger.cli.tcpnetlock;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.claviger.cli.CliPrograms;
+import io.claviger.cli.process.JobFiles;
 import io.claviger.cli.process.Signals;
-import io.claviger.cli.process.TestProcesses;
-import io.claviger.cli.process.ToolProcess;
+import io.claviger.fixtures.DefaultSignals;
+import io.claviger.fixtures.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,8 +33,8 @@ class TcpnetlockDoSignalsE2eTest {
         return directory.resolve(name);
     }
 
-    private ToolProcess start(ScriptedServer server, String script) throws Exception {
-        return ToolProcess.start(
+    private Program start(ScriptedServer server, String script) throws Exception {
+        return CliPrograms.startInteractive(
                 directory, TcpnetlockDo.class, "--port", server.port(), "--lock-name=n", "--", "sh", "-c", script);
     }
 
@@ -42,17 +45,16 @@ class TcpnetlockDoSignalsE2eTest {
         AtomicReference<String> logAtRelease = new AtomicReference<>("never released");
         ScriptedServer.Script script = (c, line) -> {
             if (line.equals("release")) {
-                logAtRelease.set(ToolProcess.read(log));
+                logAtRelease.set(JobFiles.read(log));
             }
             return ScriptedServer.granting(c, line);
         };
         String command = "trap 'echo got " + signal + " >>" + log + "; sleep 0.5; echo end >>" + log + "; exit 3' "
                 + signal + "; echo begin >" + log + "; while :; do sleep 0.1; done";
         try (ScriptedServer server = new ScriptedServer(script);
-                ToolProcess tool = start(server, command)) {
-            ToolProcess.until(
-                    "the command runs",
-                    () -> Files.exists(log) && !ToolProcess.read(log).isEmpty());
+                Program tool = start(server, command)) {
+            await("the command runs")
+                    .until(() -> Files.exists(log) && !JobFiles.read(log).isEmpty());
             tool.signal(signal);
 
             assertThat(tool.status()).isEqualTo(status);
@@ -66,13 +68,13 @@ class TcpnetlockDoSignalsE2eTest {
     void commandThatDiesOfTheSignal_leavesNothingBehind(String signal, int status) throws Exception {
         Path pids = file("pids");
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool =
+                Program tool =
                         start(server, "echo $$ >" + pids + "; sleep 300 & echo $! >>" + pids + "; exec sleep 300")) {
-            ToolProcess.until("both run", () -> ToolProcess.survivors(pids).size() == 2);
+            await("both run").until(() -> JobFiles.survivors(pids).size() == 2);
             tool.signal(signal);
 
             assertThat(tool.status()).isEqualTo(status);
-            assertThat(ToolProcess.survivors(pids)).isEmpty();
+            assertThat(JobFiles.survivors(pids)).isEmpty();
             assertThat(server.record()).contains("1:release");
         }
     }
@@ -81,7 +83,7 @@ class TcpnetlockDoSignalsE2eTest {
     @CsvSource({"TERM, 143", "INT, 130", "HUP, 129", "KILL, 137"})
     void signalThatTheToolDidNotGetIsTheCommandsOwnStatus(String signal, int status) throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = start(server, "kill -" + signal + " $$; sleep 1")) {
+                Program tool = start(server, "kill -" + signal + " $$; sleep 1")) {
             assertThat(tool.status()).isEqualTo(status);
             assertThat(server.record()).contains("1:release");
         }
@@ -93,14 +95,14 @@ class TcpnetlockDoSignalsE2eTest {
         String command = "trap 'echo hup >>" + log + "' HUP; trap 'echo term >>" + log + "; sleep 8; echo end >>" + log
                 + "; exit 0' TERM; echo begin >" + log + "; while :; do sleep 0.1; done";
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = start(server, command)) {
-            ToolProcess.until("it runs", () -> ToolProcess.read(log).equals("begin\n"));
+                Program tool = start(server, command)) {
+            await("it runs").until(() -> JobFiles.read(log).equals("begin\n"));
             tool.signal("HUP");
-            ToolProcess.until("it got HUP", () -> ToolProcess.read(log).endsWith("hup\n"));
+            await("it got HUP").until(() -> JobFiles.read(log).endsWith("hup\n"));
             tool.signal("TERM");
 
             assertThat(tool.status()).isEqualTo(129);
-            assertThat(ToolProcess.read(log)).isEqualTo("begin\nhup\nterm\nend\n");
+            assertThat(JobFiles.read(log)).isEqualTo("begin\nhup\nterm\nend\n");
             assertThat(tool.err()).isEmpty();
             assertThat(server.record()).contains("1:release");
         }
@@ -111,14 +113,14 @@ class TcpnetlockDoSignalsE2eTest {
         Path pids = file("pids");
         String stubborn = "(trap '' TERM; sh -c 'echo $$ >" + pids + "; while :; do sleep 0.1; done') & ";
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = start(server, stubborn + "exec sleep 300")) {
-            ToolProcess.until("it runs", () -> ToolProcess.survivors(pids).size() == 1);
+                Program tool = start(server, stubborn + "exec sleep 300")) {
+            await("it runs").until(() -> JobFiles.survivors(pids).size() == 1);
             long start = System.nanoTime();
             tool.signal("TERM");
 
             assertThat(tool.status()).isEqualTo(143);
             assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(LockedCommandRunner.GRACE);
-            assertThat(ToolProcess.survivors(pids)).isEmpty();
+            assertThat(JobFiles.survivors(pids)).isEmpty();
             assertThat(tool.err())
                     .startsWith("WARNING: still running 5 s after TERM, sending KILL: [")
                     .hasLineCount(1);
@@ -129,14 +131,13 @@ class TcpnetlockDoSignalsE2eTest {
     @ParameterizedTest
     @CsvSource({"TERM, 143", "INT, 124", "HUP, 129"})
     void signalToTheGroup_isOursToo_evenIfTheCommandEndsFirst(String signal, int status) throws Exception {
-        TestProcesses.assumeNotIgnored(signal);
+        DefaultSignals.assumeNotIgnored(signal);
         BlockingQueue<TcpnetlockEvent> events = new LinkedBlockingQueue<>();
         StderrLogger console =
                 StderrLogger.of(System.err, "test", TcpnetlockDoOptions.parser().parse(new String[] {"true"}));
-        List<String> command =
-                TestProcesses.withDefaultSignals(List.of("sh", "-c", "kill -" + signal + " $$; sleep 5"));
+        List<String> command = DefaultSignals.wrap(List.of("sh", "-c", "kill -" + signal + " $$; sleep 5"));
         LockedCommandRunner run = LockedCommandRunner.start(command, "n", console, events);
-        ToolProcess.until("the command ended", () -> !events.isEmpty());
+        await("the command ended").until(() -> !events.isEmpty());
         events.add(new TcpnetlockEvent.SignalReceived(Signals.Kind.valueOf(signal)));
         assertThat(run.await()).isEqualTo(new LockedCommandRunner.RunResult(status, true));
     }
@@ -145,17 +146,17 @@ class TcpnetlockDoSignalsE2eTest {
     void serverLostWhileTheCommandIsBeingStopped_is122_andStopsAllAtOnce() throws Exception {
         Path pids = file("pids");
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool =
+                Program tool =
                         start(server, "trap 'echo hup' HUP; echo $$ >" + pids + "; while :; do sleep 0.1; done")) {
-            ToolProcess.until("it runs", () -> ToolProcess.survivors(pids).size() == 1);
+            await("it runs").until(() -> JobFiles.survivors(pids).size() == 1);
             tool.signal("HUP");
-            tool.untilOutput("hup");
-            assertThat(tool.running()).isTrue();
+            tool.awaitOut("hup");
+            assertThat(tool.isAlive()).isTrue();
             server.closeConnections();
 
             assertThat(tool.status()).isEqualTo(122);
             assertThat(tool.err()).contains("Stopping the command").doesNotContain("KILL");
-            assertThat(ToolProcess.survivors(pids)).isEmpty();
+            assertThat(JobFiles.survivors(pids)).isEmpty();
         }
     }
 
@@ -165,12 +166,12 @@ class TcpnetlockDoSignalsE2eTest {
         String script = "echo x >" + log + "; while [ -e " + log + " ]; do sleep 0.05; done; sleep 0.5";
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
             String tool =
-                    ToolProcess.command(TcpnetlockDo.class, "--port", server.port(), "--", "sh", "-c", script).stream()
+                    CliPrograms.command(TcpnetlockDo.class, "--port", server.port(), "--", "sh", "-c", script).stream()
                             .map(word -> "'" + word + "'")
                             .collect(Collectors.joining(" "));
-            try (ToolProcess process =
-                    ToolProcess.start(directory, List.of("/bin/sh", "-c", "trap '' HUP; exec " + tool))) {
-                ToolProcess.until("the command runs", () -> Files.exists(log));
+            try (Program process =
+                    CliPrograms.startInteractive(directory, List.of("/bin/sh", "-c", "trap '' HUP; exec " + tool))) {
+                await("the command runs").until(() -> Files.exists(log));
                 process.signal("HUP");
                 Files.delete(log);
                 assertThat(process.status()).isZero();
@@ -182,7 +183,7 @@ class TcpnetlockDoSignalsE2eTest {
     @CsvSource({"TERM, 143", "INT, 124", "HUP, 129"})
     void signalBetweenTriesEndsAtOnce(String signal, int status) throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> "not-granted");
-                ToolProcess tool = ToolProcess.start(
+                Program tool = CliPrograms.startInteractive(
                         directory,
                         TcpnetlockDo.class,
                         "--info",
@@ -191,7 +192,7 @@ class TcpnetlockDoSignalsE2eTest {
                         "--retry=5",
                         "--retry-wait=600",
                         "true")) {
-            ToolProcess.until("it waits", () -> tool.err().contains("Will retry in 600 seconds"));
+            await("it waits").until(() -> tool.err().contains("Will retry in 600 seconds"));
             tool.signal(signal);
             assertThat(tool.status()).isEqualTo(status);
         }
@@ -203,8 +204,8 @@ class TcpnetlockDoSignalsE2eTest {
         try (ScriptedServer server = new ScriptedServer((c, line) -> ScriptedServer.SILENCE)) {
             BlockingQueue<TcpnetlockEvent> events = new LinkedBlockingQueue<>();
             events.add(new TcpnetlockEvent.SignalReceived(Signals.Kind.valueOf(signal)));
-            InJvm result = InJvm.tnlDo(events, "--port", server.port(), "true");
-            assertThat(result).isEqualTo(new InJvm(status, "", ""));
+            Program.Result result = InProcessTools.tnlDo(events, "--port", server.port(), "true");
+            assertThat(result).isEqualTo(new Program.Result(status, "", ""));
         }
     }
 
@@ -219,13 +220,13 @@ class TcpnetlockDoSignalsE2eTest {
                         + "\nn=0; while [ $n -lt 10 ]; do sleep 0.1; n=$((n+1)); done; echo end >>" + log + "\n");
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
             String tool = String.join(
-                    " ", ToolProcess.command(TcpnetlockDo.class, "--port", server.port(), "sh", command.toString()));
-            try (ToolProcess terminal =
-                    ToolProcess.start(directory, List.of("/usr/bin/script", "-qec", "exec " + tool, "/dev/null"))) {
-                ToolProcess.until("the command runs", () -> Files.exists(log));
+                    " ", CliPrograms.command(TcpnetlockDo.class, "--port", server.port(), "sh", command.toString()));
+            try (Program terminal = CliPrograms.startInteractive(
+                    directory, List.of("/usr/bin/script", "-qec", "exec " + tool, "/dev/null"))) {
+                await("the command runs").until(() -> Files.exists(log));
                 terminal.type("\u0003");
                 assertThat(terminal.status()).isEqualTo(124);
-                assertThat(ToolProcess.read(log)).isEqualTo("begin\nint\nend\n");
+                assertThat(JobFiles.read(log)).isEqualTo("begin\nint\nend\n");
                 assertThat(server.record()).contains("1:release");
             }
         }

@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.Objects;
 
 /** What Linux has counted for the threads of a process: how long each has run, and how long it has waited for a core. */
-record CoreWaits(Map<String, Times> threads) {
+record SchedulerStats(Map<String, Times> threads) {
     private static final Times NONE = new Times(0, 0);
 
     record Times(long ranNanos, long waitedNanos) {}
 
-    static CoreWaits of(long pid) {
+    static SchedulerStats of(long pid) {
         Map<String, Times> threads = new HashMap<>();
         for (File thread : Objects.requireNonNullElse(new File("/proc/" + pid + "/task").listFiles(), new File[0])) {
             try {
@@ -25,11 +25,11 @@ record CoreWaits(Map<String, Times> threads) {
                 // The thread has ended, or this kernel has no such file.
             }
         }
-        return new CoreWaits(threads);
+        return new SchedulerStats(threads);
     }
 
     /** Returns how long the busiest thread since an earlier reading has waited for a core; 0 if that is unknown. */
-    long nanosSince(CoreWaits earlier) {
+    long nanosSince(SchedulerStats earlier) {
         return threads.entrySet().stream()
                 .map(thread -> {
                     Times before = earlier.threads.getOrDefault(thread.getKey(), NONE);

@@ -1,8 +1,12 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.Signals;
+import io.claviger.fixtures.Program;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintWriter;
@@ -21,8 +25,7 @@ import picocli.CommandLine;
  * Runs {@code claviger} within the test's JVM. Commands under a lock must print nothing, because they use the streams
  * of this JVM.
  */
-final class InJvm {
-    private static final int LIMIT_SECONDS = 120;
+final class InProcessCli {
 
     private final StringWriter out = new StringWriter();
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -30,7 +33,7 @@ final class InJvm {
     private final List<Consumer<Signals.Kind>> handlers = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Integer> status;
 
-    private InJvm(
+    private InProcessCli(
             ConnectionSettings.ClientFactory opener, Map<String, String> environment, byte[] input, String... args) {
         Map<String, String> complete = new HashMap<>(environment);
         complete.putIfAbsent("PATH", System.getenv("PATH"));
@@ -43,28 +46,40 @@ final class InJvm {
         status = CompletableFuture.supplyAsync(() -> line.execute(args), task -> new Thread(task, "claviger").start());
     }
 
-    static InJvm start(ConnectionSettings.ClientFactory opener, Map<String, String> environment, String... args) {
-        return new InJvm(opener, environment, new byte[0], args);
+    static InProcessCli start(
+            ConnectionSettings.ClientFactory opener, Map<String, String> environment, String... args) {
+        return new InProcessCli(opener, environment, new byte[0], args);
     }
 
     /** Starts a command with bytes on its standard input. */
-    static InJvm start(
+    static InProcessCli start(
             ConnectionSettings.ClientFactory opener, Map<String, String> environment, byte[] input, String... args) {
-        return new InJvm(opener, environment, input, args);
+        return new InProcessCli(opener, environment, input, args);
     }
 
-    static InJvm start(ConnectionSettings.ClientFactory opener, String... args) {
-        return new InJvm(opener, Map.of(), new byte[0], args);
+    static InProcessCli start(ConnectionSettings.ClientFactory opener, String... args) {
+        return new InProcessCli(opener, Map.of(), new byte[0], args);
     }
 
     /** Sends a signal as soon as the command handles signals. */
-    void signal(Signals.Kind kind) throws InterruptedException {
-        io.claviger.cli.process.ToolProcess.until("it handles signals", () -> !handlers.isEmpty());
+    void signal(Signals.Kind kind) {
+        await("it handles signals").until(() -> !handlers.isEmpty());
         handlers.forEach(handler -> handler.accept(kind));
     }
 
+    /** Waits until standard output contains the text. */
+    void awaitOut(String text) {
+        await("it prints " + text).until(() -> out().contains(text) || !running());
+        assertThat(out()).as(err()).contains(text);
+    }
+
     int status() throws Exception {
-        return status.get(LIMIT_SECONDS, TimeUnit.SECONDS);
+        return status.get(Program.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    /** Waits until the command has ended. */
+    Program.Result result() throws Exception {
+        return new Program.Result(status(), out(), err());
     }
 
     boolean running() {

@@ -1,5 +1,6 @@
 package io.claviger.cli.tcpnetlock;
 
+import io.claviger.fixtures.Program;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -9,27 +10,29 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * The result of a tool that ran within the test's JVM. Its commands must print nothing, because they use the streams of
+ * Runs the tools within the test's JVM. Their commands must print nothing, because they use the streams of
  * this JVM.
  */
-record InJvm(int status, String out, String err) {
-    static InJvm tnlDo(Map<String, String> environment, String... args) throws InterruptedException {
+final class InProcessTools {
+    private InProcessTools() {}
+
+    static Program.Result tnlDo(Map<String, String> environment, String... args) throws InterruptedException {
         return run(TcpnetlockDo::execute, new LinkedBlockingQueue<>(), environment, args);
     }
 
-    static InJvm tnlDo(BlockingQueue<TcpnetlockEvent> events, String... args) throws InterruptedException {
+    static Program.Result tnlDo(BlockingQueue<TcpnetlockEvent> events, String... args) throws InterruptedException {
         return run(TcpnetlockDo::execute, events, Map.of(), args);
     }
 
-    static InJvm tnlClient(Map<String, String> environment, String... args) throws InterruptedException {
+    static Program.Result tnlClient(Map<String, String> environment, String... args) throws InterruptedException {
         return run(TcpnetlockClient::execute, new LinkedBlockingQueue<>(), environment, args);
     }
 
-    static InJvm tnlClient(BlockingQueue<TcpnetlockEvent> events, String... args) throws InterruptedException {
+    static Program.Result tnlClient(BlockingQueue<TcpnetlockEvent> events, String... args) throws InterruptedException {
         return run(TcpnetlockClient::execute, events, Map.of(), args);
     }
 
-    private static InJvm run(
+    private static Program.Result run(
             TcpnetlockTool tool, BlockingQueue<TcpnetlockEvent> events, Map<String, String> environment, String... args)
             throws InterruptedException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -42,6 +45,6 @@ record InJvm(int status, String out, String err) {
                 new PrintStream(out, true, StandardCharsets.UTF_8),
                 new PrintStream(err, true, StandardCharsets.UTF_8),
                 events);
-        return new InJvm(status, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+        return new Program.Result(status, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 }

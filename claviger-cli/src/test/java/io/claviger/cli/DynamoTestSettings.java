@@ -5,13 +5,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Connects the programs under test to the emulated DynamoDB, either as separate processes or within this JVM. */
-final class Emulated {
+final class DynamoTestSettings {
     static final String REGION = "eu-west-1";
 
     /** The connect timeout. A busy machine needs long to load the AWS libraries. */
-    static final String PATIENT = "30s";
+    static final String CONNECT_TIMEOUT = "30s";
 
-    private Emulated() {}
+    private DynamoTestSettings() {}
 
     /** Returns the environment for a separate process. */
     static Map<String, String> environment() {
@@ -20,7 +20,7 @@ final class Emulated {
         environment.put("AWS_REGION", REGION);
         environment.put("AWS_ACCESS_KEY_ID", "test");
         environment.put("AWS_SECRET_ACCESS_KEY", "test");
-        environment.put("CLAVIGER_CONNECT_TIMEOUT", PATIENT);
+        environment.put("CLAVIGER_CONNECT_TIMEOUT", CONNECT_TIMEOUT);
         return environment;
     }
 

@@ -15,8 +15,8 @@ import java.time.Duration;
  * They are revoked as soon as the file exists that the property {@code revoke} names. They have expired, without
  * a notice, as soon as the file of the property {@code expire} exists.
  */
-final class RunProcess {
-    private RunProcess() {}
+final class FakeLocksMain {
+    private FakeLocksMain() {}
 
     /** Runs the command and ends the JVM with its exit status. */
     public static void main(String[] args) {

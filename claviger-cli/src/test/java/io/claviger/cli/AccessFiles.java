@@ -1,17 +1,14 @@
 package io.claviger.cli;
 
+import io.claviger.fixtures.server.Identities;
 import io.claviger.server.access.AccessRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Writes access files. */
-final class Identities {
-    private Identities() {}
-
-    static String password(String identity) {
-        return "password-of-" + identity;
-    }
+final class AccessFiles {
+    private AccessFiles() {}
 
     /** Writes a file with the administrator {@code ops}, and with {@code billing}, which has these fields. */
     static Path write(Path file, String fieldsOfBilling) throws IOException {
@@ -19,6 +16,6 @@ final class Identities {
     }
 
     private static String entry(String name, String fields) {
-        return name + ": {passwords: ['" + AccessRules.hash(password(name)) + "'], " + fields + "}\n";
+        return name + ": {passwords: ['" + AccessRules.hash(Identities.password(name)) + "'], " + fields + "}\n";
     }
 }
