@@ -31,11 +31,11 @@ final class ConnectErrorTracker {
      * that of an unverified peer (another protocol, or a TLS failure), this holds only if all servers are unverified.
      */
     Ending add(ServerAddress server, Ending ending) {
-        if (count == 1 || (ending.refused() && !ending.stranger())) {
+        if (count == 1 || (ending.refused() && !ending.unverifiedPeer())) {
             return ending;
         }
         byServer.put(server, named(server, ending));
-        if (ending.stranger()) {
+        if (ending.unverifiedPeer()) {
             unverifiedPeers.add(server);
         } else {
             unverifiedPeers.remove(server);

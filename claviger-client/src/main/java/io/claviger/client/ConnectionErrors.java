@@ -82,7 +82,7 @@ final class ConnectionErrors {
         ConnectFailure reason = failure == TlsFailure.UNTRUSTED_CERTIFICATE
                 ? ConnectFailure.UNTRUSTED_CERTIFICATE
                 : ConnectFailure.OTHER;
-        return Ending.ofStranger(server + ": " + problem + RequiredModule.adviceForTls(), reason)
+        return Ending.ofUnverifiedPeer(server + ": " + problem + RequiredModule.adviceForTls(), reason)
                 .named();
     }
 
@@ -146,7 +146,7 @@ final class ConnectionErrors {
                                     + " has too many connections, in all or from this host. Close some, or raise its limit of open files")
                     .named();
         }
-        return Ending.ofStranger(
+        return Ending.ofUnverifiedPeer(
                         isOtherProtocol(first)
                                 ? server
                                         + " is a port for LDLM's clients. Claviger's own clients use another port, by default "

@@ -121,7 +121,7 @@ public interface Connector extends AutoCloseable {
      * @param message one line that describes the problem
      * @param reason the kind of problem, for code that depends on it
      * @param full whether the server responded, but cannot serve this client now
-     * @param stranger whether the peer is unverified: the refusal is not from a Claviger server, but is another
+     * @param unverifiedPeer whether the refusal is not from a Claviger server, but is another
      *     protocol or a TLS failure. An immediate retry is useless, but a proxy, an address or a certificate may be
      *     corrected later
      * @param namesServer whether the message begins with the name of the server
@@ -132,7 +132,7 @@ public interface Connector extends AutoCloseable {
             String message,
             ConnectFailure reason,
             boolean full,
-            boolean stranger,
+            boolean unverifiedPeer,
             boolean namesServer,
             ConnectDetails details) {
         public Ending(boolean refused, String message, ConnectFailure reason, boolean full) {
@@ -149,7 +149,7 @@ public interface Connector extends AutoCloseable {
         }
 
         /** Returns the ending of a connection whose peer has not been verified as the server. */
-        static Ending ofStranger(String message, ConnectFailure reason) {
+        static Ending ofUnverifiedPeer(String message, ConnectFailure reason) {
             return new Ending(true, message, reason, false, true, false, ConnectDetails.NONE);
         }
 
@@ -160,7 +160,7 @@ public interface Connector extends AutoCloseable {
 
         /** Returns a copy with a message that begins with the name of the server. */
         public Ending named(String namingMessage) {
-            return new Ending(refused, namingMessage, reason, full, stranger, true, details);
+            return new Ending(refused, namingMessage, reason, full, unverifiedPeer, true, details);
         }
 
         /** Returns a copy of an ending whose message already begins with the name of the server. */
@@ -170,7 +170,7 @@ public interface Connector extends AutoCloseable {
 
         /** Returns a copy with other details. */
         public Ending with(ConnectDetails other) {
-            return new Ending(refused, message, reason, full, stranger, namesServer, other);
+            return new Ending(refused, message, reason, full, unverifiedPeer, namesServer, other);
         }
 
         /** Returns a copy that allows another attempt. */

@@ -187,7 +187,7 @@ final class ReconnectScheduler {
             delay = failures % servers.size() != 0 ? 0 : backoffNanos(round(awaited));
         }
         if (combined.refused()
-                && (first || (!combined.stranger() && !session.isAlive() && !credential.mayHaveAnother()))) {
+                && (first || (!combined.unverifiedPeer() && !session.isAlive() && !credential.mayHaveAnother()))) {
             giveUp(ending.toException());
         } else if (first && leftNanos() <= delay) {
             giveUp(combined.toTimeout());

@@ -195,7 +195,7 @@ public final class ConsistencyCheckScheduler {
         log.debug("Compared the states: {}", comparison);
         Set<String> found = comparison.alarmsAfter(alarms);
         setAlarms(found, comparison.index());
-        for (DigestComparison.MemberDigest memberDigest : comparison.answers()) {
+        for (DigestComparison.MemberDigest memberDigest : comparison.digests()) {
             if (!memberDigest.digest().isEmpty()
                     && !memberDigest.member().peer().equals(self)) {
                 sendAlarms(memberDigest.member(), found, comparison.index());

@@ -14,9 +14,9 @@ import java.util.stream.Collectors;
  * <p>The leader's digest counts no more than any other. If the digests differ, the nodes outside the majority are named, or
  * all nodes if no digest has a majority. This does not show which side is damaged.
  *
- * @param answers one for each member
+ * @param digests one for each member
  */
-record DigestComparison(long index, List<MemberDigest> answers) {
+record DigestComparison(long index, List<MemberDigest> digests) {
     /**
      * The digest that a member has reported.
      *
@@ -28,25 +28,25 @@ record DigestComparison(long index, List<MemberDigest> answers) {
     private long countEqual(MemberDigest memberDigest) {
         return memberDigest.digest.isEmpty()
                 ? 0
-                : answers.stream()
+                : digests.stream()
                         .filter(other -> other.digest.equals(memberDigest.digest))
                         .count();
     }
 
     private boolean agreesWithMajority(MemberDigest memberDigest) {
-        return 2 * countEqual(memberDigest) > answers.size();
+        return 2 * countEqual(memberDigest) > digests.size();
     }
 
     private boolean differs(MemberDigest memberDigest) {
         return !memberDigest.digest.isEmpty()
                 && !agreesWithMajority(memberDigest)
-                && answers.stream()
+                && digests.stream()
                         .anyMatch(other -> !other.digest.isEmpty() && !other.digest.equals(memberDigest.digest));
     }
 
     /** Returns whether all members have the same digest. */
     boolean isAllEqual() {
-        return answers.stream().allMatch(memberDigest -> countEqual(memberDigest) == answers.size());
+        return digests.stream().allMatch(memberDigest -> countEqual(memberDigest) == digests.size());
     }
 
     /**
@@ -54,7 +54,7 @@ record DigestComparison(long index, List<MemberDigest> answers) {
      * longer a member.
      */
     Set<String> alarmsAfter(Set<String> before) {
-        return answers.stream()
+        return digests.stream()
                 .filter(memberDigest -> differs(memberDigest)
                         || (before.contains(memberDigest.member.peer()) && !agreesWithMajority(memberDigest)))
                 .map(memberDigest -> memberDigest.member.peer())
@@ -63,7 +63,7 @@ record DigestComparison(long index, List<MemberDigest> answers) {
 
     Response.Comparison response(long sequence) {
         return new Response.Comparison(
-                sequence, index, answers.stream().map(this::row).toList(), "");
+                sequence, index, digests.stream().map(this::row).toList(), "");
     }
 
     private NodeDigest row(MemberDigest memberDigest) {
