@@ -22,7 +22,7 @@ final class LdlmCallDispatcher {
     static final System.Logger LOG = System.getLogger("io.claviger.ldlm");
 
     private final LdlmClientSettings settings;
-    private final LdlmTransport transport;
+    private final LdlmWire transport;
     private final TimeSource time;
     private final Set<RetriedCall<?, ?>> pending = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
@@ -38,7 +38,7 @@ final class LdlmCallDispatcher {
         UserCallbacks.run(settings.executor(), () -> LOG.log(level, message));
     }
 
-    LdlmCallDispatcher(LdlmClientSettings settings, LdlmTransport transport, TimeSource time) {
+    LdlmCallDispatcher(LdlmClientSettings settings, LdlmWire transport, TimeSource time) {
         this.settings = settings;
         this.transport = transport;
         this.time = time;
@@ -110,7 +110,7 @@ final class LdlmCallDispatcher {
         return settings;
     }
 
-    LdlmTransport transport() {
+    LdlmWire transport() {
         return transport;
     }
 

@@ -173,7 +173,7 @@ public final class LdlmClientBuilder {
         LdlmClientSettings settings = settings();
         LdlmClient.warnOfPlainTextPassword(settings);
         return new LdlmClient(
-                settings, new LdlmLockOperations(settings, new GrpcLdlmTransport(settings), SystemTimeSource.INSTANCE));
+                settings, new LdlmLockOperations(settings, new GrpcLdlmWire(settings), SystemTimeSource.INSTANCE));
     }
 
     LdlmClientSettings settings() {

@@ -26,14 +26,14 @@ final class LdlmLockOperations {
     private static final long NO_TOKEN = 0;
 
     private final LdlmClientSettings settings;
-    private final LdlmTransport transport;
+    private final LdlmWire transport;
     private final TimeSource time;
     private final LdlmCallDispatcher calls;
     private final ServerLivenessProber prober;
     private final Map<LockNameAndKey, HeldLdlmLock> heldByKey = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
-    LdlmLockOperations(LdlmClientSettings settings, LdlmTransport transport, TimeSource time) {
+    LdlmLockOperations(LdlmClientSettings settings, LdlmWire transport, TimeSource time) {
         this.settings = settings;
         this.transport = transport;
         this.time = time;

@@ -116,7 +116,7 @@ final class RetriedCall<Q, R> {
         }
     }
 
-    private final class Attempt implements LdlmTransport.AttemptCallback<R> {
+    private final class Attempt implements LdlmWire.Outcome<R> {
         private final MethodDescriptor<Q, R> method;
         private final String key = UUID.randomUUID().toString();
         private final SendTime sent = SendTime.now(calls.time());
@@ -177,7 +177,7 @@ final class RetriedCall<Q, R> {
         }
 
         @Override
-        public void responded(R response, long connection) {
+        public void answered(R response, long connection) {
             end();
             RetriedCall.this.onResponse(this, response, connection);
         }

@@ -22,11 +22,11 @@ import java.util.function.Consumer;
  * A simulated server on the test's thread. It grants every request, unless the test has set other answers for the next
  * calls. Calls without an answer can be answered later.
  */
-final class ScriptedServer implements LdlmTransport {
+final class ScriptedServer implements LdlmWire {
     /** A call as it arrived. */
-    record Call(String method, Object request, AttemptCallback<Object> outcome) {
+    record Call(String method, Object request, Outcome<Object> outcome) {
         void answer(Object reply, long connection) {
-            outcome.responded(reply, connection);
+            outcome.answered(reply, connection);
         }
 
         void fail(Status status) {
@@ -39,7 +39,7 @@ final class ScriptedServer implements LdlmTransport {
     private final Set<Long> live = new HashSet<>(Set.of(1L));
     private final List<Call> calls = new ArrayList<>();
     private final List<Call> cancelled = new ArrayList<>();
-    private ConnectionEndListener listener = connection -> {};
+    private ConnectionEnd listener = connection -> {};
     private long connection = 1;
     private int keys;
     private boolean closed;
@@ -188,8 +188,8 @@ final class ScriptedServer implements LdlmTransport {
 
     @SuppressWarnings("unchecked")
     @Override
-    public <Q, R> Runnable start(MethodDescriptor<Q, R> method, Q request, AttemptCallback<R> outcome) {
-        Call call = new Call(String.valueOf(method.getBareMethodName()), request, (AttemptCallback<Object>) outcome);
+    public <Q, R> Runnable start(MethodDescriptor<Q, R> method, Q request, Outcome<R> outcome) {
+        Call call = new Call(String.valueOf(method.getBareMethodName()), request, (Outcome<Object>) outcome);
         calls.add(call);
         if (closed || down) {
             call.outcome().failed(Status.UNAVAILABLE, false);
@@ -212,7 +212,7 @@ final class ScriptedServer implements LdlmTransport {
     }
 
     @Override
-    public void onConnectionEnd(ConnectionEndListener told) {
+    public void onConnectionEnd(ConnectionEnd told) {
         listener = told;
     }
 

@@ -22,7 +22,7 @@ interface ConnectionSource {
     }
 
     /** The application's data source, which has its own timeouts. */
-    record DataSourceAdapter(DataSource dataSource) implements ConnectionSource {
+    record Borrowed(DataSource dataSource) implements ConnectionSource {
         @Override
         public Connection open(Duration timeout) throws SQLException {
             return dataSource.getConnection();

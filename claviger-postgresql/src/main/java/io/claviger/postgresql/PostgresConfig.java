@@ -59,7 +59,7 @@ public final class PostgresConfig {
                     + " DelegatingDataSource.unwrapDataSource(dataSource)");
         }
         return new Builder(
-                        new ConnectionSource.DataSourceAdapter(dataSource),
+                        new ConnectionSource.Borrowed(dataSource),
                         RemoteConfig.builder().failFast(true))
                 .build();
     }

@@ -41,7 +41,7 @@ final class PostgresConnector implements Connector {
         return new PostgresConnector(
                 settings,
                 lazy,
-                source instanceof ConnectionSource.DataSourceAdapter ? new PooledConnectionReservation(source) : null);
+                source instanceof ConnectionSource.Borrowed ? new PooledConnectionReservation(source) : null);
     }
 
     /** Returns the connector of an administrator, which connects only for a call. */

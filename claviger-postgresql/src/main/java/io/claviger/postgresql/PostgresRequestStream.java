@@ -60,7 +60,7 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
     /** With a URL, the driver has its own timeout for the port. Loading the driver and logging in may take longer. */
     @Override
     public boolean isConnecting() {
-        return database == null && settings.source() instanceof ConnectionSource.DataSourceAdapter;
+        return database == null && settings.source() instanceof ConnectionSource.Borrowed;
     }
 
     @Override

@@ -91,7 +91,7 @@ class DataSourceTest {
         };
 
         try (DatabaseConnection database =
-                DatabaseConnection.open(server.settings(schema), new ConnectionSource.DataSourceAdapter(pool))) {
+                DatabaseConnection.open(server.settings(schema), new ConnectionSource.Borrowed(pool))) {
             database.abort();
             assertThat(real.isClosed()).isTrue();
         }

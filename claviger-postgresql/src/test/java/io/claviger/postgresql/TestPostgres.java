@@ -197,7 +197,7 @@ final class TestPostgres implements AutoCloseable {
         PGSimpleDataSource source = new PGSimpleDataSource();
         source.setUrl(jdbcUrl());
         return new DatabaseConnection.Settings(
-                new ConnectionSource.DataSourceAdapter(source), schema, Optional.empty(), TIMEOUT, false);
+                new ConnectionSource.Borrowed(source), schema, Optional.empty(), TIMEOUT, false);
     }
 
     Connection connect() throws SQLException {

@@ -39,7 +39,7 @@ class LockTimeoutsTest {
 
     private LdlmClient connect(LdlmClientBuilder builder) {
         LdlmClientSettings settings = builder.settings();
-        LdlmLockOperations locks = new LdlmLockOperations(settings, new GrpcLdlmTransport(settings), time);
+        LdlmLockOperations locks = new LdlmLockOperations(settings, new GrpcLdlmWire(settings), time);
         probes.add(locks.prober());
         LdlmClient client = new LdlmClient(settings, locks);
         clients.add(client);

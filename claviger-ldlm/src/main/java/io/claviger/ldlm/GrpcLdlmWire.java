@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Sends calls over gRPC. Each client has a connection of its own, because the server unlocks all locks of a connection
  * when that connection ends.
  */
-final class GrpcLdlmTransport implements LdlmTransport {
+final class GrpcLdlmWire implements LdlmWire {
     /**
      * After this long without data, the client pings the server. LDLM's servers reject clients that ping more often
      * than every 10 s.
@@ -41,9 +41,9 @@ final class GrpcLdlmTransport implements LdlmTransport {
     private final Metadata headers = new Metadata();
     private final Set<Long> live = ConcurrentHashMap.newKeySet();
     private final AtomicLong connections = new AtomicLong();
-    private volatile ConnectionEndListener listener = connection -> {};
+    private volatile ConnectionEnd listener = connection -> {};
 
-    GrpcLdlmTransport(LdlmClientSettings settings) {
+    GrpcLdlmWire(LdlmClientSettings settings) {
         settings.password().ifPresent(password -> headers.put(AUTHORIZATION, password));
         channel = GrpcChannelFactory.builder(settings)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
@@ -55,7 +55,7 @@ final class GrpcLdlmTransport implements LdlmTransport {
     }
 
     @Override
-    public void onConnectionEnd(ConnectionEndListener endListener) {
+    public void onConnectionEnd(ConnectionEnd endListener) {
         listener = endListener;
     }
 
@@ -65,7 +65,7 @@ final class GrpcLdlmTransport implements LdlmTransport {
     }
 
     @Override
-    public <Q, R> Runnable start(MethodDescriptor<Q, R> method, Q request, AttemptCallback<R> callback) {
+    public <Q, R> Runnable start(MethodDescriptor<Q, R> method, Q request, Outcome<R> callback) {
         if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
             // Connect at once. Otherwise the call would fail with the error of the last attempt, although the server
             // may be back.
@@ -110,10 +110,10 @@ final class GrpcLdlmTransport implements LdlmTransport {
 
     private static final class ResponseListener<R> extends ClientCall.Listener<R> {
         private final ClientCall<?, R> call;
-        private final AttemptCallback<R> callback;
+        private final Outcome<R> callback;
         private @Nullable R response;
 
-        ResponseListener(ClientCall<?, R> call, AttemptCallback<R> callback) {
+        ResponseListener(ClientCall<?, R> call, Outcome<R> callback) {
             this.call = call;
             this.callback = callback;
         }
@@ -128,7 +128,7 @@ final class GrpcLdlmTransport implements LdlmTransport {
             Long connection = call.getAttributes().get(CONNECTION);
             if (response != null && connection != null) {
                 // Forward the response even if the caller gave up meanwhile, so that a granted lock can be unlocked.
-                callback.responded(response, connection);
+                callback.answered(response, connection);
             } else {
                 callback.failed(
                         status.isOk() ? Status.INTERNAL.withDescription("no response") : status, connection != null);
