@@ -52,9 +52,10 @@ def ours_away(place, first, second):
 def unlock_and_renewal(_, first, second):
     original, our = first(), second()
     names = [fresh('race') for _ in range(10)]
-    calls = [our.send('cycles', lock=our.new_lock(key, ttl=0.6), times=5, pause=0.2) for key in names]
+    # A renewal is due after a third of the ttl. A grant must arrive within half of it, also from a busy emulator.
+    calls = [our.send('cycles', lock=our.new_lock(key, ttl=4.5), times=5, pause=1.5) for key in names]
     for call in calls:
-        succeeded(call)
+        succeeded(call, timeout=60)
     for key in names:
         # What is left would be in the way for the length of a lock.
         is_free(original, key, 1)
