@@ -36,6 +36,9 @@ final class DynamoLockRequest {
     /** The reason why the last grant was released unused; empty = none was, or the lock was taken since. */
     String unusedGrantReason = "";
 
+    /** How many of its grants arrived too late to be used. */
+    int lateGrants;
+
     /** Whether the request was granted and its token is being allocated. */
     boolean allocatingToken;
 

@@ -43,6 +43,9 @@ final class LockQueue {
     /** How many requests to the table a try may take while it loses races for free permits. */
     private static final int MAX_REQUESTS_PER_TRY = 10;
 
+    /** Fewer late grants may be due to the start of the process, or to a short delay. */
+    private static final int LATE_GRANTS_BEFORE_WARNING = 5;
+
     private final DynamoBackend backend;
     private final String name;
     private final PollSchedule polls;
@@ -444,6 +447,9 @@ final class LockQueue {
             head.fail(unavailable(tooSlow(head)));
         }
         head.unusedGrantReason = tooSlow(head);
+        if (++head.lateGrants >= LATE_GRANTS_BEFORE_WARNING && waiting.contains(head)) {
+            backend.warnings().warn(tooSlow(head), "the request for '" + name + "' keeps waiting: " + tooSlow(head));
+        }
         release(lease, Math.max(0, lease.leftNanos()));
     }
 

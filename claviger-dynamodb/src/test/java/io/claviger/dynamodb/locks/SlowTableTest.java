@@ -120,6 +120,22 @@ class SlowTableTest {
     }
 
     @Test
+    void aWaitWithoutLimitWarnsIfEachGrantIsTooLate() {
+        try (UnreliableTableFixture world = new UnreliableTableFixture(DynamoLayout.DYNALOCK)) {
+            Party party = world.party();
+            party.table().slow(Duration.ZERO, Duration.ofSeconds(9));
+            var waiting = party.client().lock("job").acquireAsync();
+            world.passSeconds(300);
+
+            assertThat(waiting).isNotDone();
+            assertThat(world.warnings)
+                    .anySatisfy(text -> assertThat(text).contains("'job' keeps waiting", "use a longer lease"));
+            party.table().slow(Duration.ZERO, Duration.ZERO);
+            world.await(world.await(waiting).releaseAsync());
+        }
+    }
+
+    @Test
     void aWaitThatEndsWhileTheTableIsSilentDoesNotSayThatTheLockIsTaken() {
         try (UnreliableTableFixture world = new UnreliableTableFixture(DynamoLayout.NATIVE)) {
             Party party = world.party();
