@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** What the command line and the client do with a {@link TestCluster}. */
+/** Runs commands and opens clients against a {@link TestCluster}. */
 final class ClusterCommands {
     static final String[] ALL = {"a", "b", "c"};
 

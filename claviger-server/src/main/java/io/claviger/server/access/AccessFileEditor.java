@@ -29,7 +29,7 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 
 /**
  * Changes the content of an access file, and keeps its comments, layout, line ends and encoding. After each change it
- * reads the new content, and refuses the change unless it means exactly what was requested. Not thread-safe.
+ * reads the new content, and refuses the change unless it matches the requested edit exactly. Not thread-safe.
  */
 public final class AccessFileEditor {
     /** Matches text that all versions of YAML read as a string without quotes. */
