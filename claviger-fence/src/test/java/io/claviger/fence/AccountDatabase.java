@@ -1,6 +1,7 @@
 package io.claviger.fence;
 
 import com.mysql.cj.jdbc.MysqlDataSource;
+import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.fixtures.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -11,37 +12,72 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Assumptions;
 import org.mariadb.jdbc.MariaDbDataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A database server of its own, with an account whose balance is 100. Without the server's programs, tests are skipped. */
-final class AccountDatabase implements AutoCloseable {
+/** A database server with one account. Without the server's programs, tests are skipped. */
+final class AccountDatabase {
     private static final String SCRIPT = Path.of(System.getProperty("claviger.root", ".."), "lab", "database")
             .toString();
     private static final int PROGRAMS_ARE_MISSING = 3;
 
-    private final Path folder;
-    private final String url;
+    private static final Map<String, AccountDatabase> STARTED = new HashMap<>();
 
-    AccountDatabase(String kind) {
+    private final String url;
+    private final Map<Integer, DataSource> pools = new ConcurrentHashMap<>();
+
+    private AccountDatabase(String kind) {
+        // lab/pit/run starts one server for its many JVMs.
+        String running = System.getProperty("claviger.fence." + kind);
+        url = running != null ? running : start(kind);
+        try (Connection connection = source("").getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE IF NOT EXISTS account (id int PRIMARY KEY, balance int)");
+        } catch (SQLException failed) {
+            throw new IllegalStateException(failed);
+        }
+    }
+
+    /** Returns the database of this JVM, with a balance of 100 and without the table of the fence. */
+    static synchronized AccountDatabase fresh(String kind) {
+        AccountDatabase database = STARTED.computeIfAbsent(kind, AccountDatabase::new);
+        try (Connection connection = database.pool(2).getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("DROP TABLE IF EXISTS claviger_fence");
+            statement.execute("DELETE FROM account");
+            statement.execute("INSERT INTO account VALUES (1, 100)");
+        } catch (SQLException failed) {
+            throw new IllegalStateException(failed);
+        }
+        return database;
+    }
+
+    private static String start(String kind) {
         try {
             // Not below the build's folder: PostgreSQL may run as another user.
-            folder = Files.createTempDirectory("claviger-" + kind);
-            url = run("start", kind, folder.toString());
+            String folder = Files.createTempDirectory("claviger-" + kind).toString();
+            String url = run("start", kind, folder);
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> run("stop", folder)));
+            return url;
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
-        try (Connection connection = source("").getConnection();
-                Statement statement = connection.createStatement()) {
-            statement.execute("CREATE TABLE account (id int PRIMARY KEY, balance int)");
-            statement.execute("INSERT INTO account VALUES (1, 100)");
-        } catch (SQLException failed) {
-            close();
-            throw new IllegalStateException(failed);
-        }
+    }
+
+    /** Returns the shared pool of this size, without a guard. */
+    DataSource pool(int size) {
+        return pools.computeIfAbsent(size, absent -> {
+            HikariDataSource pool = new HikariDataSource();
+            pool.setDataSource(source(""));
+            pool.setMaximumPoolSize(size);
+            return pool;
+        });
     }
 
     /** Returns a data source of the driver itself, without a guard and without a pool. */
@@ -77,16 +113,7 @@ final class AccountDatabase implements AutoCloseable {
         }
     }
 
-    @Override
-    public void close() {
-        try {
-            run("stop", folder.toString());
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
-    }
-
-    private static String run(String... arguments) throws IOException {
+    private static String run(String... arguments) {
         List<String> command = new ArrayList<>(List.of(SCRIPT));
         command.addAll(List.of(arguments));
         // The server inherits standard error, so this waits for the end of standard output only.
@@ -94,7 +121,7 @@ final class AccountDatabase implements AutoCloseable {
         int status = script.status();
         Assumptions.assumeTrue(status != PROGRAMS_ARE_MISSING, "skipped: no " + String.join(" ", arguments));
         if (status != 0) {
-            throw new IOException(command + " ended with " + status);
+            throw new IllegalStateException(command + " ended with " + status);
         }
         return script.out().strip();
     }

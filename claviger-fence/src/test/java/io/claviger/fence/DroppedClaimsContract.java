@@ -9,6 +9,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.CurrentLeases;
 import io.claviger.Lease;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -106,7 +107,7 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
     final CompletableFuture<Void> laterHolder(Lease old, Use work) {
         return CompletableFuture.runAsync(() -> {
             try (Lease next = next(old);
-                    Connection connection = begin(process())) {
+                    Connection connection = begin(FencedDataSource.over(plain))) {
                 CurrentLeases.run(next, lease -> work.on(connection));
                 connection.commit();
             } catch (SQLException failed) {
@@ -125,6 +126,10 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
                         sql(READ + "; COMMIT; SELECT 1"),
                         sql("SELECT ';/*' FROM account; COMMIT; SELECT '*/'"),
                         sql("SAVEPOINT a", READ, "ROLLBACK TO SAVEPOINT a"),
+                        use("rollback()", connection -> {
+                            run(connection, READ);
+                            connection.rollback();
+                        }),
                         use("rollback(Savepoint)", connection -> {
                             Savepoint before = connection.setSavepoint();
                             run(connection, READ);
@@ -266,8 +271,9 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
         assertThat(balance()).isEqualTo(107);
     }
 
-    @Test
-    final void aResultSetThatOutlivesItsTransactionIsGuarded() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"update", "delete", "insert"})
+    final void aResultSetThatOutlivesItsTransactionIsGuarded(String change) throws Exception {
         Lease old = client.lock("a").acquire();
         try (Connection connection = begin(process());
                 Statement statement =
@@ -277,7 +283,17 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
             connection.commit();
             laterHolderWrites(old);
             row.updateInt("balance", 107);
-            assertThatThrownBy(() -> CurrentLeases.run(old, lease -> row.updateRow()))
+            assertThatThrownBy(() -> CurrentLeases.run(old, lease -> {
+                        switch (change) {
+                            case "update" -> row.updateRow();
+                            case "delete" -> row.deleteRow();
+                            default -> {
+                                row.moveToInsertRow();
+                                row.updateInt("id", 2);
+                                row.insertRow();
+                            }
+                        }
+                    }))
                     .isInstanceOf(StaleTokenException.class);
             connection.commit();
         }
@@ -301,7 +317,7 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
         // Without auto-commit in the pool, the data source cannot know that a transaction is empty.
         for (boolean autoCommit : new boolean[] {true, false}) {
             HikariConfig config = new HikariConfig();
-            config.setDataSource(plain);
+            config.setDataSource(database().source(""));
             config.setAutoCommit(autoCommit);
             config.setMaximumPoolSize(2);
             Lease old = client.lock("a").acquire();
@@ -325,12 +341,32 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
         }
     }
 
-    @Test
-    final void anEarlierHolderCannotWriteAfterAReadThatWasRolledBack() throws Exception {
+    final Stream<Named<Use>> firstReads() {
+        return Stream.of(
+                sql(READ),
+                sql("SAVEPOINT a", READ),
+                sql("SET TRANSACTION ISOLATION LEVEL READ COMMITTED; " + READ),
+                use("after setSavepoint()", connection -> {
+                    connection.setSavepoint();
+                    run(connection, READ);
+                }),
+                use("after commit()", connection -> {
+                    connection.commit();
+                    run(connection, READ);
+                }),
+                use("after rollback()", connection -> {
+                    connection.rollback();
+                    run(connection, READ);
+                }));
+    }
+
+    @ParameterizedTest
+    @MethodSource("firstReads")
+    final void anEarlierHolderCannotWriteAfterAReadThatWasRolledBack(Use read) throws Exception {
         Lease old = client.lock("a").acquire();
         try (Lease next = next(old);
-                Connection connection = begin()) {
-            CurrentLeases.run(next, lease -> run(connection, READ));
+                Connection connection = begin(process())) {
+            CurrentLeases.run(next, lease -> read.on(connection));
             connection.rollback();
         }
         assertThatThrownBy(() -> CurrentLeases.run(old, lease -> set(107))).isInstanceOf(StaleTokenException.class);
@@ -402,6 +438,126 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
             later.join();
         }
         assertThat(balance()).isEqualTo(157);
+    }
+
+    @Test
+    final void eachWayToRunAStatementIsGuarded() throws Exception {
+        Lease old = client.lock("a").acquire();
+        laterHolderWrites(old);
+        for (Use write : List.<Use>of(
+                connection -> connection.createStatement().executeLargeUpdate(WRITE),
+                connection -> connection.createStatement().executeQuery(READ),
+                connection -> connection
+                        .prepareStatement(WRITE, Statement.RETURN_GENERATED_KEYS)
+                        .execute(),
+                connection -> {
+                    PreparedStatement batch = connection.prepareStatement(WRITE);
+                    batch.addBatch();
+                    batch.executeBatch();
+                },
+                connection -> {
+                    Statement batch = connection.createStatement();
+                    batch.addBatch(WRITE);
+                    batch.executeLargeBatch();
+                })) {
+            try (Connection connection = begin()) {
+                assertRefused(old, () -> write.on(connection));
+            }
+        }
+    }
+
+    @Test
+    final void aConnectionThatWasUnwrappedBeforeTheLockIsCheckedAtTheCommit_andRolledBack() throws Exception {
+        Lease old = client.lock("a").acquire();
+        laterHolderWrites(old);
+        try (Connection connection = begin()) {
+            Connection raw = connection.unwrap(Connection.class);
+            run(raw, WRITE);
+            assertRefused(old, connection::commit);
+            raw.commit();
+        }
+        assertThat(balance()).isEqualTo(150);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    final void workBeforeASavepointIsStillCheckedAfterARollbackToIt(boolean commitsBySql) throws Exception {
+        Lease old = client.lock("a").acquire();
+        laterHolderWrites(old);
+        try (Connection connection = begin(process())) {
+            CurrentLeases.run(
+                    old, lease -> run(connection, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; " + WRITE));
+            connection.rollback(connection.setSavepoint());
+            assertThatThrownBy(commitsBySql ? () -> run(connection, "COMMIT") : connection::commit)
+                    .isInstanceOf(StaleTokenException.class);
+        }
+        assertThat(balance()).isEqualTo(150);
+    }
+
+    @Test
+    final void aRefusedHolderCannotWriteAtASecondAttempt() throws Exception {
+        Lease old = client.lock("a").acquire();
+        laterHolderWrites(old);
+        try (Connection connection = begin()) {
+            run(connection, READ);
+            assertRefused(old, () -> run(connection, WRITE));
+            assertRefused(old, () -> run(connection, WRITE));
+            connection.commit();
+        }
+        assertRefused(old, () -> set(107));
+    }
+
+    @Test
+    final void anEarlierHolderDoesNotBorrowTheClaimOfALaterOneInItsThread() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Lease next = next(old);
+                Connection outer = begin()) {
+            CurrentLeases.run(next, lease -> run(outer, READ));
+            assertRefused(old, () -> set(107));
+            assertRefused(old, () -> run(outer, WRITE));
+        }
+    }
+
+    @Test
+    final void anEarlierHolderCannotReadInAReadOnlyTransaction() throws Exception {
+        Lease old = client.lock("a").acquire();
+        laterHolderWrites(old);
+        try (Connection connection = begin(process())) {
+            run(connection, "START TRANSACTION READ ONLY");
+            assertRefused(old, () -> run(connection, READ));
+        }
+    }
+
+    /** Returns a data source that cannot know whether a transaction is empty, so it does not commit a token first. */
+    final DataSource withoutAutoCommit() {
+        return FencedDataSource.over(
+                JdbcProxyFactory.proxy(DataSource.class, (self, method, arguments) -> begin(plain)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    final void anInnerCommitKeepsEarlierHoldersOut_beforeTheOuterConnectionIsClosed(boolean commits) throws Exception {
+        DataSource source = withoutAutoCommit();
+        Lease old = client.lock("a").acquire();
+        try (Lease next = next(old);
+                Connection outer = source.getConnection()) {
+            Savepoint start = outer.setSavepoint();
+            CurrentLeases.run(next, lease -> {
+                run(outer, READ);
+                on(source).write(150);
+            });
+            if (commits) {
+                outer.rollback(start);
+                outer.commit();
+            } else {
+                outer.rollback();
+            }
+            assertRefused(old, () -> set(107));
+        }
+    }
+
+    static void assertRefused(Lease old, Work work) {
+        assertThatThrownBy(() -> CurrentLeases.run(old, lease -> work.run())).isInstanceOf(StaleTokenException.class);
     }
 
     final Stream<Named<Use>> validUses() {

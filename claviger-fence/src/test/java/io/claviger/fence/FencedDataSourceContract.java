@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.zaxxer.hikari.HikariConfig;
-import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.CurrentLeases;
 import io.claviger.Lease;
 import io.claviger.LockClient;
@@ -32,14 +30,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** The tests of a fenced data source, which every database must pass. */
-@Tag("full")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FencedDataSourceContract {
     private static final Pattern DEFINITION = Pattern.compile("CREATE TABLE.*");
 
     LockClient client = LockClient.connect("local:");
     private AccountDatabase database;
-    private HikariDataSource pool;
+
     DataSource plain;
     DataSource fenced;
 
@@ -48,12 +45,8 @@ abstract class FencedDataSourceContract {
     @BeforeAll
     final void startDatabase() {
         database = start();
-        plain = database.source("");
-        HikariConfig config = new HikariConfig();
-        config.setDataSource(plain);
-        config.setMaximumPoolSize(2);
-        pool = new HikariDataSource(config);
-        fenced = FencedDataSource.over(pool);
+        plain = database.pool(4);
+        fenced = FencedDataSource.over(database.pool(2));
         createTableAsTheExceptionSays();
     }
 
@@ -70,14 +63,8 @@ abstract class FencedDataSourceContract {
     }
 
     @AfterAll
-    final void stopDatabase() {
+    final void closeClient() {
         client.close();
-        if (pool != null) {
-            pool.close();
-        }
-        if (database != null) {
-            database.close();
-        }
     }
 
     @BeforeEach
@@ -288,6 +275,7 @@ abstract class FencedDataSourceContract {
     }
 
     @Test
+    @Tag("full")
     final void theWaitForAnotherHolderEndsWithTheTimeLimitOfTheStatement() throws Exception {
         Lease old = client.lock("a").acquire();
         try (Connection connection = begin();

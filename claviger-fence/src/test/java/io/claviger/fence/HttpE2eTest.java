@@ -30,7 +30,6 @@ import org.eclipse.jetty.ee10.servlet.ServletHolder;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A service with a database, whose callers hold the lock. */
@@ -108,10 +107,8 @@ class HttpE2eTest {
     }
 
     @Test
-    @Tag("full")
     void aPausedCallerIsRefused_andWithoutTheGuardAnUpdateIsLost() throws Exception {
-        AccountDatabase database = new AccountDatabase("postgresql");
-        opened.add(database);
+        AccountDatabase database = AccountDatabase.fresh("postgresql");
         try (Connection connection = database.source("").getConnection();
                 Statement statement = connection.createStatement()) {
             statement.execute("CREATE TABLE claviger_fence (name text PRIMARY KEY, token bigint NOT NULL)");
@@ -158,6 +155,8 @@ class HttpE2eTest {
                         leases.addAll(List.of(outer, inner));
                         http.send(request, BodyHandlers.discarding());
                         http.sendAsync(request, BodyHandlers.discarding()).join();
+                        http.sendAsync(request, BodyHandlers.discarding(), (first, push, accept) -> {})
+                                .join();
                     }));
         }
         http.send(request, BodyHandlers.discarding());
@@ -170,6 +169,7 @@ class HttpE2eTest {
                 .toList();
         assertThat(received)
                 .containsExactly(
+                        sent,
                         sent,
                         sent,
                         List.of(),

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -57,6 +58,12 @@ abstract class InnerCommitContract extends DroppedClaimsContract {
                 return result instanceof Connection connection ? in(Connection.class, connection) : result;
             });
         }
+    }
+
+    /** The server ends the sessions of the previous test in the background. */
+    @BeforeEach
+    final void awaitNoLocks() throws SQLException {
+        awaitZero(countAdvisoryLocks());
     }
 
     private DataSource process(Pause pause) {

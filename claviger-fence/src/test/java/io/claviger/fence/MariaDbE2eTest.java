@@ -5,7 +5,7 @@ import javax.sql.DataSource;
 class MariaDbE2eTest extends MySqlFamilyContract {
     @Override
     AccountDatabase start() {
-        return new AccountDatabase("mariadb");
+        return AccountDatabase.fresh("mariadb");
     }
 
     @Override

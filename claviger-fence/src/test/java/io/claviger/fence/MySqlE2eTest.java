@@ -3,7 +3,7 @@ package io.claviger.fence;
 class MySqlE2eTest extends MySqlFamilyContract {
     @Override
     AccountDatabase start() {
-        return new AccountDatabase("mysql");
+        return AccountDatabase.fresh("mysql");
     }
 
     @Override

@@ -14,9 +14,11 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cases that MariaDB and MySQL have in common. */
+@Tag("full")
 abstract class MySqlFamilyContract extends InnerCommitContract {
     /** Returns the options with which the driver replaces a lost connection by itself. */
     abstract String reconnecting();

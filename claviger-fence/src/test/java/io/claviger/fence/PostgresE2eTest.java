@@ -7,6 +7,10 @@ import io.claviger.CurrentLeases;
 import io.claviger.Lease;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.sql.Statement;
+import java.util.Iterator;
+import java.util.List;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Named;
@@ -17,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PostgresE2eTest extends InnerCommitContract {
     @Override
     AccountDatabase start() {
-        return new AccountDatabase("postgresql");
+        return AccountDatabase.fresh("postgresql");
     }
 
     @Override
@@ -52,6 +56,7 @@ class PostgresE2eTest extends InnerCommitContract {
         return Stream.of(
                 sql(READ, "!SELECT 1/0"),
                 sql(READ, "END"),
+                sql("SET TRANSACTION READ ONLY", READ, "COMMIT"),
                 sql(READ, "/* /* nested */ */ ABORT"),
                 sql("SAVEPOINT a", READ, "SAVEPOINT b", "RELEASE b", "!SELECT 1/0", "ROLLBACK TO a"),
                 sql(READ, "!SET LOCAL statement_timeout = 20; SELECT pg_sleep(30)"),
@@ -134,5 +139,167 @@ class PostgresE2eTest extends InnerCommitContract {
                     .hasMessageContaining("could not obtain lock");
         }
         old.close();
+    }
+
+    @Test
+    void aReadOnlyTransactionCommitsItsToken_alsoInAPoolWithoutAutoCommit() throws Exception {
+        Lease old = client.lock("a").acquire();
+        CurrentLeases.run(old, lease -> set(1));
+        try (Lease next = next(old);
+                Connection connection = withoutAutoCommit().getConnection()) {
+            connection.setReadOnly(true);
+            CurrentLeases.run(next, lease -> run(connection, READ));
+        }
+        assertRefused(old, () -> set(107));
+    }
+
+    @Test
+    void aWriteBehindAReadOnlyTransactionInTheSameTextIsCheckedAtItsCommit() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection connection = begin(process())) {
+            CurrentLeases.run(
+                    old,
+                    lease -> run(
+                            connection,
+                            "SET TRANSACTION READ ONLY",
+                            READ + "; COMMIT; BEGIN; INSERT INTO account VALUES (2, 0)"));
+            laterHolderWrites(old);
+            assertThatThrownBy(connection::commit).isInstanceOf(StaleTokenException.class);
+        }
+    }
+
+    @Test
+    void aCallableStatementIsGuarded() throws Exception {
+        Lease old = client.lock("a").acquire();
+        laterHolderWrites(old);
+        try (Connection connection = begin()) {
+            assertRefused(old, () -> connection.prepareCall(WRITE).execute());
+        }
+    }
+
+    @Test
+    void aTokenThatAReadOnlySessionCouldNotCommitIsCommittedByTheNextOne() throws Exception {
+        DataSource source = process();
+        Lease old = client.lock("a").acquire();
+        try (Lease next = next(old);
+                Connection readOnly = begin(source);
+                Connection writable = begin(source)) {
+            run(readOnly, "SET default_transaction_read_only = on");
+            readOnly.commit();
+            CurrentLeases.run(next, lease -> {
+                run(readOnly, READ);
+                run(writable, READ);
+            });
+            writable.rollback();
+        }
+        assertRefused(old, () -> set(107));
+    }
+
+    @Test
+    void aBatchIsGuardedAfterOtherCallsOfItsStatement() throws Exception {
+        Lease old = client.lock("a").acquire();
+        laterHolderWrites(old);
+        try (Connection connection = begin();
+                Statement batch = connection.createStatement()) {
+            batch.addBatch(WRITE);
+            batch.setFetchSize(1);
+            batch.execute(READ);
+            assertRefused(old, batch::executeBatch);
+        }
+    }
+
+    @Test
+    void aNewTokenDoesNotCoverAReadWhoseClaimWasDropped() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection connection = begin()) {
+            CurrentLeases.run(old, lease -> run(connection, "SAVEPOINT a", READ, "ROLLBACK TO a"));
+            laterHolderWrites(old);
+            assertRefused(next(old), () -> run(connection, WRITE));
+        }
+    }
+
+    @Test
+    void aNewTokenCoversEarlierWorkOnlyWhileItIsClaimed() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection connection = begin()) {
+            CurrentLeases.run(
+                    old, lease -> run(connection, "SET TRANSACTION READ WRITE; INSERT INTO account VALUES (2, 0)"));
+            Savepoint unclaimed = connection.setSavepoint();
+            Lease again = next(old);
+            CurrentLeases.run(again, lease -> run(connection, READ));
+            connection.rollback(unclaimed);
+            laterHolderWrites(again);
+            assertThatThrownBy(connection::commit).isInstanceOf(StaleTokenException.class);
+        }
+    }
+
+    @Test
+    void aNewTokenDoesNotCoverTheEarlierOneInTheNextTransaction() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection connection = begin()) {
+            CurrentLeases.run(old, lease -> run(connection, READ));
+            CurrentLeases.run(next(old), lease -> run(connection, READ));
+            connection.commit();
+            assertRefused(old, () -> run(connection, WRITE));
+        }
+    }
+
+    @Test
+    void anInnerTransactionCannotWorkWithAClaimThatHasEnded() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection outer = begin();
+                Connection inner = begin()) {
+            CurrentLeases.run(old, lease -> {
+                run(outer, READ);
+                run(inner, READ);
+            });
+            outer.commit();
+            laterHolderWrites(old);
+            assertRefused(old, () -> run(inner, WRITE));
+        }
+    }
+
+    @Test
+    void aClaimDoesNotGuardAnotherDatabaseOfADataSourceThatRoutes() throws Exception {
+        execute(
+                plain,
+                "DROP SCHEMA IF EXISTS tenant CASCADE; CREATE SCHEMA tenant;"
+                        + " CREATE TABLE tenant.claviger_fence (LIKE claviger_fence INCLUDING ALL)");
+        Iterator<DataSource> routes =
+                List.of(database().source("&currentSchema=tenant"), plain).iterator();
+        DataSource source = FencedDataSource.over(JdbcProxyFactory.proxy(
+                DataSource.class, (self, method, arguments) -> routes.next().getConnection()));
+        Lease old = client.lock("a").acquire();
+        laterHolderWrites(old);
+        try (Connection tenant = begin(source)) {
+            CurrentLeases.run(old, lease -> run(tenant, "SELECT 1"));
+            assertRefused(old, () -> on(source).write(107));
+        }
+    }
+
+    /** Processes with different releases must agree on the key of a gate. */
+    @Test
+    void aClaimWaitsAtTheGateThatAnotherReleaseHasEntered() throws Exception {
+        try (Connection other = begin(plain);
+                Connection connection = begin()) {
+            run(
+                    other,
+                    "SELECT pg_advisory_xact_lock_shared("
+                            + "x'bd02ec5ba98610c9'::bigint # 'claviger_fence'::regclass::oid::bigint)");
+            run(connection, "SET LOCAL lock_timeout = 1");
+            assertThatThrownBy(() -> under("a", () -> run(connection, WRITE))).hasMessageContaining("lock timeout");
+        }
+    }
+
+    @Test
+    void aTextThatRecoversFromAnErrorCannotCommitUnclaimedWorkOfAnEarlierHolder() throws Exception {
+        Lease old = client.lock("a").acquire();
+        laterHolderWrites(old);
+        try (Connection connection = begin()) {
+            CurrentLeases.run(old, lease -> run(connection, "SET TRANSACTION READ WRITE; " + WRITE));
+            run(connection, "SAVEPOINT a", "!SELECT 1/0");
+            assertRefused(client.lock("b").acquire(), () -> run(connection, "ROLLBACK TO a; " + READ + "; COMMIT"));
+        }
+        assertThat(balance()).isEqualTo(150);
     }
 }

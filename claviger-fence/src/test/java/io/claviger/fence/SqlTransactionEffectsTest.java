@@ -3,6 +3,7 @@ package io.claviger.fence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -16,6 +17,8 @@ class SqlTransactionEffectsTest {
     @ValueSource(
             strings = {
                 "commit",
+                "; COMMIT",
+                "COMMIT; SELECT ';/*'",
                 "/* ; */ COMMIT;",
                 "-- a\nCOMMIT",
                 "SELECT ';/*'; COMMIT; SELECT '*/'",
@@ -47,5 +50,91 @@ class SqlTransactionEffectsTest {
             strings = {"(SELECT 1)", "{call p()}", "SAVEPOINT a; DELETE FROM t", "SHOW ';'; DELETE FROM t", "unknown"})
     void workIsFound(String sql) {
         assertThat(inBothDialects(sql)).allMatch(SqlTransactionEffects::works);
+    }
+
+    @Test
+    void theCommitsOfPostgresAreFound() {
+        assertThat(List.of(
+                        "END",
+                        "PREPARE TRANSACTION 'x'",
+                        "ABORT; DELETE FROM t",
+                        "/* /* a */ */ COMMIT",
+                        "/*! a */COMMIT",
+                        "-- a\rCOMMIT"))
+                .allMatch(sql -> SqlTransactionEffects.of(List.of(sql), true).mayCommit());
+    }
+
+    @Test
+    void theCommitsOfMySqlAreFound() {
+        assertThat(List.of(
+                        "BEGIN",
+                        "BEGIN WORK",
+                        "START TRANSACTION",
+                        "XA END 'x'",
+                        "# a\nCOMMIT",
+                        "/* /* */ COMMIT",
+                        "-- a\rSELECT\nCOMMIT"))
+                .allMatch(sql -> onMySql(sql).mayCommit() && onMySql(sql).ends());
+    }
+
+    @Test
+    void statementsThatMayWorkAndCommitOnMySqlAreFound() {
+        assertThat(List.of(
+                        "CREATE TABLE t (a int)",
+                        "ALTER TABLE t FORCE",
+                        "DROP TABLE t",
+                        "TRUNCATE t",
+                        "CALL p()",
+                        "EXECUTE s",
+                        "LOCK TABLES t WRITE",
+                        "UNLOCK TABLES",
+                        "BEGIN NOT ATOMIC DELETE FROM t",
+                        "START SLAVE",
+                        "SET autocommit = 1",
+                        "SET PASSWORD = 'a'",
+                        "SET DEFAULT ROLE a",
+                        "SET @a = f()",
+                        "SET STATEMENT a = 1 FOR DROP TABLE t",
+                        "/*!50000 COMMIT */",
+                        "/*M! COMMIT */"))
+                .allMatch(sql -> onMySql(sql).works()
+                        && onMySql(sql).mayCommit()
+                        && !onMySql(sql).ends());
+    }
+
+    @Test
+    void readsAndWritesAreWorkThatKeepsTheClaims() {
+        for (String sql : List.of(
+                "SELECT @@a, b FROM t",
+                "(SELECT 1)",
+                "INSERT t",
+                "UPDATE t",
+                "DELETE t",
+                "REPLACE t",
+                "WITH t",
+                "TABLE t",
+                "VALUES (f())",
+                "DO f()",
+                "SAVEPOINT a; DELETE t",
+                "DELETE t; SET TRANSACTION READ ONLY")) {
+            assertThat(inBothDialects(sql))
+                    .as(sql)
+                    .allMatch(text -> text.works() && !text.mayDropClaims() && !text.mustComeFirst());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ROLLBACK", "ROLLBACK TO a", "ROLLBACK; SAVEPOINT a", "COMMIT; SAVEPOINT a"})
+    void aDropOfTheClaimsIsFound(String sql) {
+        assertThat(inBothDialects(sql)).allMatch(SqlTransactionEffects::mayDropClaims);
+    }
+
+    @Test
+    void aCommitInALineCommentOfMySqlEndsNoTransaction() {
+        assertThat(onMySql("SELECT 1 # ; COMMIT").ends()).isFalse();
+    }
+
+    private static SqlTransactionEffects onMySql(String sql) {
+        return SqlTransactionEffects.of(List.of(sql), false);
     }
 }
