@@ -10,6 +10,10 @@ import io.claviger.NotHoldingException;
 import io.claviger.UnavailableException;
 import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.engine.Origin;
+import io.claviger.engine.Rejection;
+import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -21,6 +25,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Delays or loses the response to each kind of request. The clients, the server and the clock run in one thread. */
 class ResentRequestsTest {
@@ -202,6 +207,46 @@ class ResentRequestsTest {
         assertThat(stored()).isEqualTo("new");
     }
 
+    /** The success of a job is such a write. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void L16_aHoldersWriteIsStillSentAfterItsCallHasFailedFast(boolean deletes) {
+        VirtualClient fast =
+                network.unopened(RemoteConfig.builder().failFast(true).connectTimeout(DELAY));
+        done(fast.backend.open());
+        done(put(b, "old"));
+        Lease lease = done(request(fast, LockOptions.DEFAULT));
+        KeyValueStore guarded = fast.locks.keyValues().ifHolding(lease);
+        fast.refuse(true);
+        fast.cut();
+        CompletableFuture<?> onlyWaiter = lease.renewAsync();
+        CompletableFuture<?> write = deletes ? guarded.deleteAsync("k") : guarded.putAsync("k", Value.text("new"));
+        CompletableFuture<?> unguarded = put(fast, "unguarded");
+        network.advance(DELAY.multipliedBy(3));
+        assertThatThrownBy(() -> done(write)).hasCauseInstanceOf(IndeterminateException.class);
+        assertThatThrownBy(() -> done(unguarded)).hasCauseInstanceOf(UnavailableException.class);
+        fast.refuse(false);
+        network.advance(DELAY.multipliedBy(5));
+
+        done(onlyWaiter);
+        assertThat(stored()).isEqualTo(deletes ? "" : "new");
+    }
+
+    @Test
+    void K4_aWriteIsIndeterminateIfTheServerNoLongerKnowsItsSession() {
+        a.holdUp(true);
+        Command delete = new Command.DeleteRecord(Origin.NONE, "k", Command.ANY_VERSION, Optional.empty());
+        PendingRecordWrite<Event> write =
+                new PendingRecordWrite<>(a.backend.session(), delete, "k", Optional.empty(), event -> event);
+        CompletableFuture<Event> result = write.send();
+
+        write.onResponse(
+                new Event.Rejected(1, Rejection.UNKNOWN_SESSION),
+                a.backend.session().now());
+
+        assertThatThrownBy(() -> done(result)).hasCauseInstanceOf(IndeterminateException.class);
+    }
+
     @Test
     void K3_aResentWriteOfAFormerHolderIsRefused() {
         Lease lease = done(request(a, MANUAL));
@@ -264,7 +309,9 @@ class ResentRequestsTest {
     }
 
     private String stored() {
-        return done(b.locks.keyValues().getAsync("k")).orElseThrow().value().asText();
+        return done(b.locks.keyValues().getAsync("k"))
+                .map(record -> record.value().asText())
+                .orElse("");
     }
 
     private <T> T done(CompletableFuture<T> future) {

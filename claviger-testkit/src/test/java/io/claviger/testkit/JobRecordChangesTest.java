@@ -298,6 +298,40 @@ class JobRecordChangesTest {
     }
 
     @Test
+    void O6_anAttemptIsForgottenOnlyAfterItHasLostItsLock() {
+        Attempt running = begin(job);
+        assertThatThrownBy(() -> runs.forget("job", KEY)).hasMessageContaining("is running");
+        assertThatThrownBy(() -> runs.forgetAll("job")).hasMessageContaining("is running");
+
+        running.lease().close();
+        assertThat(elsewhere.lock().tryAcquire()).isPresent();
+        assertThat(runs.forget("job", KEY)).isTrue();
+        assertThat(runs.forget("job", KEY)).isFalse();
+    }
+
+    @Test
+    void O6_anAttemptWithoutATokenIsNotForgottenWhileItsLockIsHeld() {
+        begin(job);
+        String stored = client.keyValues().get(RECORD).orElseThrow().value().asText();
+        client.keyValues().put(RECORD, Value.text(stored.replaceFirst("token=\\d+", "token=0")));
+
+        assertThatThrownBy(() -> runs.forget("job", KEY)).hasMessageContaining("is running");
+    }
+
+    @Test
+    void O21_aRetryAfterAnOutageDoesNotRunAfterTheSuccessOfAnother() throws Exception {
+        faults.put(RECORD, LOST_RESPONSE);
+
+        // The caller logs this message after it has set the timer of its retry, and before it waits.
+        assertDone(job.outlastingOutages().withLog((level, text) -> {
+            if (text.contains("keeps trying")) {
+                attempt(elsewhere, End.SUCCEEDED);
+                space.advance(Duration.ofSeconds(1));
+            }
+        }));
+    }
+
+    @Test
     void O13_forgettingAJobKeepsTheSuccessOfOneBelowItsName() throws Exception {
         Once below = client.once("job/part", KEY);
         attempt(below, End.SUCCEEDED);
