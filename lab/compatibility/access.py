@@ -2,12 +2,14 @@
 import json
 from pathlib import Path
 
+import job_alerts
 from client import Client
 from content import HOUR, name
 from place import Json, Place, require
 
 RULES = {"billing": ["--allow", "billing/*=lock,write", "--allow", "config/größe=read", "--limit", "claims=2",
                      "--limit", "sessions=200", "--limit", "record-bytes=1KiB"],
+         "cron": ["--allow", "cron/*=lock"],
          "ops": ["--allow", "*=admin"]}
 BY_HAND = '''# An entry that a person has written.
 reports:
@@ -40,12 +42,14 @@ def write(place: Place, data: Path) -> Json:
         (data / identity).write_text(command(place, data, "add", identity, *rules))
     (data / "billing-new").write_text(command(place, data, "add", "billing", "--new-password"))
     serve(place, data)
+    unstarted = f"cron/{name('unstarted')}"  # With only the role `lock`, a start has another key.
+    job_alerts.fail_to_start(place, url(place, data, "cron"), unstarted, "--once-per", "day")
     client, lock = Client(place), f"billing/{name('held')}"
     client("connect", url(place, data, "billing") + "&session-ttl=600s")
     require(client.take(lock, lease=5 * HOUR), f"{lock} was not granted")
     client.crash()
     locks = json.loads(place.quickly("ls", "--url", url(place, data, "ops"), "--json"))["locks"]
-    return {"kind": "access", "identities": listed(place, data), "locks": locks}
+    return {"kind": "access", "identities": listed(place, data), "locks": locks, "unstarted": unstarted}
 
 
 def check(place: Place, data: Path, expected: Json) -> Json:
@@ -56,6 +60,8 @@ def check(place: Place, data: Path, expected: Json) -> Json:
 
     require(listed(place, data) == expected["identities"], f"the identities are {listed(place, data)}")
     serve(place, data)
+    if "unstarted" in expected:
+        job_alerts.check_failed_start(place, url(place, data, "ops"), expected["unstarted"])
     (data / "stranger").write_text("a wrong password")
     for identity, words, wanted in [("billing", "kv put billing/a 1", "allowed"), ("billing-new", "kv get billing/a", "allowed"),
                                     ("ops", "kv put config/größe 1", "allowed"), ("billing", "kv get config/größe", "allowed"),

@@ -7,7 +7,7 @@ from place import Json, Place, require, until
 
 PRINT = "sh", "-c", "echo $CLAVIGER_ATTEMPT$CLAVIGER_SLOT"
 # Of `claviger once check`, these fields do not depend on the day of the check.
-LASTING = "name", "last_success", "schedule", "zone", "next", "due", "last_run"
+LASTING = "name", "last_success", "schedule", "zone", "next", "due", "last_run", "muted_until", "idle_starts"
 SCHEDULE = "30 20 * * *"
 
 
@@ -18,7 +18,7 @@ def runs(place: Place, url: str) -> Json:
 def states(place: Place, url: str, names: list[str]) -> Json:
     """Returns what the summaries and the runs of periodic jobs tell."""
     checked = json.loads(place.attempt_quickly(place.dist, "once", "check", "--url", url, "--json", *names).out)
-    return {job["name"]: {field: job[field] for field in LASTING} for job in checked["jobs"]}
+    return {job["name"]: {field: job[field] for field in LASTING if field in job} for job in checked["jobs"]}
 
 
 def run_periodic(place: Place, url: str, job: str, period: str, status: int) -> None:
@@ -59,9 +59,8 @@ def write(place: Place, url: str, expected: Json) -> None:
     started.unlink()
     jobs["text"] = result(place, url, jobs["result"], name("text"))
     place.claviger("run", "--url", url, "--one-of", "gpu0,größe & 1", jobs["pool"], "--", "true")
-    if url.startswith("claviger:"):  # In a database, these records would expire by the wall clock.
-        place.claviger("run", "--url", url, "--once-per", "day", name("period"), "--", "true")
-        expected["periodic"] = write_periodic(place, url, jobs)
+    place.claviger("run", "--url", url, "--once-per", "day", name("period"), "--", "true")
+    expected["periodic"] = write_periodic(place, url, jobs)
     java = client.shared(place)
     java("connect", url)
     for key, record in java.records().items():
