@@ -68,7 +68,7 @@ public final class DatabaseRun {
 
     private CrashClient victim;
 
-    /** A client of the last release, which runs beside those of this build. */
+    /** A client of an earlier release, which runs beside those of this build. */
     private final Optional<CrashClient> older;
 
     private DatabaseRun(CrashablePostgres database, FaultProxy proxy, long seed, Optional<Release> release)
@@ -155,7 +155,7 @@ public final class DatabaseRun {
         // A client finds the short routines when it connects.
         proxy.cut(Ending.FIN);
         database.awaitShortRoutine();
-        System.out.println("the schema of the last release was upgraded, and a client of that release keeps running");
+        System.out.println("the schema of a release was upgraded, and a client of that release keeps running");
     }
 
     private RemoteAdmin admin() {
