@@ -22,7 +22,13 @@ SCRIPT = {
     "132aed82": [
         "run --once-per @yearly --at-most 1h yearly -- true", "once check --json yearly", "once check --prometheus yearly",
         "once check --within 1h none", "once forget yearly --all", "run --at-most 1s slow -- sleep 600",
-        "watch --json --until free free", "watch --until free --wait 100ms taken"]}
+        "watch --json --until free free", "watch --until free --wait 100ms taken"],
+    "4e4e269e": [
+        "run --once-per @yearly;@monthly --tolerance 1h alert -- ./missing", "once check --json alert",
+        "once check --on-change false alert", "once check --on-change true --lock-prefix check/ alert",
+        "once mute alert --for 1h", "once check alert --json", "once mute alert --for 0", "once check alert",
+        "once mute none --for 1h", "once forget alert --all",
+        "run --once v1 again -- true", "run --once v1 --again again -- false", "once forget again v1"]}
 LAST = "unlock taken --all"
 
 

@@ -2,6 +2,7 @@
 import http.cookiejar
 import json
 import re
+import time
 import urllib.error
 import urllib.parse
 import urllib.request
@@ -119,9 +120,25 @@ def use_changes(place: Place) -> set[str]:
     return found
 
 
+def use_since_4e4e269e(place: Place) -> set[str]:
+    """Reads a muted job that could not start, and watches its records. The OpenAPI document omits the fields of a job."""
+    browser, prefix, now = Browser(place), ".claviger/once/http/", int(time.time() * 1000)
+    later = now + 3_600_000
+    start = (f"format=1&key=k&schedule=0+*+*+*+*&zone=UTC&scheduled_ms={now}&next_ms={later}&due_ms={later + 600_000}&host=h"
+             f"&started_ms={now}&error=missing&status=127&idle=1&idle_host=h&idle_ms={now}")
+    for key, value in ("  ", start), (".item/check/   ", f"format=1&until_ms={later}"):
+        place.quickly("kv", "put", "--url", place.url(), "--literal", prefix + key, value)
+    job = browser("GET", "/api/v1/job-states?name=http")
+    minimal = browser("GET", f"/api/v1/changes?of=records&prefix={prefix}", {"Prefer": "return=minimal"})
+    title = "GET /api/v1/changes, return=minimal"
+    return (job.facts("GET /api/v1/job-states, a muted job") | minimal.facts(title)
+            | {f"{title}, has values: result {['value' in record for record in minimal.field('snapshot')]}"})
+
+
 def use(place: Place) -> set[str]:
     routes = description(place)["paths"]
     found = use_sessions(place, routes) | (use_requests(place) if "/api/v1/record" in routes else set())
     found |= use_changes(place) if "/api/v1/changes" in routes else set()
+    found |= use_since_4e4e269e(place) if "return=minimal" in json.dumps(routes) else set()
     metrics = Browser(place)("GET", "/metrics").text
     return found | {f"metric {name}" for name in re.findall(r"^# TYPE (claviger_\S+)", metrics, re.M)}

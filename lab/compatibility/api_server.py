@@ -12,7 +12,7 @@ import api_node
 import api_openapi
 import api_python
 from api_facts import lost
-from place import ROOT, Failure, Place, Process, distribution_in
+from place import ROOT, Failure, Json, Place, Process, distribution_in
 from releases import Release
 
 
@@ -46,12 +46,24 @@ def use_new(place: Place) -> set[str]:
         return use_clients(place, ROOT, api_commands.script()) | api_http.use(place)
 
 
+@functools.cache
+def description(place: Place, dist: Path) -> Json:
+    with server(place, dist):
+        return api_http.description(place)
+
+
+def openapi_breaks(place: Place, release: Release) -> Iterator[str]:
+    old = description(place, release.dist)
+    yield from api_openapi.compare(old, description(place, place.dist))
+    print(f"      openapi: compared {len(api_openapi.Description(old).parts)} facts")
+
+
 def breaks(place: Place, release: Release) -> Iterator[str]:
     lines = api_commands.script(release)
     with server(place, release.dist) as old:
         clients, http = use_clients(place, release.checkout, lines), api_http.use(place)
         yield from (f"old server: {text}" for text in api_jobs.breaks(place, release, place.url()))
-        description, job = api_http.description(place), api_commands.Job(place, release, place.url())
+        job = api_commands.Job(place, release, place.url())
         place.stop(old)
         try:
             place.serve(place.folder / "data")
@@ -64,9 +76,7 @@ def breaks(place: Place, release: Release) -> Iterator[str]:
         yield f"new clients, new server: {failure}"
     try:
         with server(place, place.dist):
-            yield from (f"/openapi.json: {text}" for text in api_openapi.compare(description, api_http.description(place)))
             yield from lost("old clients, new server", clients, use_clients(place, release.checkout, lines))
     except Failure as failure:
         yield f"old clients, new server: {failure}"
-    print(f"      server: compared {len(clients)} facts of clients, {len(http)} of HTTP calls and metrics, "
-          f"and {len(api_openapi.Description(description).parts)} of /openapi.json")
+    print(f"      server: compared {len(clients)} facts of clients, and {len(http)} of HTTP calls and metrics")

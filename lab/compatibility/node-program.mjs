@@ -1,6 +1,7 @@
 // usage: node-program.mjs SOURCES FOLDER URL
-// A program for the Node package of 132aed82. It compiles the package in SOURCES into FOLDER, unless that is done, uses it
-// with a server, and prints what each call gives. Add calls, but never adapt one to a later package.
+// A program for the Node package of 132aed82, with the later calls of 4e4e269e. It compiles the package in SOURCES into
+// FOLDER, unless that is done, uses it with a server, and prints what each call gives.
+// Add calls, but never adapt one to a later package.
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
@@ -101,6 +102,23 @@ async function watches(client) {
   await Promise.all([ofRecords.return(), ofLock.return()]);
 }
 
+async function since4e4e269e(client) {
+  const watch = client.watch('node/current');
+  if (!('isCurrent' in watch)) return;
+  const next = async () => (await watch.next()).value;
+  await show('a new watch', async () => [watch.isCurrent, (await next()).holders, watch.isCurrent, watch.isPartial]);
+  await client.withLock('node/current', () => {}, { actor: 'a' });
+  await show('an actor and a free lock', async () => [(await next()).holder.actor, (await next()).free]);
+  await client.records.put('node/current', '1', { ttlMs: LONG_MS });
+  const [record] = JSON.parse(JSON.stringify((await client.records.watch('node/current').next()).value.records));
+  await show('a record as JSON', () => [record.valueBase64, typeof record.version, record.timeLeftMs > 0]);
+  const now = Date.now();
+  const job = client.onceAt('node/tolerant', new Date(now), new Date(now + 86_400_000), { toleranceMs: 7_200_000 });
+  await show('plain data as a result', async () => (await job.run(() => ({ rows: 1 }))).text);
+  const states = await (await fetch(`${url}/api/v1/job-states?name=node/tolerant`)).json();
+  await show('a tolerance', () => states.jobs[0].tolerance_seconds);
+}
+
 /** `connect` opens no connection. That it reads a variable shows when it refuses the value, or needs it. */
 async function variables() {
   const calls = [
@@ -126,5 +144,5 @@ async function variables() {
 
 await variables();
 const connected = claviger.connect(url, { label: 'node', connectTimeoutMs: 60_000 });
-for (const use of [locks, loss, records, jobs, watches]) await use(connected);
+for (const use of [locks, loss, records, jobs, watches, since4e4e269e]) await use(connected);
 await connected.close();

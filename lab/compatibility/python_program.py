@@ -1,12 +1,13 @@
 """usage: python_program.py DIRECTORY URL
 
-A program for the Python package of cdc70433, with the later calls of 132aed82. It uses the package in DIRECTORY
-with a server, and prints what each call gives. Add calls, but never adapt one to a later package."""
+A program for the Python package of cdc70433, with the later calls of 132aed82 and 4e4e269e. It uses the package in
+DIRECTORY with a server, and prints what each call gives. Add calls, but never adapt one to a later package."""
 import asyncio
 import contextlib
 import datetime
 import json
 import os
+import pickle
 import sys
 import threading
 import time
@@ -102,6 +103,28 @@ def since_132aed82(client: Any) -> None:
     show("a list", lambda: [record.key for record in client.records.list("python/watched")])
 
 
+def since_4e4e269e(client: Any) -> None:
+    if not hasattr(client, "close_async"):
+        return
+    templated = client.lock("python/account/{number}", template=True)(lambda number: client.lock("python/account/7").locked())
+    show("a template", lambda: (templated(7), templated(8)))
+    now = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0)
+    job = pickle.loads(pickle.dumps(client.once_at("python/tolerant", now, now + datetime.timedelta(days=1), tolerance=7200)))
+    show("a pickled job", lambda: job.run(lambda _: None).ran)
+    show("a tolerance", lambda: administer("GET", "job-states?name=python/tolerant")["jobs"][0]["tolerance_seconds"])
+    client.records.put("python/current", "1", ttl=600)
+    show("the time left in a watch", lambda: 0 < next(client.records.watch("python/current")).records[0].time_left <= 600)
+    watch = client.watch("python/current")
+    show("the state of a watch", lambda: (watch.is_current, next(watch).holders, watch.is_current, watch.is_partial))
+    client.lock("python/current", actor="a").acquire().release()
+    show("an actor and a free lock", lambda: (next(watch).holder.actor, next(watch).free))
+    show("a lazy client without a URL", lambda: claviger.connect(lazy=True).close(timeout=0))
+    lazy = claviger.connect(sys.argv[2], lazy=True, connect_timeout=PATIENCE)
+    show("a lazy client", lambda: lazy.records.get("python/current").text)
+    asyncio.run(lazy.close_async(timeout=PATIENCE))
+    show("a closed client", lazy.lock("python/closed").try_acquire)
+
+
 def variables() -> None:
     """`connect` opens no connection. That it reads a variable shows when it refuses the value, or needs it."""
     def connect(name: str, value: str, url: Optional[str]) -> str:
@@ -136,6 +159,6 @@ async def coroutines(client: Any) -> object:
 
 variables()
 with claviger.connect(sys.argv[2], label="python", connect_timeout=PATIENCE) as connected:
-    for use in locks, loss, records, jobs, since_132aed82:
+    for use in locks, loss, records, jobs, since_132aed82, since_4e4e269e:
         use(connected)
     show("coroutines", lambda: asyncio.run(coroutines(connected)))
