@@ -268,6 +268,26 @@ class DynamoFenceE2eTest {
     }
 
     @Test
+    void anEarlierTokenIsRefusedBesideAnyOtherOne() throws Exception {
+        try (LockClient client = LockClient.connect("local:")) {
+            Lease old = client.lock("a").acquire();
+            old.close();
+            Lease next = client.lock("a").acquire();
+            CurrentLeases.run(
+                    next, lease -> fenced.putItem(put -> put.tableName(TABLE).item(KEY)));
+            for (Lease other : List.of(next, client.lock("b").acquire())) {
+                for (List<Lease> order : List.of(List.of(old, other), List.of(other, old))) {
+                    assertThatThrownBy(() -> CurrentLeases.run(
+                                    order.get(0),
+                                    outer -> CurrentLeases.run(
+                                            order.get(1), inner -> on(fenced).write(1))))
+                            .hasCauseInstanceOf(NotHoldingException.class);
+                }
+            }
+        }
+    }
+
+    @Test
     void aClientWithTheInterceptorTwiceWorks() throws Exception {
         try (LockClient client = LockClient.connect("local:");
                 DynamoDbClient twice = open(List.of(new DynamoFence(), new DynamoFence()))) {

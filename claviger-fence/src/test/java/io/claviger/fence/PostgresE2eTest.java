@@ -11,11 +11,13 @@ import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PostgresE2eTest extends InnerCommitContract {
@@ -75,6 +77,8 @@ class PostgresE2eTest extends InnerCommitContract {
                         "SET LOCAL lock_timeout = '9s'",
                         "SET transaction_isolation = 'serializable'",
                         WRITE),
+                sql(WRITE, "SAVEPOINT a", "SAVEPOINT b", "!SELECT 1/0", "ROLLBACK TO b; ROLLBACK TO a; COMMIT"),
+                sql(WRITE, "!SELECT 1/0", "!ROLLBACK TO absent; COMMIT"),
                 sql("LOCK account", "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ", WRITE),
                 sql("BEGIN ISOLATION LEVEL SERIALIZABLE READ ONLY DEFERRABLE", READ),
                 sql("SET default_transaction_read_only = on", "COMMIT", READ),
@@ -291,15 +295,84 @@ class PostgresE2eTest extends InnerCommitContract {
         }
     }
 
-    @Test
-    void aTextThatRecoversFromAnErrorCannotCommitUnclaimedWorkOfAnEarlierHolder() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"COMMIT", READ + "; COMMIT", "COMMIT; " + READ})
+    void aTextThatRecoversFromAnErrorCannotCommitUnclaimedWorkOfAnEarlierHolder(String rest) throws Exception {
         Lease old = client.lock("a").acquire();
         laterHolderWrites(old);
         try (Connection connection = begin()) {
             CurrentLeases.run(old, lease -> run(connection, "SET TRANSACTION READ WRITE; " + WRITE));
             run(connection, "SAVEPOINT a", "!SELECT 1/0");
-            assertRefused(client.lock("b").acquire(), () -> run(connection, "ROLLBACK TO a; " + READ + "; COMMIT"));
+            assertRefused(client.lock("b").acquire(), () -> run(connection, "ROLLBACK TO a; " + rest));
         }
         assertThat(balance()).isEqualTo(150);
+    }
+
+    @Test
+    void aTextThatRecoversFromAnErrorCannotCommitAnInnerTransactionAfterTheOuterOne() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection outer = begin();
+                Connection inner = begin()) {
+            CurrentLeases.run(old, lease -> {
+                run(outer, READ);
+                run(inner, "INSERT INTO account VALUES (2, 0)", "SAVEPOINT a", "!SELECT 1/0");
+            });
+            outer.commit();
+            laterHolderWrites(old);
+            assertRefused(old, () -> run(inner, "ROLLBACK TO a; COMMIT"));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SAVEPOINT a, SELECT 1; ROLLBACK TO a, ''", "SET TRANSACTION READ ONLY, SELECT 1, COMMIT; BEGIN;"})
+    void aTextThatCommitsIsCheckedAfterAReadWithoutAClaim(String setup, String read, String opening) throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection connection = begin()) {
+            CurrentLeases.run(old, lease -> run(connection, setup, read));
+            laterHolderWrites(old);
+            assertRefused(old, () -> run(connection, opening + WRITE + "; COMMIT"));
+        }
+    }
+
+    @Test
+    void aFailedClaimDropsTheClaimOfAnotherLock() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection connection = begin();
+                Connection blocker = begin(plain)) {
+            run(blocker, "INSERT INTO claviger_fence VALUES ('b', 1)");
+            CurrentLeases.run(old, lease -> run(connection, "SAVEPOINT a", READ, "SET LOCAL lock_timeout = 1"));
+            under("b", () -> run(connection, "!" + READ));
+            laterHolderWrites(old);
+            assertRefused(old, () -> run(connection, "ROLLBACK TO a; " + WRITE + "; COMMIT"));
+        }
+    }
+
+    @Test
+    void aRetryAfterASerializationFailureClaimsAllLocksAgain() throws Exception {
+        Lease a = client.lock("a").acquire();
+        Lease b = client.lock("b").acquire();
+        try (Connection connection = begin();
+                Connection blocker = begin(plain)) {
+            connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+            Work read = () -> CurrentLeases.run(a, first -> CurrentLeases.run(b, second -> run(connection, READ)));
+            read.run();
+            for (String blocked : List.of("a", "b")) {
+                connection.commit();
+                run(blocker, "UPDATE claviger_fence SET token = token WHERE name = '" + blocked + "'");
+                FutureTask<Boolean> retried = new FutureTask<>(() -> {
+                    read.run();
+                    return true;
+                });
+                new Thread(retried).start();
+                awaitZero("SELECT (count(*) = 0)::int FROM pg_locks WHERE NOT granted");
+                blocker.commit();
+                retried.get();
+
+                assertThat(number(
+                                blocker,
+                                "SELECT count(*) FROM (SELECT FROM claviger_fence FOR UPDATE SKIP LOCKED) free"))
+                        .isZero();
+            }
+        }
     }
 }
