@@ -32,7 +32,9 @@ import java.util.function.LongFunction;
  * Inspects a server and revokes grants. It has no session and holds no locks. Each result is the server's state at one moment, and may be
  * out of date when it arrives. Each page of a listing is from a moment of its own.
  *
- * <p><b>Blocks</b>: every method, until the server responds, for 30 s at most, plus the time to reconnect. Thread-safe.
+ * <p><b>Blocks</b>: every method, until the server responds, for 30 s at most, plus the time to reconnect. That limit
+ * applies to each page of a listing. The methods for a cluster wait longer: 65 s for a response, five minutes in
+ * {@link #compareStates()}, and up to an hour in {@link #letIn(String, String)}. Thread-safe.
  * {@link RemoteConfig#connectAdmin()} opens it. If its server fails or freezes, it continues with the next one. It
  * retries queries there, but never a change. Example:
  * <pre>{@code

@@ -6,7 +6,7 @@
 --   GRANT USAGE ON SCHEMA "claviger" TO app;
 --   GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA "claviger" TO app;
 --
--- The functions follow io.claviger.engine.Step. Five rules keep them correct and free of deadlocks:
+-- The functions follow io.claviger.engine.CommandApplier. Five rules keep them correct and free of deadlocks:
 --   1. A claim or a live record changes only under the gate of its name: an advisory lock of the transaction.
 --   2. A call locks its own session, then all its gates in ascending order, and then reads the clock.
 --   3. A call never waits for the row of another session.

@@ -36,6 +36,7 @@ final class JobExamples {
     void scheduled(Instant scheduled, Instant next) throws InterruptedException {
         client.onceAt("nightly", scheduled, next)
                 .withOptions(LockOptions.atMost(Duration.ofHours(2)))
+                .outlastingOutages()
                 .run(attempt -> backUp());
     }
 
