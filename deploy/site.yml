@@ -51,7 +51,7 @@ nav:
           - Watches: reference/watch-details.md
           - Java: reference/java-details.md
           - Java builds: reference/java-builds.md
-          - Spring and ShedLock: reference/spring-details.md
+          - Spring: reference/spring-details.md
           - Python: reference/python-details.md
           - Node: reference/node-details.md
           - Fences: reference/fence-details.md
@@ -80,6 +80,7 @@ nav:
       - Compatibility: compatibility.md
       - Changelog: changelog.md
   - Migrate:
+      - ShedLock: migration/shedlock.md
       - tcpnetlock: migration/tcpnetlock.md
       - LDLM: migration/ldlm.md
       - lynk: migration/lynk.md
@@ -87,4 +88,5 @@ nav:
   - Contribute:
       - Contributing: contributing.md
       - Architecture: ARCHITECTURE.md
+      - Stored formats: reference/stored-formats.md
       - Decisions: decisions.md
