@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -22,6 +22,9 @@ import java.util.stream.Stream;
 final class RoutesPage {
     private static final Path FOLDER = Path.of("../claviger-server/src/main/resources/io/claviger/server/http");
 
+    /** A description up to this length is repeated, because a reference would be no shorter. */
+    private static final int MAX_REPEATED_LENGTH = 50;
+
     private final JsonObject requests = read("requests-openapi.json");
     private final JsonObject admin = read("admin-openapi.json");
     private final JsonObject ldlm = read("openapi.json");
@@ -29,6 +32,12 @@ final class RoutesPage {
 
     /** The named schemas of the current API's answers. */
     private final Map<String, JsonObject> bodies = new TreeMap<>();
+
+    /** The first route of each input, by its name and description. Later routes refer to it. */
+    private final Map<String, String> firstUses = new HashMap<>();
+
+    /** The rows that describe the headers of the current API's responses. */
+    private final Set<String> headers = new LinkedHashSet<>();
 
     RoutesPage() throws IOException {}
 
@@ -57,14 +66,20 @@ final class RoutesPage {
             JsonObject methods = paths.getAsJsonObject(path);
             for (String method : methods.keySet()) {
                 if (!method.equals("parameters")) {
-                    page.append("\n### `" + method.toUpperCase(Locale.ROOT) + " " + path + "`\n");
-                    addRoute(methods, methods.getAsJsonObject(method), shared);
+                    String route = "`" + method.toUpperCase(Locale.ROOT) + " " + path + "`";
+                    page.append("\n### " + route + "\n");
+                    addRoute(route, methods, methods.getAsJsonObject(method), shared);
                 }
             }
         }
         if (!shared.isEmpty()) {
             page.append("\n### " + heading + ": common statuses\n");
             addTable("status | body | meaning", List.copyOf(shared.values()));
+        }
+        if (!headers.isEmpty()) {
+            page.append("\n### " + heading + ": response headers\n");
+            addTable("header | meaning", List.copyOf(headers));
+            headers.clear();
         }
         bodies.forEach((name, schema) -> {
             page.append("\n### The body " + name + "\n");
@@ -73,40 +88,38 @@ final class RoutesPage {
         bodies.clear();
     }
 
-    /** Returns the rows of the errors that routes share, by status. A status with two meanings stays with its routes. */
+    /** Returns, by status, the most frequent row of each error that routes share. */
     private Map<String, String> sharedRows(JsonObject paths) {
+        Map<String, Integer> counts = new HashMap<>();
         Map<String, String> rows = new TreeMap<>();
-        Set<String> ambiguous = new HashSet<>();
         paths.asMap().values().stream()
                 .flatMap(methods -> methods.getAsJsonObject().asMap().values().stream())
                 .filter(JsonElement::isJsonObject)
                 .flatMap(operation -> child(operation.getAsJsonObject(), "responses").entrySet().stream())
-                .filter(response -> !response.getKey().startsWith("2")
-                        && response.getValue().getAsJsonObject().has("$ref"))
+                .filter(response -> !response.getKey().startsWith("2"))
                 .forEach(response -> {
                     String row = statusRow(response.getKey(), resolve(response.getValue()));
-                    if (!rows.computeIfAbsent(response.getKey(), status -> row).equals(row)) {
-                        ambiguous.add(response.getKey());
+                    if (counts.merge(row, 1, Integer::sum) > counts.getOrDefault(rows.get(response.getKey()), 1)) {
+                        rows.put(response.getKey(), row);
                     }
                 });
-        rows.keySet().removeAll(ambiguous);
         return rows;
     }
 
-    private void addRoute(JsonObject path, JsonObject operation, Map<String, String> shared) {
+    private void addRoute(String route, JsonObject path, JsonObject operation, Map<String, String> shared) {
         page.append("\n" + (text(operation, "summary") + ". " + text(operation, "description")).strip() + "\n");
         List<String> inputs = new ArrayList<>();
         for (JsonObject owner : List.of(path, operation)) {
             for (JsonElement element :
                     Objects.requireNonNullElse(owner.getAsJsonArray("parameters"), new JsonArray())) {
                 JsonObject parameter = resolve(element);
-                inputs.add(
-                        input(text(parameter, "name"), text(parameter, "in"), child(parameter, "schema"), parameter));
+                inputs.add(input(
+                        route, text(parameter, "name"), text(parameter, "in"), child(parameter, "schema"), parameter));
             }
         }
         JsonObject fields = child(operation, "requestBody", "content", "application/json", "schema", "properties");
         for (String name : fields.keySet()) {
-            inputs.add(input(name, "body", child(fields, name), fields.getAsJsonObject(name)));
+            inputs.add(input(route, name, "body", child(fields, name), fields.getAsJsonObject(name)));
         }
         addTable("input | in | values | meaning", inputs);
 
@@ -154,7 +167,10 @@ final class RoutesPage {
         }
         for (String header : child(response, "headers").keySet()) {
             String described = text(child(response, "headers", header), "description");
-            meaning.append(" Header `" + header + (described.isEmpty() ? "`." : "`: " + described));
+            meaning.append(" Header `" + header + "`.");
+            if (!described.isEmpty()) {
+                headers.add("`" + header + "` | " + described);
+            }
         }
         return String.join(" | ", status, String.join(" or ", links), meaning);
     }
@@ -175,6 +191,7 @@ final class RoutesPage {
     }
 
     private List<String> fields(String prefix, JsonObject schema) {
+        Map<JsonObject, String> arrays = new HashMap<>();
         List<String> rows = new ArrayList<>();
         for (String name : child(schema, "properties").keySet()) {
             JsonObject field = child(schema, "properties", name);
@@ -182,7 +199,13 @@ final class RoutesPage {
             rows.add(String.join(
                     " | ", "`" + prefix + name + "`", String.join(", ", types), text(field, "description")));
             rows.addAll(fields(prefix + name + ".", field));
-            rows.addAll(fields(prefix + name + "[].", child(field, "items")));
+            JsonObject items = child(field, "items");
+            String first = items.has("properties") ? arrays.putIfAbsent(items, prefix + name) : null;
+            if (first == null) {
+                rows.addAll(fields(prefix + name + "[].", items));
+            } else {
+                rows.add("`" + prefix + name + "[]` | object | The same fields as `" + first + "[]`.");
+            }
         }
         return rows;
     }
@@ -200,7 +223,7 @@ final class RoutesPage {
         return values.filter(value -> !value.isJsonNull()).map(JsonElement::getAsString);
     }
 
-    private static String input(String name, String place, JsonObject schema, JsonObject described) {
+    private String input(String route, String name, String place, JsonObject schema, JsonObject described) {
         List<String> values = new ArrayList<>(choices(schema));
         if (schema.has("minimum") && schema.has("maximum")) {
             values.add(schema.get("minimum") + " to " + schema.get("maximum"));
@@ -212,7 +235,13 @@ final class RoutesPage {
         if (schema.has("default")) {
             values.add("default " + schema.get("default"));
         }
-        return String.join(" | ", "`" + name + "`", place, String.join(", ", values), text(described, "description"));
+        String meaning = text(described, "description");
+        String first = firstUses.putIfAbsent(name + meaning, route);
+        if (first != null && meaning.length() > MAX_REPEATED_LENGTH) {
+            String anchor = first.toLowerCase(Locale.ROOT).replace(' ', '-').replaceAll("[^\\w-]", "");
+            meaning = "See [" + first + "](#" + anchor + ").";
+        }
+        return String.join(" | ", "`" + name + "`", place, String.join(", ", values), meaning);
     }
 
     private void addTable(String header, List<String> rows) {
