@@ -16,6 +16,7 @@ nav:
   - Start:
       - Overview: index.md
       - Concepts: concepts.md
+      - Troubleshooting: troubleshooting.md
   - Use:
       - Jobs: jobs.md
       - Java: java.md

@@ -37,9 +37,9 @@ class ReadmeE2eTest {
                 assertThat(run(commandOf("LDLM"))).contains("Name: deploy");
                 holder.terminate();
             }
-            assertThat(run(String.join("\n", find("(?m)^\\$ (.*)$"))))
-                    .containsOnlyOnce("ran\n")
-                    .containsPattern("demo +v1 +succeeded");
+            String shown = find("(?m)^\\$ .*\n[abc](.*\n)").get(0);
+            assertThat(run(String.join("\n", find("(?m)^\\$ (.*)$")))).matches("[abc]" + Pattern.quote(shown));
+            assertThat(run("claviger once ls")).containsPattern("demo +v1 +succeeded");
             server.terminate();
         }
     }
