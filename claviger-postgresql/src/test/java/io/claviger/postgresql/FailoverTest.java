@@ -10,6 +10,7 @@ import io.claviger.UnavailableException;
 import io.claviger.kv.Value;
 import io.claviger.test.VirtualTime;
 import io.claviger.testkit.FaultProxy;
+import io.claviger.testkit.internal.ThreadProgress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -76,6 +77,12 @@ class FailoverTest {
 
     private static void pass(VirtualTime time, Duration step, CompletableFuture<?> until) throws Exception {
         await("the outcome").pollInterval(Duration.ofMillis(10)).until(() -> {
+            // A connection or a call takes real time, which must not count for its timeout.
+            for (Thread thread : Thread.getAllStackTraces().keySet()) {
+                if (thread.getName().matches("claviger-postgresql(-connect)?")) {
+                    new ThreadProgress(thread).awaitStandstill(TestPostgres.TIMEOUT);
+                }
+            }
             time.advance(step);
             return until.isDone();
         });

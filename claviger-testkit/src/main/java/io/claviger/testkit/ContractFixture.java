@@ -7,9 +7,9 @@ import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.testkit.internal.ThreadProgress;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,7 +22,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.opentest4j.TestAbortedException;
@@ -32,6 +31,10 @@ abstract class ContractFixture {
     private static final int POLLS = 200;
     private static final long POLL_NANOS = 50_000;
 
+    /** The longest time that passes without a look at the blocking calls, as a percentage of the lease. */
+    private static final int STEP_PERCENT = 5;
+
+    private final List<ThreadProgress> calls = new ArrayList<>();
     private final List<LockClient> clients = new ArrayList<>();
     private String run = "";
 
@@ -53,6 +56,7 @@ abstract class ContractFixture {
         // A new prefix for each test, even if one object runs all tests: unlike locks, records stay when their clients
         // are closed.
         run = UUID.randomUUID().toString();
+        calls.clear();
         backend = openBackend();
         a = client();
         b = client();
@@ -100,11 +104,29 @@ abstract class ContractFixture {
         return backend.lease();
     }
 
-    /** Lets a percentage of the lease pass. */
+    /** Lets a percentage of the lease pass. Each step begins when all blocking calls have returned or cannot continue. */
     final void advance(int percent) {
-        backend.settle();
-        backend.advance(lease().multipliedBy(percent).dividedBy(100));
-        backend.settle();
+        settleWithCalls();
+        int left = percent;
+        do {
+            int step = calls.isEmpty() ? left : Math.min(left, STEP_PERCENT);
+            backend.advance(lease().multipliedBy(step).dividedBy(100));
+            settleWithCalls();
+            left -= step;
+        } while (left > 0);
+    }
+
+    /** Waits until nothing happens without time passing, neither in the backend nor in the thread of a blocking call. */
+    final void settleWithCalls() {
+        boolean progressed;
+        do {
+            calls.removeIf(ThreadProgress::hasEnded);
+            backend.settle();
+            progressed = false;
+            for (ThreadProgress call : calls) {
+                progressed |= call.awaitStandstill(backend.patience());
+            }
+        } while (progressed);
     }
 
     /** Acquires a lock that must be free once all effects of earlier calls have arrived. */
@@ -159,12 +181,12 @@ abstract class ContractFixture {
 
     /** Lets a little time pass until a future is done, if the backend does not push grants. */
     final void advanceUntilDone(Future<?> future) {
-        for (int i = 0; i < POLLS && !backend.capabilities().contains(Capability.PUSHED_GRANTS); i++) {
-            if (future instanceof BlockingTask<?> task) {
-                // Time must not pass before the thread of the call has started to run.
-                eventually("the call returns or waits", () -> task.isDone() || task.isWaiting());
-            }
-            if (future.isDone() || !tryAdvance(5)) {
+        if (future.isDone() || backend.capabilities().contains(Capability.PUSHED_GRANTS)) {
+            return;
+        }
+        settleWithCalls();
+        for (int i = 0; i < POLLS && !future.isDone(); i++) {
+            if (!tryAdvance(STEP_PERCENT)) {
                 return;
             }
         }
@@ -205,54 +227,17 @@ abstract class ContractFixture {
         }
     }
 
-    /** The task that the thread of a blocking call runs. */
-    private static final class BlockingTask<T> extends FutureTask<T> {
-        private volatile @Nullable Thread runner;
-
-        BlockingTask(Callable<T> call) {
-            super(call);
-        }
-
-        @Override
-        public void run() {
-            runner = Thread.currentThread();
-            super.run();
-        }
-
-        boolean isWaiting() {
-            Thread thread = runner;
-            Thread.State state = thread == null ? Thread.State.NEW : thread.getState();
-            return state == Thread.State.WAITING
-                    || state == Thread.State.TIMED_WAITING
-                    || (thread != null && waitsForSocket(thread));
-        }
-
-        /** Returns whether a thread waits for a socket. Java reports such a thread as running. */
-        private static boolean waitsForSocket(Thread thread) {
-            StackTraceElement[] frames = thread.getStackTrace();
-            return frames.length > 0
-                    && frames[0].isNativeMethod()
-                    && Arrays.stream(frames)
-                            .anyMatch(frame -> frame.getClassName().endsWith("SelectorImpl"));
-        }
-    }
-
-    /** A call that may block, on its own thread. */
-    static final class BlockingCall<T> {
+    /** A call that may block, on its own thread. Only the thread of the test starts calls and lets time pass. */
+    final class BlockingCall<T> {
         final FutureTask<T> result;
         final Thread thread;
-        private final BlockingTask<T> task;
 
         BlockingCall(Callable<T> call) {
-            task = new BlockingTask<>(call);
-            result = task;
+            result = new FutureTask<>(call);
             thread = new Thread(result, "contract-caller");
             thread.setDaemon(true);
             thread.start();
-        }
-
-        boolean isWaiting() {
-            return task.isWaiting();
+            calls.add(new ThreadProgress(thread));
         }
     }
 
@@ -268,8 +253,8 @@ abstract class ContractFixture {
     /** Starts a call that must block, and returns when it is waiting. */
     final <T> BlockingCall<T> blocked(Callable<T> call) {
         BlockingCall<T> blocking = new BlockingCall<>(call);
-        eventually("the call waits", blocking::isWaiting);
-        assertWaiting(blocking.result);
+        settleWithCalls();
+        assertThat(blocking.result.isDone()).as("the call waits").isFalse();
         return blocking;
     }
 

@@ -290,7 +290,7 @@ abstract class ElectionContract extends DeadlockContract {
 
     /** Lets enough time pass for an observer's next check. With real time, it passes by itself. */
     private void letObserversPoll() {
-        backend.settle();
+        settleWithCalls();
         try {
             backend.advance(POLL_INTERVAL.multipliedBy(2));
         } catch (TestAbortedException realTime) {

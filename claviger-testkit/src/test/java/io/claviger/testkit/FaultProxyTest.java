@@ -4,7 +4,6 @@ import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.claviger.testkit.ContractFixture.BlockingCall;
 import io.claviger.testkit.FaultProxy.Direction;
 import io.claviger.testkit.FaultProxy.Ending;
 import java.io.IOException;
@@ -20,6 +19,7 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.SplittableRandom;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -189,14 +189,15 @@ class FaultProxyTest {
         try (Pair cut = pair()) {
             proxy.cutAfter(Direction.TO_CLIENT, 700_001, Ending.FIN);
             byte[] sent = bytes(1_000_000);
-            BlockingCall<Boolean> writer = new BlockingCall<>(() -> {
+            FutureTask<Boolean> writer = new FutureTask<>(() -> {
                 cut.accepted().getOutputStream().write(sent);
                 return true;
             });
+            new Thread(writer).start();
             assertThat(cut.client().getInputStream().readAllBytes()).isEqualTo(Arrays.copyOf(sent, 700_001));
             cut.client().close();
             // The rest is read and dropped, so the writer does not hang.
-            assertThat(writer.result.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+            assertThat(writer.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         }
     }
 
