@@ -6,7 +6,6 @@ import io.claviger.fixtures.Program;
 import io.claviger.wire.Version;
 import java.io.File;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -60,8 +59,8 @@ public final class CliPrograms {
     }
 
     private static List<String> command(String archive, Class<?> tool, String... args) {
-        List<String> command = new ArrayList<>(
-                List.of(Program.JAVA, "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=10", "-XX:+UseSerialGC"));
+        List<String> command =
+                Program.javaCommand("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=10", "-XX:+UseSerialGC");
         command.addAll(classOptions(archive));
         command.add(tool.getName());
         command.addAll(List.of(args));

@@ -6,8 +6,6 @@ import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.output.ProgramName;
 import io.claviger.fixtures.Program;
 import io.claviger.testkit.internal.FreePorts;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -17,13 +15,12 @@ import org.junit.jupiter.api.Test;
 @Tag("full") // starts programs in each test
 class ShortClassPathE2eTest {
     private static Program.Result claviger(Map<String, String> environment, String... args) throws Exception {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> command = Program.javaCommand(
                 "-XX:TieredStopAtLevel=1",
                 "-D" + ProgramName.PROPERTY + "=claviger",
                 "-cp",
                 System.getProperty("claviger.distribution") + "/lib/claviger-commands.jar",
-                Main.class.getName()));
+                Main.class.getName());
         command.addAll(List.of(args));
         return CliPrograms.start(environment, command).await();
     }
