@@ -45,6 +45,10 @@
     <maven.test.skip>false</maven.test.skip>
     <!-- The factor for the number of tries of random tests, see Effort in claviger-testkit. -->
     <claviger.effort>1</claviger.effort>
+    <!-- Random tests count their seeds from this one. .ci/release draws another. -->
+    <claviger.firstSeed>1</claviger.firstSeed>
+    <!-- The logs of tests go to target/surefire-reports. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- For each test, and each method that runs before or after one. -->
     <test.timeout>5 m</test.timeout>
     <!-- Tests with this tag run with the profile of the same name only. -->
@@ -118,7 +122,8 @@
     <!-- When this build began, in the form that the distribution's time stamp is set from. -->
     <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ssX</maven.build.timestamp.format>
     <!-- Tests end before the better compiler and collector pay off. Jacoco adds to this in the module that measures coverage. -->
-    <argLine>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=3 -XX:+UseSerialGC -XX:MetaspaceSize=128m</argLine>
+    <argLine>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=3 -XX:+UseSerialGC -XX:MetaspaceSize=128m ${test.jvm.permissions}</argLine>
+    <test.jvm.permissions/>
     <!-- Each JVM loads and compiles the libraries anew. Only modules with long tests have more than one. -->
     <test.jvms>1</test.jvms>
   </properties>
@@ -474,6 +479,7 @@
           <systemPropertyVariables>
             <claviger.root>${rootFolder}</claviger.root>
             <claviger.effort>${claviger.effort}</claviger.effort>
+            <claviger.firstSeed>${claviger.firstSeed}</claviger.firstSeed>
             <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
             <!-- An interrupt would not end a test that reads from a socket or joins a future. -->
             <junit.jupiter.execution.timeout.thread.mode.default>SEPARATE_THREAD</junit.jupiter.execution.timeout.thread.mode.default>
@@ -630,6 +636,16 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Newer versions warn of native libraries, of sun.misc.Unsafe and of Lincheck's agent, unless they are allowed. -->
+      <id>new-java</id>
+      <activation>
+        <jdk>[24,)</jdk>
+      </activation>
+      <properties>
+        <test.jvm.permissions>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading</test.jvm.permissions>
+      </properties>
     </profile>
     <profile>
       <!-- CI has checked the format of the committed files. It must stand before the profiles "ci" and "full". -->

@@ -15,6 +15,7 @@
   <description>The public API, the deterministic lock machine and the in-process backend.</description>
 
   <properties>
+    <fixtures.excluded>io/claviger/fixtures/*/*</fixtures.excluded>
     <module.name>io.claviger.core</module.name>
     <test.jvms>2</test.jvms>
   </properties>

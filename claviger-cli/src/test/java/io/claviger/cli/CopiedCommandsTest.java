@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.Gson;
 import io.claviger.fixtures.Program;
+import io.claviger.fixtures.Seed;
 import io.claviger.internal.ShellWords;
 import io.claviger.server.ClavigerServer;
 import java.io.File;
@@ -20,13 +21,14 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the commands that the terminal and the console offer for copying, with real shells. */
+@ExtendWith(Seed.class)
 class CopiedCommandsTest {
-    private static final long SEED = Long.getLong("claviger.seed", 1);
     private static final int RANDOM_NAMES = 60;
     private static final int[] ALPHABET = "a1 '\\\"$`!%=-~*?#;&|(){}[]<>^,\n\r\t\u001b\u007f\u009b\u00a0é\u202e\uf600🔑"
             .codePoints()
@@ -64,7 +66,7 @@ class CopiedCommandsTest {
                 "\u001b1",
                 "\t!!%s\\n'",
                 "-\t"));
-        Random random = new Random(SEED);
+        Random random = new Random(Seed.VALUE);
         for (int i = 0; i < RANDOM_NAMES; i++) {
             int[] name = random.ints(1 + random.nextInt(6), 0, ALPHABET.length)
                     .map(at -> ALPHABET[at])
@@ -101,9 +103,8 @@ class CopiedCommandsTest {
         Program.Result result = CliPrograms.start(environment, List.of(shell, script.toString()))
                 .await();
 
-        assertThat(result.err()).as("seed " + SEED).isEmpty();
+        assertThat(result.err()).isEmpty();
         assertThat(result.out().split("end\0"))
-                .as("seed " + SEED)
                 .containsExactlyElementsOf(NAMES.stream()
                         .map(name -> (name.startsWith("-") || name.endsWith("\n") ? "--\0" : "") + name + "\0")
                         .toList());
@@ -135,6 +136,6 @@ class CopiedCommandsTest {
                 StandardCharsets.UTF_8);
         Program.Result result =
                 CliPrograms.start(Map.of(), List.of("node", script.toString())).await();
-        assertThat(result.out()).as("seed " + SEED + result.err()).isEqualTo(String.join("\n", commands()) + "\n\n");
+        assertThat(result.out()).as(result.err()).isEqualTo(String.join("\n", commands()) + "\n\n");
     }
 }

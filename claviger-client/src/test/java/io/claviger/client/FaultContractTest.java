@@ -2,6 +2,7 @@ package io.claviger.client;
 
 import static io.claviger.client.ClientConfigs.localhost;
 
+import io.claviger.fixtures.Seed;
 import io.claviger.fixtures.server.TestServer;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.FaultPlan;
@@ -9,15 +10,16 @@ import io.claviger.testkit.FaultProxy;
 import io.claviger.testkit.LockClientContract;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Runs the contract over connections that stop and continue again and again. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("full") // waits for real networks
+@ExtendWith(Seed.class)
 class FaultContractTest extends LockClientContract {
     private static final int FAULTS = 100_000;
     private static final Duration LONGEST = Duration.ofMillis(5);
@@ -29,10 +31,7 @@ class FaultContractTest extends LockClientContract {
     void start() {
         server = TestServer.start();
         proxy = FaultProxy.to(server.text());
-        long seed = Long.getLong("claviger.seed", ThreadLocalRandom.current().nextLong(1L << 40));
-        FaultPlan plan = FaultPlan.slow(seed, FAULTS, LONGEST);
-        System.out.println("FaultContractTest: " + plan + "; replay: mvn -B test -Dtest=FaultContractTest"
-                + " -Dsurefire.failIfNoSpecifiedTests=false -Dclaviger.seed=" + seed);
+        FaultPlan plan = FaultPlan.slow(Seed.VALUE, FAULTS, LONGEST);
         var unused = proxy.play(plan);
     }
 

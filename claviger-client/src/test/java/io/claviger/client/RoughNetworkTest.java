@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.fixtures.Seed;
 import io.claviger.fixtures.server.TestServer;
 import io.claviger.testkit.FaultPlan;
 import io.claviger.testkit.FaultProxy;
@@ -19,16 +20,17 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Runs many threads over connections that are cut at any byte, refused or silent. Then checks the history of their grants. */
 @SuppressWarnings("MemberName")
 @Tag("full") // plays its faults in real time
+@ExtendWith(Seed.class)
 class RoughNetworkTest {
     private static final int CLIENTS = 3;
     private static final int THREADS_PER_CLIENT = 3;
@@ -43,13 +45,10 @@ class RoughNetworkTest {
 
     @Test
     void S1_S3_S8_S9_nothingIsGrantedTwiceOrLeftBehind() throws Exception {
-        long seed = Long.getLong("claviger.seed", ThreadLocalRandom.current().nextLong(1L << 40));
-        System.out.println("RoughNetworkTest: replay: mvn -B test -Dtest=RoughNetworkTest"
-                + " -Dsurefire.failIfNoSpecifiedTests=false -Dclaviger.seed=" + seed);
         HistoryChecker history = new HistoryChecker();
         try (TestServer server = TestServer.start()) {
             try (FaultProxy proxy = FaultProxy.to(server.text())) {
-                run(proxy, seed, history);
+                run(proxy, Seed.VALUE, history);
             }
             TcpContractBackend.assertNoLocksRemain(server, RemoteConfig.builder());
         }

@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.engine.Command.Renewing;
 import io.claviger.engine.Command.Urgency;
 import io.claviger.engine.Command.Waiting;
+import io.claviger.fixtures.Seed;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the conversion of commands to bytes and back. */
 class CodecTest {
@@ -86,9 +88,9 @@ class CodecTest {
 
     /** Any bytes result in a command or in a {@link CorruptDataException}, quickly and with little memory. */
     @Test
+    @ExtendWith(Seed.class)
     void anyBytesAtAllAreReadOrRefused() {
-        long seed = Long.getLong("claviger.seed", System.nanoTime());
-        Random random = new Random(seed);
+        Random random = new Random(Seed.VALUE);
         int read = 0;
         for (int i = 0; i < 200_000; i++) {
             byte[] bytes = mutated(random);
@@ -99,8 +101,7 @@ class CodecTest {
             } catch (CorruptDataException refused) {
                 assertThat(refused).hasMessageNotContaining("null");
             } catch (RuntimeException | AssertionError unexpected) {
-                throw new AssertionError(
-                        "replay with -Dclaviger.seed=" + seed + ": " + Arrays.toString(bytes), unexpected);
+                throw new AssertionError(Arrays.toString(bytes), unexpected);
             }
         }
         assertThat(read).as("mutations that are still commands").isPositive();

@@ -18,6 +18,7 @@ import io.claviger.engine.RecordView;
 import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
+import io.claviger.fixtures.Seed;
 import io.claviger.wire.Response.ListeningPort;
 import io.claviger.wire.Response.ServerState;
 import java.io.IOException;
@@ -32,6 +33,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the conversion of frames to bytes and back, including the examples in {@code docs/protocol.md}. */
 @Tag("random")
@@ -187,9 +189,9 @@ class FramesTest {
 
     /** Any bytes result in a frame or in a {@link CorruptDataException}, quickly and with little memory. */
     @Test
+    @ExtendWith(Seed.class)
     void anyBytesAtAllAreReadOrRefused() {
-        long seed = Long.getLong("claviger.seed", System.nanoTime());
-        Random random = new Random(seed);
+        Random random = new Random(Seed.VALUE);
         int read = 0;
         for (int i = 0; i < FUZZED; i++) {
             byte[] frame = random.nextBoolean()
@@ -206,7 +208,7 @@ class FramesTest {
             } catch (CorruptDataException refused) {
                 assertThat(refused).hasMessageNotContaining("null");
             } catch (RuntimeException | Error unexpected) {
-                throw new AssertionError("replay with -Dclaviger.seed=" + seed + ": " + i, unexpected);
+                throw new AssertionError("frame " + i, unexpected);
             }
             try {
                 ServerFrame.read(body(frame), 1);
@@ -214,7 +216,7 @@ class FramesTest {
             } catch (CorruptDataException refused) {
                 assertThat(refused).hasMessageNotContaining("null");
             } catch (RuntimeException | Error unexpected) {
-                throw new AssertionError("replay with -Dclaviger.seed=" + seed + ": " + i, unexpected);
+                throw new AssertionError("frame " + i, unexpected);
             }
         }
         assertThat(read).as("mutations that are still frames").isPositive();

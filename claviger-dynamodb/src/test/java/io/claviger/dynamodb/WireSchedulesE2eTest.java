@@ -3,14 +3,14 @@ package io.claviger.dynamodb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.dynamodb.locks.ParallelTrials;
+import io.claviger.fixtures.Seed;
 import io.claviger.testkit.Effort;
-import io.claviger.testkit.Property;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @SuppressWarnings("MemberName")
 @Tag("random")
 @Tag("full") // runs for some seconds
+@ExtendWith(Seed.class)
 class WireSchedulesE2eTest {
     private static final Duration LEASE = Duration.ofMillis(1_500);
     private static final Duration LENGTH = Duration.ofSeconds(Effort.times(6));
@@ -36,13 +37,10 @@ class WireSchedulesE2eTest {
     private static final int ENOUGH = 50;
     private static final int MANY_KINDS = 7;
 
-    private static long seed;
     private static ParallelTrials<DynamoLayout> trials;
 
     @BeforeAll
     static void begin() {
-        seed = Long.getLong(Property.SEED, ThreadLocalRandom.current().nextLong(1L << 40));
-        System.out.println("WireSchedulesE2eTest: seed " + seed);
         List<DynamoLayout> layouts = List.of(DynamoLayout.values());
         trials = new ParallelTrials<>(layouts.size(), layouts, WireSchedulesE2eTest::run);
     }
@@ -55,21 +53,13 @@ class WireSchedulesE2eTest {
     @ParameterizedTest
     @EnumSource
     void S1_S3_S7_S8_clientsOverARoughWireBreakNoRule(DynamoLayout layout) {
-        try {
-            trials.check(layout);
-        } catch (AssertionError failed) {
-            throw new AssertionError(
-                    "fails with seed " + seed + "; replay: mvn -B test -Dtest=WireSchedulesE2eTest"
-                            + " -Dsurefire.failIfNoSpecifiedTests=false -D" + Property.SEED + "=" + seed + "\n"
-                            + failed.getMessage(),
-                    failed);
-        }
+        trials.check(layout);
     }
 
     private static void run(DynamoLayout layout) throws InterruptedException {
         try (FaultyEmulatorTable wire = new FaultyEmulatorTable(layout, LEASE)) {
             // Gives each layout its own schedule.
-            long own = seed ^ layout.name().hashCode();
+            long own = Seed.VALUE ^ layout.name().hashCode();
             ContendingClients crowd = new ContendingClients(wire, LEASE, own);
             wire.faults.always(DynamoFault.random(own, PERCENT, LEASE));
             crowd.run(LENGTH, LONGEST, ENOUGH);

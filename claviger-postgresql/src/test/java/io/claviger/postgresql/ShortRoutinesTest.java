@@ -9,6 +9,7 @@ import io.claviger.engine.Command.Renewing;
 import io.claviger.engine.Command.Waiting;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.fixtures.Seed;
 import io.claviger.postgresql.SqlCommandCodec.ReplyRow;
 import io.claviger.postgresql.UncontendedFastPath.CallingSession;
 import io.claviger.testkit.Effort;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -133,19 +135,18 @@ class ShortRoutinesTest {
     }
 
     @Test
+    @ExtendWith(Seed.class)
     void P12_randomCommandsHaveTheSameAnswersAndLeaveTheSameTables() throws SQLException {
-        long seed = Long.getLong("claviger.seed", 1);
         int steps = Effort.times(300);
-        Walk walk = new Walk(new Random(seed));
+        Walk walk = new Walk(new Random(Seed.VALUE));
         for (int step = 0; step < steps; step++) {
             try {
                 walk.step();
             } catch (AssertionError failed) {
-                throw new AssertionError("step " + step + "; repeat with -Dclaviger.seed=" + seed, failed);
+                throw new AssertionError("step " + step, failed);
             }
         }
         assertThat(walk.outcomes)
-                .as("-Dclaviger.seed=" + seed)
                 .containsOnlyKeys("short Acquire", "short Release", "general Acquire", "general Release")
                 .allSatisfy((outcome, count) -> assertThat(count).as(outcome).isGreaterThan(steps / 20));
     }

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * A property that must hold for every sequence of steps. The test runs with many generated sequences: a fixed set, the same in every run,
  * and a set from a new seed, which is printed. A failing sequence is shrunk until no step can be removed. The failure shows the shortest
  * sequence, with a command that repeats it. If the system property {@value #SEED} is set, only the sequence of that seed runs.
+ * The system property {@code claviger.firstSeed} replaces the new seed, so that every build tests the same sequences.
  * <pre>{@code
  * Property.of(MachineTest.class, steps.lists(1, 50)).check(2_000, sequence -> { ... });
  * }</pre>
@@ -58,7 +59,8 @@ public final class Property<T> {
             return;
         }
         checkAll(FIXED_SEED, runs, trial);
-        long seed = ThreadLocalRandom.current().nextLong(1L << 40);
+        long seed =
+                Long.getLong("claviger.firstSeed", ThreadLocalRandom.current().nextLong(1L << 40));
         System.out.println(test.getSimpleName() + ": random seeds from " + seed);
         checkAll(seed, runs, trial);
     }

@@ -1,20 +1,15 @@
 package io.claviger.testkit;
 
+import io.claviger.fixtures.Seed;
 import io.claviger.local.LocalBackend;
-import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Runs the contract with a backend whose messages arrive a little later, on another thread. The suite must accept it. */
+@ExtendWith(Seed.class)
 class DelayedContractTest extends LockClientContract {
-    private static final long SEED =
-            Long.getLong(Property.SEED, ThreadLocalRandom.current().nextLong(1L << 40));
-
-    static {
-        System.out.println("DelayedContractTest: delays of seed " + SEED);
-    }
-
     @Override
     protected ContractBackend openBackend() {
         LocalContract near = new LocalContract();
-        return new DelayedLockSpace(near, SEED, wire -> new LocalBackend(near.space, wire.listeners(), () -> {}));
+        return new DelayedLockSpace(near, Seed.VALUE, wire -> new LocalBackend(near.space, wire.listeners(), () -> {}));
     }
 }

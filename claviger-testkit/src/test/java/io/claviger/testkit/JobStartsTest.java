@@ -8,6 +8,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.fixtures.Seed;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
@@ -37,6 +38,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests what the check learns from starts, mutes and tolerances, and the limits of its records, in virtual time. */
 class JobStartsTest {
@@ -333,6 +335,7 @@ class JobStartsTest {
     }
 
     @Test
+    @ExtendWith(Seed.class)
     void O18_noValueOfAFieldChangesAnotherJob_orIsKeptBeyondItsLimit() throws InterruptedException {
         nightly(MONDAY).run(NOTHING);
         List<String> fields =
@@ -357,8 +360,7 @@ class JobStartsTest {
                 "hour");
         List<String> keys =
                 List.of("  ", ".item/check/  ", ".item/check/   ", "2026-03-30", "2026-03-30T18:30Z", "9999-W52");
-        long seed = Long.getLong("claviger.seed", 1);
-        Random random = new Random(seed);
+        Random random = new Random(Seed.VALUE);
         for (int round = 0; round < 400; round++) {
             String value = Stream.concat(
                             Stream.of("format=1"),
@@ -375,13 +377,11 @@ class JobStartsTest {
                             Value.text(value),
                             random.nextBoolean() ? PutOptions.DEFAULT : PutOptions.timeToLive(HOUR));
             List<JobStatus> jobs = runs.check(MONDAY);
-            assertThat(jobs).as("seed %d", seed).anyMatch(job -> job.toString().equals("JobStatus[job, ok]"));
+            assertThat(jobs).anyMatch(job -> job.toString().equals("JobStatus[job, ok]"));
             for (JobStatus job : jobs) {
                 String kept = job.failure() + job.lastRun().host() + job.idleStarts() + job.isCritical();
-                assertThat(kept.length()).as("seed %d", seed).isLessThan(1_300);
-                assertThat(job.occurrence().toString().length())
-                        .as("seed %d", seed)
-                        .isLessThan(2_600);
+                assertThat(kept.length()).isLessThan(1_300);
+                assertThat(job.occurrence().toString().length()).isLessThan(2_600);
             }
         }
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -27,6 +28,15 @@ class PropertyTest {
         AtomicInteger runs = new AtomicInteger();
         Property.of(PropertyTest.class, NUMBERS).check(50, numbers -> runs.incrementAndGet());
         assertThat(runs).hasValue(100);
+    }
+
+    @Test
+    void theBuildTestsTheSameSequencesEachTime() {
+        List<List<Integer>> first = new ArrayList<>();
+        List<List<Integer>> second = new ArrayList<>();
+        Property.of(PropertyTest.class, NUMBERS).check(5, first::add);
+        Property.of(PropertyTest.class, NUMBERS).check(5, second::add);
+        assertThat(first).isNotEmpty().isEqualTo(second);
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.cli.process.HostTimeZone;
 import io.claviger.fixtures.Program;
+import io.claviger.fixtures.Seed;
 import io.claviger.once.CronTimetable;
 import io.claviger.once.Occurrence;
 import java.nio.file.Files;
@@ -22,12 +23,13 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compares the times of schedules with examples, with a model of cron(8), and with croniter. */
+@ExtendWith(Seed.class)
 class CronScheduleTest {
-    private static final long SEED = Long.getLong("claviger.seed", 1);
     private static final int EFFORT = Integer.getInteger("claviger.effort", 1);
     private static final List<String> ZONES = List.of(
             "Europe/Berlin",
@@ -38,7 +40,7 @@ class CronScheduleTest {
             "Pacific/Chatham",
             "Antarctica/Troll");
 
-    private final SplittableRandom random = new SplittableRandom(SEED);
+    private final SplittableRandom random = new SplittableRandom(Seed.VALUE);
 
     private static CronTimetable times(String schedule, String zone) {
         return CronSchedule.parse(schedule).in(zone, ZoneId.of(zone).getRules()::getOffset);
@@ -133,7 +135,7 @@ class CronScheduleTest {
                     assertThat(List.of(
                                     times.after(previous),
                                     times.at(now.plusSeconds(30)).start()))
-                            .as("'%s' in %s, -Dclaviger.seed=%d", schedule, zone, SEED)
+                            .as("'%s' in %s", schedule, zone)
                             .containsOnly(now);
                     previous = now;
                 }
@@ -181,9 +183,7 @@ class CronScheduleTest {
                 .input(String.join("\n", questions).getBytes(UTF_8))
                 .run();
         ours.removeAll(croniter.out().lines().toList());
-        assertThat(ours)
-                .as("times that croniter does not have, -Dclaviger.seed=%d", SEED)
-                .isEmpty();
+        assertThat(ours).as("times that croniter does not have").isEmpty();
     }
 
     private Instant someTime() {

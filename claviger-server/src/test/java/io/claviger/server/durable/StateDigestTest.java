@@ -6,6 +6,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.CommandCodec;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
+import io.claviger.fixtures.Seed;
 import io.claviger.testkit.Effort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -25,8 +27,7 @@ class StateDigestTest {
     private static final long STEP_NANOS = 100_000_000L;
 
     static LongStream seeds() {
-        Long seed = Long.getLong("claviger.seed");
-        return seed == null ? LongStream.range(0, Effort.times(20)) : LongStream.of(seed);
+        return LongStream.range(Seed.VALUE, Seed.VALUE + Effort.times(20));
     }
 
     private static ReplayedState restarted(ReplayedState state, long index) throws IOException {
@@ -39,6 +40,7 @@ class StateDigestTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @ExtendWith(Seed.class)
     void replayRestartAndASnapshotOfAnotherNodeGiveTheSameDigest(long seed) throws IOException {
         Random random = new Random(seed);
         ReplayedState replaying = new ReplayedState();

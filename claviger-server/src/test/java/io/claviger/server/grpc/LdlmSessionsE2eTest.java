@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import io.claviger.engine.SessionView;
+import io.claviger.fixtures.Seed;
 import io.claviger.fixtures.server.TestServer;
 import io.claviger.protocol.ldlm.LDLMGrpc;
 import io.claviger.protocol.ldlm.LockRequest;
@@ -21,6 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -143,10 +145,9 @@ class LdlmSessionsE2eTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     @Tag("full") // opens many connections
+    @ExtendWith(Seed.class)
     void S5_noLockIsLeakedByDisconnectsWithRequestsInFlight(int eventLoops) throws Exception {
-        long seed = Long.getLong("claviger.seed", System.nanoTime());
-        System.out.println("replay with -Dclaviger.seed=" + seed);
-        SplittableRandom random = new SplittableRandom(seed);
+        SplittableRandom random = new SplittableRandom(Seed.VALUE);
         try (TestServer server = TestServer.builder()
                 .grpc()
                 .config(config -> config.eventLoops(eventLoops))

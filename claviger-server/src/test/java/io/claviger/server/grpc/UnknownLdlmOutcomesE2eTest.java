@@ -3,12 +3,15 @@ package io.claviger.server.grpc;
 import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Seed;
 import io.claviger.fixtures.server.TestServer;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests clients of LDLM with an engine that often fails to report whether a command was applied. */
+@ExtendWith(Seed.class)
 class UnknownLdlmOutcomesE2eTest {
     private static final int CLIENTS = 200;
     private static final int FAILURES_PER_MILLE = 200;

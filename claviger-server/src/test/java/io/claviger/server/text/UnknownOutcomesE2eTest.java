@@ -5,6 +5,7 @@ import static io.claviger.server.text.TextClients.lockCount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.fixtures.RawSocket;
+import io.claviger.fixtures.Seed;
 import io.claviger.fixtures.server.TestServer;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -16,11 +17,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests clients that lock and disconnect, with an engine that answers late and sometimes fails to report whether a
  * command was applied.
  */
+@ExtendWith(Seed.class)
 class UnknownOutcomesE2eTest {
     private static final int CLIENTS = 1_500;
     private static final int THREADS = 32;
@@ -38,7 +41,7 @@ class UnknownOutcomesE2eTest {
         TestServer server = TestServer.builder().lateReplies(FAILURES_PER_MILLE).start();
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);
         try {
-            SplittableRandom random = new SplittableRandom(Long.getLong("claviger.seed", 1));
+            SplittableRandom random = new SplittableRandom(Seed.VALUE);
             int granted = 0;
             for (int round = 0; round < MOST_ROUNDS && (granted <= ENOUGH || unknown.get() == 0); round++) {
                 List<Callable<Integer>> clients = new ArrayList<>();

@@ -8,6 +8,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.fixtures.Seed;
 import io.claviger.fixtures.server.TestConnection;
 import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
@@ -18,6 +19,7 @@ import java.io.UncheckedIOException;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -68,9 +70,9 @@ class NativeConnectionE2eTest {
     }
 
     @Test
+    @ExtendWith(Seed.class)
     void rubbishEndsItsConnectionOnly() {
-        long seed = Long.getLong("claviger.seed", System.nanoTime());
-        Random random = new Random(seed);
+        Random random = new Random(Seed.VALUE);
         try (TestServer server = TestServer.start();
                 TestConnection honest = TestConnection.open(server.text(), TTL)) {
             for (int i = 0; i < 50; i++) {
@@ -84,9 +86,7 @@ class NativeConnectionE2eTest {
                     assertThat(reset).hasMessageNotContaining("timed out");
                 }
             }
-            assertThat(honest.apply(acquire("a", 1)))
-                    .as("replay with -Dclaviger.seed=" + seed)
-                    .isInstanceOf(Event.Granted.class);
+            assertThat(honest.apply(acquire("a", 1))).isInstanceOf(Event.Granted.class);
             try (TestConnection admin = TestConnection.administer(server.text(), "")) {
                 await().until(() -> admin.status().sessions() == 1);
             }

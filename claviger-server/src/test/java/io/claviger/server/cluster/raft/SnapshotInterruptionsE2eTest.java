@@ -2,6 +2,7 @@ package io.claviger.server.cluster.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.fixtures.Seed;
 import io.claviger.server.cluster.raft.InterruptedCluster.Interruption;
 import io.claviger.server.cluster.raft.InterruptedCluster.Work;
 import io.claviger.testkit.Effort;
@@ -19,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * table; {@code -Dclaviger.effort=30} runs all, and {@code -Dclaviger.cells=REGEX} selects by name.
  */
 @Tag("full")
+@ExtendWith(Seed.class)
 class SnapshotInterruptionsE2eTest {
     private static final int USUAL_CELLS = 6;
 
@@ -42,8 +45,7 @@ class SnapshotInterruptionsE2eTest {
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void S12_afterAnInterruptedSnapshot_allNodesHaveEveryConfirmedWrite(@TempDir Path folder) throws Exception {
-        long seed = Long.getLong("claviger.seed", 1);
-        Random random = new Random(seed);
+        Random random = new Random(Seed.VALUE);
         List<Cell> table = new ArrayList<>();
         for (Work work : Work.values()) {
             for (SnapshotStep step : work.steps()) {
@@ -69,7 +71,7 @@ class SnapshotInterruptionsE2eTest {
         } finally {
             threads.shutdown();
         }
-        assertThat(problems).as("-Dclaviger.seed=%d", seed).containsOnly("");
+        assertThat(problems).containsOnly("");
     }
 
     private static String run(Cell cell, Path folder) {
