@@ -15,6 +15,9 @@ jobs:
       GH_TOKEN: ${{ github.token }}
     steps:
       - uses: actions/checkout@v4
+        with:
+          # The checks of compatibility build the earlier releases.
+          fetch-depth: 0
 
       - name: The name of the image, which must be in lower case
         run: echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"

@@ -13,6 +13,10 @@ jobs:
   verify:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        java: [17, 25]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -20,6 +24,11 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: ${{ matrix.java }}
           cache: maven
       - run: mvn -B verify
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports-of-java-${{ matrix.java }}
+          path: "**/target/surefire-reports"
