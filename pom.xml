@@ -457,6 +457,10 @@
           <forkCount>${test.jvms}</forkCount>
           <!-- For what hangs outside a test, such as a static initializer. -->
           <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
+          <environmentVariables>
+            <!-- Tests compare messages of the system and its programs, which a locale would translate. The rest of the locale stays. -->
+            <LANGUAGE>C</LANGUAGE>
+          </environmentVariables>
           <!-- The tests of AWS settings make their own. -->
           <excludedEnvironmentVariables>
             <variable>AWS_ACCESS_KEY_ID</variable>
