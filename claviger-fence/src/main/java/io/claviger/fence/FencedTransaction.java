@@ -7,7 +7,6 @@ import java.sql.SQLSyntaxErrorException;
 import java.sql.Statement;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Guards the current transaction of a connection. To <i>claim</i> a fence is to write its token and lock its row.
@@ -59,8 +58,8 @@ final class FencedTransaction {
         if (!fences.isEmpty() && connection.getAutoCommit()) {
             throw FenceTable.needsTransaction(fences.get(0));
         }
-        if (text.mayCommit() && !confirm(timeoutSeconds)) {
-            confirmAfterRecovery(text, timeoutSeconds);
+        if (text.mayCommit()) {
+            confirm(timeoutSeconds);
         }
         if (text.works()) {
             beforeWork(text, fences, timeoutSeconds);
@@ -198,14 +197,13 @@ final class FencedTransaction {
     /**
      * Makes sure that all fences with work are claimed, before a commit.
      *
-     * @return false if the transaction is aborted, so that nothing was checked
      * @throws StaleTokenException if a later holder has worked. The transaction is rolled back then, since some
      *     connection pools would hand the open transaction to their next user
      */
-    private boolean confirm(int timeoutSeconds) throws SQLException {
+    private void confirm(int timeoutSeconds) throws SQLException {
         claimer.throwIfFailed();
         if (claimer.used().isEmpty()) {
-            return true;
+            return;
         }
         // The driver of MariaDB can reconnect and replay a transaction silently.
         if (FenceTable.isPostgres(connection) && !unwrapped) {
@@ -214,21 +212,10 @@ final class FencedTransaction {
             invalidateClaims();
         }
         try {
-            return claimUnlessAborted(claimer.used(), timeoutSeconds);
+            claimUnlessAborted(claimer.used(), timeoutSeconds);
         } catch (StaleTokenException stale) {
             claimer.rollBackAfter(stale);
             throw stale;
-        }
-    }
-
-    /** A text that begins with a rollback to a savepoint can commit the earlier work of an aborted transaction. */
-    private void confirmAfterRecovery(SqlTransactionEffects text, int timeoutSeconds) throws SQLException {
-        Optional<String> recovery = text.leadingRollbackToSavepoint();
-        if (recovery.isPresent()) {
-            try (Statement statement = connection.createStatement()) {
-                statement.execute(recovery.get());
-            }
-            confirm(timeoutSeconds);
         }
     }
 

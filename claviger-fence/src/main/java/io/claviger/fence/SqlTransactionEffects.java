@@ -3,7 +3,6 @@ package io.claviger.fence;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -125,14 +124,6 @@ final class SqlTransactionEffects {
                 .filter(part -> part.kind != StatementKind.PASSIVE)
                 .map(ClassifiedStatement::sql)
                 .toList();
-    }
-
-    /** Returns the first statement if it is a rollback to a savepoint. It can be run twice. */
-    Optional<String> leadingRollbackToSavepoint() {
-        return parts.stream()
-                .findFirst()
-                .filter(part -> part.kind == StatementKind.ROLLBACK_TO_SAVEPOINT)
-                .map(ClassifiedStatement::sql);
     }
 
     private boolean has(StatementKind kind) {

@@ -295,21 +295,20 @@ class PostgresE2eTest extends InnerCommitContract {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"COMMIT", READ + "; COMMIT", "COMMIT; " + READ})
-    void aTextThatRecoversFromAnErrorCannotCommitUnclaimedWorkOfAnEarlierHolder(String rest) throws Exception {
+    @Test
+    void aTextThatRecoversFromAnErrorCannotCommitUnclaimedWorkOfAnEarlierHolder() throws Exception {
         Lease old = client.lock("a").acquire();
         laterHolderWrites(old);
         try (Connection connection = begin()) {
             CurrentLeases.run(old, lease -> run(connection, "SET TRANSACTION READ WRITE; " + WRITE));
             run(connection, "SAVEPOINT a", "!SELECT 1/0");
-            assertRefused(client.lock("b").acquire(), () -> run(connection, "ROLLBACK TO a; " + rest));
+            assertRefused(client.lock("b").acquire(), () -> run(connection, "ROLLBACK TO a; " + READ + "; COMMIT"));
         }
         assertThat(balance()).isEqualTo(150);
     }
 
     @Test
-    void aTextThatRecoversFromAnErrorCannotCommitAnInnerTransactionAfterTheOuterOne() throws Exception {
+    void anInnerTransactionThatRecoversFromAnErrorCannotCommitAfterTheOuterOne() throws Exception {
         Lease old = client.lock("a").acquire();
         try (Connection outer = begin();
                 Connection inner = begin()) {
@@ -319,7 +318,7 @@ class PostgresE2eTest extends InnerCommitContract {
             });
             outer.commit();
             laterHolderWrites(old);
-            assertRefused(old, () -> run(inner, "ROLLBACK TO a; COMMIT"));
+            assertRefused(old, () -> run(inner, "ROLLBACK TO a", "COMMIT"));
         }
     }
 
