@@ -116,8 +116,12 @@ abstract class ContractFixture {
         } while (left > 0);
     }
 
-    /** Waits until nothing happens without time passing, neither in the backend nor in the thread of a blocking call. */
+    /**
+     * Waits until nothing happens without time passing, neither in the backend nor in the thread of a blocking call. A call that
+     * polls without a pause never stands still, so the wait ends with the backend's patience.
+     */
     final void settleWithCalls() {
+        long deadline = System.nanoTime() + backend.patience().toNanos();
         boolean progressed;
         do {
             calls.removeIf(ThreadProgress::hasEnded);
@@ -126,7 +130,7 @@ abstract class ContractFixture {
             for (ThreadProgress call : calls) {
                 progressed |= call.awaitStandstill(backend.patience());
             }
-        } while (progressed);
+        } while (progressed && System.nanoTime() - deadline < 0);
     }
 
     /** Acquires a lock that must be free once all effects of earlier calls have arrived. */

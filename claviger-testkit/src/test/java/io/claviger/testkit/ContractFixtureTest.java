@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Capability;
 import io.claviger.Lease;
 import io.claviger.fixtures.Await;
+import io.claviger.testkit.internal.ThreadProgress;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
@@ -99,5 +103,27 @@ class ContractFixtureTest extends ContractFixture {
     void timePassesForAThreadThatPolls() {
         assertThat(call(() -> Await.await().until(this::now, time -> !time.isZero())))
                 .isPositive();
+    }
+
+    @Test
+    void aThreadThatWaitsInSlicesMakesNoProgress() {
+        CompletableFuture<Boolean> end = new CompletableFuture<>();
+        AtomicInteger slices = new AtomicInteger();
+        BlockingCall<Boolean> call = blocked(() -> {
+            while (true) {
+                try {
+                    return end.get(5, TimeUnit.MILLISECONDS);
+                } catch (TimeoutException again) {
+                    slices.incrementAndGet();
+                }
+            }
+        });
+        ThreadProgress progress = new ThreadProgress(call.thread);
+        assertThat(progress.awaitStandstill(backend.patience())).isTrue();
+        int before = slices.get();
+        eventually("a new slice", () -> slices.get() > before);
+        assertThat(progress.awaitStandstill(backend.patience())).isFalse();
+        end.complete(true);
+        assertThat(await(call.result)).isTrue();
     }
 }

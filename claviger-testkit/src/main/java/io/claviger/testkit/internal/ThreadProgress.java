@@ -40,8 +40,13 @@ public final class ThreadProgress {
             LockSupport.unpark(thread);
             waiting = awaitWait(waiting.getWaitedCount(), deadline);
         }
-        return knownPlaces.add(
-                waiting == null ? "ended" : waiting.getLockName() + Arrays.toString(waiting.getStackTrace()));
+        return knownPlaces.add(waiting == null ? "ended" : placeOf(waiting));
+    }
+
+    /** A thread that polls with a timeout may wait on a new object each time. */
+    private static String placeOf(ThreadInfo waiting) {
+        String object = waiting.getThreadState() == Thread.State.WAITING ? waiting.getLockName() : "";
+        return object + Arrays.toString(waiting.getStackTrace());
     }
 
     /** Returns whether the thread has ended. */
@@ -53,10 +58,15 @@ public final class ThreadProgress {
     private @Nullable ThreadInfo awaitWait(long earlierWaits, long deadline) {
         while (thread.isAlive()) {
             ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId(), Integer.MAX_VALUE);
-            if (info != null && (waitsForSocket(info) || (isWaiting(info) && info.getWaitedCount() > earlierWaits))) {
+            boolean late = System.nanoTime() - deadline > 0;
+            if (info != null && waitsForSocket(info)) {
                 return info;
             }
-            if (System.nanoTime() - deadline > 0) {
+            // A sleep can outlast the timeout.
+            if (info != null && isWaiting(info) && (late || info.getWaitedCount() > earlierWaits)) {
+                return info;
+            }
+            if (late) {
                 throw new AssertionError("the call neither returns nor waits: " + info);
             }
             LockSupport.parkNanos(POLL_NANOS);
