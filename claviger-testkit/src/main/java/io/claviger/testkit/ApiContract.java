@@ -32,9 +32,9 @@ abstract class ApiContract extends QueueContract {
                 DistributedLock::acquire,
                 lock -> lock.acquire(lease()).orElseThrow(),
                 lock -> lock.tryAcquire().orElseThrow(),
-                lock -> await(lock.acquireAsync()),
-                lock -> await(lock.acquireAsync(lease())).orElseThrow(),
-                lock -> await(lock.tryAcquireAsync()).orElseThrow());
+                lock -> lock.acquireAsync().join(),
+                lock -> lock.acquireAsync(lease()).join().orElseThrow(),
+                lock -> lock.tryAcquireAsync().join().orElseThrow());
         for (LeaseSource way : ways) {
             Lease lease = call(() -> way.from(a.lock(name())));
             assertThat(lease.name()).isEqualTo(name());
