@@ -9,6 +9,8 @@ import os
 import shutil
 import subprocess
 import sys
+import time
+from collections.abc import Callable
 from pathlib import Path
 
 from cases import Skip, case
@@ -72,6 +74,13 @@ def differs(call, names, *settings, **more):
     return check, Environment(*settings, **more)
 
 
+def warns(call: str, names: str, *settings: str) -> tuple[Callable[['Outcome', 'Outcome'], bool], Environment]:
+    """Claviger makes this call and warns with these names, whatever boto3 does."""
+    def check(ours: 'Outcome', _: 'Outcome') -> bool:
+        return ours.result == 'ok' and any(call in made for made in ours.calls) and all(name in ours.warnings for name in names.split())
+    return check, Environment(*settings)
+
+
 PROFILES = [
     same('DynamoDB default', credentials=TWO),
     same('DynamoDB prod', 'AWS_PROFILE=prod', credentials=TWO),
@@ -89,6 +98,9 @@ PROFILES = [
     refused('AWS_PROFILE', 'AWS_PROFILE=', credentials=TWO),
     refused('AWS_DEFAULT_PROFILE typo', 'AWS_DEFAULT_PROFILE=typo'),
     differs('DynamoDB variable', 'AWS_PROFILE typo', KEYS + 'AWS_PROFILE=typo'),
+    warns('DynamoDB variable', 'AWS_CONFIG_FILE', KEYS + 'AWS_CONFIG_FILE=$HOME/other'),
+    warns('DynamoDB variable', 'AWS_DEFAULT_PROFILE', KEYS + 'AWS_DEFAULT_PROFILE=prod', '[profile prod];use_dualstack_endpoint=true'),
+    differs('AssumeRole locker base', '', config=ASSUME + 'ROLE_SESSION_NAME=night;' + BASE),
     refused('AWS_CONFIG_FILE', 'AWS_CONFIG_FILE=$HOME/other'),
     refused('AWS_ACCESS_KEY_ID lower', credentials='[default];AWS_ACCESS_KEY_ID=upper;AWS_SECRET_ACCESS_KEY=x'),
     refused('.aws/config', KEYS, '[default];region: us-east-2'),
@@ -106,6 +118,10 @@ WAYS_TO_SIGN_IN = [
     same('AssumeRole locker container', CONTAINER, ASSUME + 'credential_source=EcsContainer'),
     same('b AssumeRoleWithWebIdentity web night jwt-token', WEB + 'AWS_ROLE_SESSION_NAME=night AWS_ENDPOINT_URL_STS={b}'),
     same('AssumeRoleWithWebIdentity locker jwt-token', config=ASSUME + 'web_identity_token_file={home}/token'),
+    same('AssumeRoleWithWebIdentity locker jwt-token', WEB + 'AWS_ROLE_ARN', ASSUME + 'web_identity_token_file={home}/token'),
+    same('AssumeRole locker base', WEB + 'AWS_ROLE_ARN', ASSUME + BASE),
+    same('SSO 123456789012 ending', config=SSO + PORTAL.replace('/start', '/ending')),
+    differs('SSO 123456789012 refreshed', '', config=SSO + 'sso_region=us-east-1;sso_start_url=expired'),
     same('SSO 123456789012 of-portal', config=SSO + PORTAL),
     same('SSO 123456789012 of-session', config=SSO + 'sso_session=work;[sso-session work];' + PORTAL),
     same('SSO 123456789012 refreshed', config=SSO + 'sso_session=expired;[sso-session expired];' + PORTAL),
@@ -120,14 +136,17 @@ WAYS_TO_SIGN_IN = [
     differs('DynamoDB locker', 'AWS_ROLE_ARN', f'AWS_ROLE_ARN={ROLE}web', ASSUME + 'web_identity_token_file={home}/token'),
     differs('eu-west-1 new', 'AWS_SECURITY_TOKEN AWS_SESSION_TOKEN', KEYS + 'AWS_SESSION_TOKEN=new AWS_SECURITY_TOKEN=old'),
     refused('credentials', 'AWS_EC2_METADATA_DISABLED=true'),
-    refused('AWS_SECURITY_TOKEN', KEYS + 'AWS_SECURITY_TOKEN=old'),
-    refused('aws_security_token', credentials=f'[default];{keys("a")}aws_security_token=old'),
+    differs('DynamoDB variable', 'AWS_SECURITY_TOKEN', KEYS + 'AWS_SECURITY_TOKEN=old'),
+    differs('DynamoDB a', 'aws_security_token', credentials=f'[default];{keys("a")}aws_security_token=old'),
     refused('AWS_CREDENTIAL_FILE', 'AWS_CREDENTIAL_FILE={home}/ec2'),
     refused('BOTO_CONFIG', 'BOTO_CONFIG={home}/boto'),
     refused('login_session', config='[default];login_session=arn:aws:iam::123456789012:user/me'),
     # In each of these, the role of the machine would be at hand.
     refused('AWS_SECRET_ACCESS_KEY', 'AWS_ACCESS_KEY_ID=variable'),
     refused('AWS_ROLE_ARN', WEB + 'AWS_ROLE_ARN'),
+    refused('AWS_ROLE_ARN', WEB + 'AWS_ROLE_ARN', ASSUME),
+    refused('AWS_ROLE_ARN', WEB + 'AWS_ROLE_ARN', credentials=TWO),
+    refused('expired login', config=SSO + PORTAL.replace('/start', '/ended')),
     refused('AWS_WEB_IDENTITY_TOKEN_FILE missing', WEB + 'AWS_WEB_IDENTITY_TOKEN_FILE={home}/missing'),
     refused('credential_process', config='[default];credential_process=false'),
     refused('role_arn', config=f'[default];role_arn={ROLE}denied;' + BASE),
@@ -190,9 +209,9 @@ PROXIES_AND_CAS = [
     same('proxy CONNECT', SIGN_IN_BY_PROXY, SSO + 'sso_session=expired;[sso-session expired];' + PORTAL),
     differs('proxy CONNECT', '', TLS + 'HTTP_PROXY={proxy}'),
     differs('proxy CONNECT', '', TLS + '-Dhttps.proxyHost=127.0.0.1 -Dhttps.proxyPort={port} HTTPS_PROXY={b}'),
-    refused('HTTPS_PROXY', TLS + 'HTTPS_PROXY=socks5://127.0.0.1:1'),
-    refused('HTTPS_PROXY 127.0.0.1:1', TLS + 'HTTPS_PROXY=http://127.0.0.1:1'),
-    refused('role_arn HTTPS_PROXY', SIGN_IN_BY_PROXY + 'HTTPS_PROXY=http://127.0.0.1:1', ASSUME + BASE),
+    refused('NO_PROXY HTTPS_PROXY', TLS + 'HTTPS_PROXY=socks5://127.0.0.1:1'),
+    refused('NO_PROXY HTTPS_PROXY 127.0.0.1:1', TLS + 'HTTPS_PROXY=http://127.0.0.1:1'),
+    refused('role_arn HTTPS_PROXY NO_PROXY', SIGN_IN_BY_PROXY + 'HTTPS_PROXY=http://127.0.0.1:1', ASSUME + BASE),
     refused('AWS_CA_BUNDLE missing', TLS + 'AWS_CA_BUNDLE={home}/missing'),
     refused('AWS_CA_BUNDLE PEM', TLS + 'AWS_CA_BUNDLE={home}/token'),
     refused('AWS_CA_BUNDLE trusted', TLS + 'AWS_CA_BUNDLE={home}/other.pem'),
@@ -207,6 +226,7 @@ FILES = {
 }
 SSO_TOKENS = {
     'https://portal.example/start': {'accessToken': 'of-portal', 'expiresAt': NEVER},
+    'https://portal.example/ended': {'accessToken': 'ended', 'expiresAt': '2020-01-01T00:00:00Z'},
     'work': {'accessToken': 'of-session', 'expiresAt': NEVER},
     'expired': {'accessToken': 'old', 'expiresAt': '2020-01-01T00:00:00Z', 'refreshToken': 'refresh', 'clientId': 'client',
                 'clientSecret': 'x', 'registrationExpiresAt': NEVER, 'startUrl': 'https://portal.example/start',
@@ -255,7 +275,8 @@ class Comparison:
     def outcome(self, driver, environment):
         for name, text in FILES.items():
             (self.home / name).write_text(text)
-        for session, token in SSO_TOKENS.items():
+        ending = {'accessToken': 'ending', 'expiresAt': time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(time.time() + 290))}
+        for session, token in {**SSO_TOKENS, 'https://portal.example/ending': ending}.items():
             (self.home / f'.aws/sso/cache/{hashlib.sha1(session.encode()).hexdigest()}.json').write_text(json.dumps(token))
         for name, text in (('config', environment.config), ('credentials', environment.credentials)):
             (self.home / '.aws' / name).write_text(text.format(**self.values).replace(';', '\n'))

@@ -26,6 +26,7 @@ import io.claviger.local.SystemTimeSource;
 import io.claviger.spi.SendTime;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
@@ -46,10 +47,18 @@ final class DynamoTableConnector {
 
     /** Opens a client's backend, as {@link DynamoConfig#connect} specifies. */
     static DynamoBackend open(DynamoConfig config) {
-        config.client().ifPresent(own -> checkRegion(config.table(), own));
-        SdkLockTable table = config.client()
-                .map(own -> SdkLockTable.borrowing(own, config.table(), keyMapper(config), MAX_ATTEMPTS))
-                .orElseGet(() -> openWithOwnClient(config));
+        if (config.client().isEmpty()) {
+            return openWithOwnClient(config);
+        }
+        DynamoDbAsyncClient borrowed = config.client().get();
+        checkRegion(config.table(), borrowed);
+        return open(
+                config,
+                SdkLockTable.borrowing(borrowed, config.table(), keyMapper(config), MAX_ATTEMPTS),
+                UnaryOperator.identity());
+    }
+
+    private static DynamoBackend open(DynamoConfig config, SdkLockTable table, UnaryOperator<Throwable> nameProxy) {
         SendTime sent = SendTime.now(SystemTimeSource.INSTANCE);
         DescribeTableResponse described;
         try {
@@ -58,7 +67,7 @@ final class DynamoTableConnector {
             TableSchema.globalTableWarning(described.table()).ifPresent(config.warnings());
         } catch (CompletionException failed) {
             table.close();
-            throw toApiException(config, failed);
+            throw toApiException(config, nameProxy.apply(failed));
         } catch (RuntimeException invalid) {
             table.close();
             throw invalid;
@@ -111,7 +120,7 @@ final class DynamoTableConnector {
         };
     }
 
-    private static SdkLockTable openWithOwnClient(DynamoConfig config) {
+    private static DynamoBackend openWithOwnClient(DynamoConfig config) {
         AwsOptions options = new AwsOptions(
                 Optional.of(config.table()),
                 config.region(),
@@ -119,7 +128,10 @@ final class DynamoTableConnector {
                 config.layout() == DynamoLayout.LYNK,
                 config.warnings());
         OwnedSdkClient own = OwnedSdkClient.open(options, MAX_ATTEMPTS, config.connectTimeout());
-        return new SdkLockTable(own.client(), config.table(), keyMapper(config), own::close);
+        return open(
+                config,
+                new SdkLockTable(own.client(), config.table(), keyMapper(config), own::close),
+                own.http()::nameProxy);
     }
 
     /**
@@ -163,7 +175,7 @@ final class DynamoTableConnector {
         }
     }
 
-    private static RuntimeException toApiException(DynamoConfig config, CompletionException failure) {
+    private static RuntimeException toApiException(DynamoConfig config, Throwable failure) {
         DynamoOutcome.Failed failed = SdkExceptionClassifier.classify(failure, config.table());
         if (failed.effect() != DynamoOutcome.WriteEffect.HOPELESS) {
             return new UnavailableException(failed.message());

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.BillingMode;
@@ -64,8 +65,13 @@ public final class DynamoTables implements AutoCloseable {
     private final LongConsumer pause;
 
     /** @param pause sleeps for a number of nanoseconds */
-    DynamoTables(DynamoDbAsyncClient client, Runnable onClose, Duration timeout, LongConsumer pause) {
-        this.admin = new TableAdminClient(client, CALL_TIMEOUT);
+    DynamoTables(
+            DynamoDbAsyncClient client,
+            UnaryOperator<Throwable> nameProxy,
+            Runnable onClose,
+            Duration timeout,
+            LongConsumer pause) {
+        this.admin = new TableAdminClient(client, nameProxy, CALL_TIMEOUT);
         this.onClose = onClose;
         this.timeoutNanos = timeout.toNanos();
         this.pause = pause;
@@ -368,11 +374,13 @@ public final class DynamoTables implements AutoCloseable {
         public DynamoTables open() {
             DynamoDependencyChecker.check(client.isEmpty(), false);
             if (client.isPresent()) {
-                return new DynamoTables(client.get(), () -> {}, DEFAULT_PATIENCE, DynamoTables::pause);
+                return new DynamoTables(
+                        client.get(), UnaryOperator.identity(), () -> {}, DEFAULT_PATIENCE, DynamoTables::pause);
             }
             AwsOptions options = new AwsOptions(Optional.empty(), region, endpoint, true, warnings);
             OwnedSdkClient own = OwnedSdkClient.open(options, MAX_ATTEMPTS, SETTINGS_LOOKUP_TIMEOUT);
-            return new DynamoTables(own.client(), own::close, DEFAULT_PATIENCE, DynamoTables::pause);
+            return new DynamoTables(
+                    own.client(), own.http()::nameProxy, own::close, DEFAULT_PATIENCE, DynamoTables::pause);
         }
     }
 

@@ -37,11 +37,16 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClientBuilder;
  * AWS.
  *
  * @param client the SDK client, which {@link #close} closes
+ * @param http the connections of that client
  * @param credentials the source of the credentials
  * @param threads the network threads of the client. If the SDK created them, closing the client would wait two seconds
  *     for their end
  */
-record OwnedSdkClient(DynamoDbAsyncClient client, AwsCredentialsResolver credentials, EventLoopGroup threads)
+record OwnedSdkClient(
+        DynamoDbAsyncClient client,
+        ProxyRoutingHttpClient http,
+        AwsCredentialsResolver credentials,
+        EventLoopGroup threads)
         implements AutoCloseable {
     /** The timeout for a TCP connection. It need not be short: a copy of a pending request is sent meanwhile. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
@@ -95,7 +100,10 @@ record OwnedSdkClient(DynamoDbAsyncClient client, AwsCredentialsResolver credent
             lookUp(credentials.provider()::resolveCredentials, left, credentials::explain);
             options.endpoint().ifPresent(builder::endpointOverride);
             return new OwnedSdkClient(
-                    client(builder.region(region).credentialsProvider(credentials.provider())), credentials, threads);
+                    client(builder.region(region).credentialsProvider(credentials.provider())),
+                    http,
+                    credentials,
+                    threads);
         } catch (RuntimeException none) {
             if (credentials != null) {
                 credentials.close();

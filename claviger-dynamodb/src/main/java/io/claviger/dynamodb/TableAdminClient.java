@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
@@ -24,11 +25,13 @@ final class TableAdminClient {
             SdkExceptionClassifier.notDynamoDbMessage("its response lacks the requested data"));
 
     private final DynamoDbAsyncClient client;
+    private final UnaryOperator<Throwable> nameProxy;
     private final AwsRequestOverrideConfiguration timeouts;
 
     /** @param timeout the timeout of a request, including its retries */
-    TableAdminClient(DynamoDbAsyncClient client, Duration timeout) {
+    TableAdminClient(DynamoDbAsyncClient client, UnaryOperator<Throwable> nameProxy, Duration timeout) {
         this.client = client;
+        this.nameProxy = nameProxy;
         this.timeouts = AwsRequestOverrideConfiguration.builder()
                 .apiCallTimeout(timeout)
                 .apiCallAttemptTimeout(timeout.dividedBy(2))
@@ -100,7 +103,8 @@ final class TableAdminClient {
                     ? new AdminResponse<>(Optional.empty(), "", NOT_DYNAMODB)
                     : new AdminResponse<>(Optional.of(value), "", AdminResponse.NONE);
         } catch (CompletionException failed) {
-            return new AdminResponse<>(Optional.empty(), code(UserCallbacks.cause(failed)), classifier.apply(failed));
+            return new AdminResponse<>(
+                    Optional.empty(), code(UserCallbacks.cause(failed)), classifier.apply(nameProxy.apply(failed)));
         }
     }
 

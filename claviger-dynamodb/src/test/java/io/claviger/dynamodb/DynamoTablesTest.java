@@ -35,7 +35,7 @@ class DynamoTablesTest {
     private final List<Long> pauses = new ArrayList<>();
 
     private DynamoTables tables() {
-        return new DynamoTables(service.client(), () -> {}, Duration.ofMinutes(5), pauses::add);
+        return new DynamoTables(service.client(), failure -> failure, () -> {}, Duration.ofMinutes(5), pauses::add);
     }
 
     private static Object table(TableStatus status) {

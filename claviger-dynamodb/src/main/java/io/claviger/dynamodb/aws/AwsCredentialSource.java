@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -35,6 +36,7 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
 
     private static final AwsCredentialSource MACHINE =
             new AwsCredentialSource(CredentialKind.MACHINE, new AwsSetting("the role of this machine", ""));
+    private static final Pattern ROLE_ARN = Pattern.compile("arn:[^:]*:iam::(\\d+):role/.*");
     private static final Pattern BOTO_KEY = Pattern.compile("(?im)^aws_access_key_id\\s*[=:]");
     private static final Pattern EC2_KEY = Pattern.compile("(?m)^\\s*AWSAccessKeyId\\s*=");
 
@@ -42,18 +44,27 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
     static AwsCredentialSource of(AwsEnvironment environment, AwsProfile profile) {
         return by(CredentialKind.PROPERTY_KEYS, environment.property("aws.accessKeyId"))
                 .or(() -> by(CredentialKind.VARIABLE_KEYS, environment.variable("AWS_ACCESS_KEY_ID")))
-                .or(() -> webIdentity(environment))
+                .or(() -> webIdentity(environment, profile))
                 .or(() -> ofProfile(profile))
                 .orElseGet(() -> ofHost(environment));
     }
 
-    private static Optional<AwsCredentialSource> webIdentity(AwsEnvironment environment) {
-        return tokenFile(environment).map(file -> {
-            AwsSetting role = environment
-                    .setting("aws.roleArn", "AWS_ROLE_ARN")
-                    .orElseThrow(() -> new RejectedException(file.name() + " also needs AWS_ROLE_ARN"));
-            return new AwsCredentialSource(CredentialKind.WEB_IDENTITY, new AwsSetting(file.name(), role.value()));
-        });
+    private static Optional<AwsCredentialSource> webIdentity(AwsEnvironment environment, AwsProfile profile) {
+        return tokenFile(environment)
+                .map(file -> environment
+                        .setting("aws.roleArn", "AWS_ROLE_ARN")
+                        .map(role -> new AwsCredentialSource(
+                                CredentialKind.WEB_IDENTITY, new AwsSetting(file.name(), role.value())))
+                        .or(() -> completeRole(profile))
+                        .orElseThrow(() -> new RejectedException(file.name() + " also needs AWS_ROLE_ARN")));
+    }
+
+    /** Returns a role that the profile can assume by itself. The role decides the account, whichever token is used. */
+    private static Optional<AwsCredentialSource> completeRole(AwsProfile profile) {
+        return ofProfile(profile)
+                .filter(source -> source.isWebIdentity()
+                        || (source.kind == CredentialKind.ROLE
+                                && (profile.has("source_profile") || profile.has("credential_source"))));
     }
 
     static Optional<AwsSetting> tokenFile(AwsEnvironment environment) {
@@ -158,7 +169,30 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
     }
 
     boolean isSameAs(AwsCredentialSource other) {
-        return kind == other.kind && setting.value().equals(other.setting.value());
+        return (kind == other.kind || (isWebIdentity() && other.isWebIdentity()))
+                && setting.value().equals(other.setting.value());
+    }
+
+    private boolean isWebIdentity() {
+        return kind == CredentialKind.WEB_IDENTITY || kind == CredentialKind.PROFILE_WEB_IDENTITY;
+    }
+
+    /** Whether the settings alone show that both sources belong to one account. */
+    boolean hasAccountOf(AwsCredentialSource other) {
+        return account().isPresent() && account().equals(other.account());
+    }
+
+    private Optional<String> account() {
+        if (kind == CredentialKind.SINGLE_SIGN_ON) {
+            return Optional.of(setting.value());
+        }
+        Matcher role = ROLE_ARN.matcher(setting.value());
+        return role.matches() ? Optional.of(role.group(1)) : Optional.empty();
+    }
+
+    /** Whether this source comes before every profile, for boto3 too. */
+    boolean precedesProfiles() {
+        return kind == CredentialKind.PROPERTY_KEYS || kind == CredentialKind.VARIABLE_KEYS;
     }
 
     /** Whether no setting of the user has chosen this source. */
@@ -169,10 +203,11 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
     /**
      * Warns if boto3 prefers another of the configured sources.
      *
-     * @throws RejectedException if boto3 uses a source that Claviger lacks, so that the role of the host would be used
-     *     instead
+     * @param otherAccount receives the problem if boto3 uses a source that Claviger lacks, so that the role of the host
+     *     would be used instead
      */
-    void compareWithBoto3(AwsEnvironment environment, AwsProfile profile, Consumer<String> warnings) {
+    void compareWithBoto3(
+            AwsEnvironment environment, AwsProfile profile, Consumer<String> warnings, Consumer<String> otherAccount) {
         if (setting.name().startsWith("-D")) {
             // A system property is meant for this JVM alone.
             return;
@@ -183,9 +218,10 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
         }
         String boto3 = "boto3 and the AWS CLI sign in with " + theirs.setting.name();
         if (isHostRole()) {
-            throw new RejectedException(
+            otherAccount.accept(
                     boto3 + ", which Claviger cannot use. It would take " + setting.name()
                             + ", perhaps in another account. Remove that setting, or move the credentials to a profile of their own");
+            return;
         }
         warnings.accept(boto3 + ", but Claviger with " + setting.name()
                 + ". They may use tables of different accounts. Remove one of the two settings");

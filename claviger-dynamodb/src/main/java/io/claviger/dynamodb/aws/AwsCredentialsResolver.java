@@ -178,20 +178,19 @@ public final class AwsCredentialsResolver implements AutoCloseable {
     /** Checks the old name of the session token, which boto3 prefers. */
     private void checkToken(Optional<AwsSetting> old, Optional<AwsSetting> token) {
         if (old.isPresent() && token.isEmpty()) {
-            throw new RejectedException(old.get().name()
-                    + " is not supported. Use the name AWS_SESSION_TOKEN, or aws_session_token in a profile");
-        }
-        if (old.isPresent() && !old.get().value().equals(token.orElseThrow().value())) {
+            destination.warn(old.get().name()
+                    + " has no effect on Claviger. Use the name AWS_SESSION_TOKEN, or aws_session_token in a profile");
+        } else if (old.isPresent()
+                && !old.get().value().equals(token.orElseThrow().value())) {
             destination.warn("boto3 uses " + old.get().name() + ", but Claviger "
                     + token.orElseThrow().name() + ", which differs. Remove the first");
         }
     }
 
     private AwsCredentialsProvider role(AwsSetting role, AwsProfile profile, Set<String> roles) {
-        profile.get("mfa_serial").ifPresent(serial -> {
-            throw new RejectedException(serial.name() + " is not supported, because Claviger cannot ask for a code. "
-                    + EXPORT_ADVICE + profile.name());
-        });
+        profile.get("mfa_serial")
+                .ifPresent(serial -> destination.warn(serial.name()
+                        + " has no effect, because Claviger cannot ask for a code. " + EXPORT_ADVICE + profile.name()));
         if (!roles.add(profile.name())) {
             throw new RejectedException("source_profile leads in a circle back to " + profile);
         }
@@ -203,7 +202,7 @@ public final class AwsCredentialsResolver implements AutoCloseable {
         AwsCredentialsProvider caller = source.isPresent()
                 ? fromSourceProfile(source.get(), profile, roles)
                 : fromCredentialSource(kind.orElseThrow(), profile);
-        return roles(role, profile.get("region")).assume(role.value(), profile, caller);
+        return roles(role, profile.get("region")).assume(role.value(), profile, caller, destination::warn);
     }
 
     private AwsCredentialsProvider fromSourceProfile(AwsSetting named, AwsProfile profile, Set<String> roles) {
@@ -241,17 +240,31 @@ public final class AwsCredentialsResolver implements AutoCloseable {
 
     private AwsCredentialsProvider singleSignOn(AwsSetting reason, AwsProfile profile) {
         requireModule("sso", "SsoClient", reason, "");
-        requireModule("ssooidc", "SsoOidcClient", reason, "");
-        return SsoCredentialsFactory.provider(reason, profile, newHttpClient(), resources::push);
+        if (profile.has("sso_session")) {
+            requireModule("ssooidc", "SsoOidcClient", reason, "");
+        }
+        return new SsoCredentialsFactory(
+                        environment.path("~/.aws/sso/cache"),
+                        hasModule("ssooidc", "SsoOidcClient"),
+                        newHttpClient(),
+                        resources::push)
+                .provider(reason, profile);
     }
 
-    private static void requireModule(String module, String client, AwsSetting reason, String remedy) {
+    private static boolean hasModule(String module, String client) {
         try {
             Class.forName(
                     "software.amazon.awssdk.services." + module + "." + client,
                     false,
                     AwsCredentialsResolver.class.getClassLoader());
+            return true;
         } catch (ClassNotFoundException missing) {
+            return false;
+        }
+    }
+
+    private static void requireModule(String module, String client, AwsSetting reason, String remedy) {
+        if (!hasModule(module, client)) {
             throw new RejectedException(
                     "no AWS credentials: " + reason.name() + " needs the module software.amazon.awssdk:" + module
                             + ", which is not on the class path" + remedy);

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  *
  * <p>Two clients with different tables can hold the same lock, so <b>no release may choose differently than the one
  * before</b>. The order is that of the AWS SDK for Java, with {@code AWS_DEFAULT_REGION} before the profile. Any other
- * setting may confirm that choice, or fill a gap. If it chooses differently, it is refused.
+ * setting may confirm that choice, or fill a gap. If it can lead to another table, it is refused.
  */
 public final class AwsDestinationResolver {
     /** Emulators put other words in place of the region. */
@@ -33,10 +33,34 @@ public final class AwsDestinationResolver {
         this.options = options;
         this.profile = environment.profile();
         this.credentialSource = AwsCredentialSource.of(environment, profile);
+        environment.unexpandedPaths().forEach(this::checkUnreadFile);
         checkDefaultProfile();
         checkProfileExists();
-        credentialSource.compareWithBoto3(environment, profile, options.warnings());
+        credentialSource.compareWithBoto3(
+                environment, profile, options.warnings(), problem -> refuseUnless(isTableAnArn(), problem));
         compareRegionWithBoto3();
+    }
+
+    /** An ARN has the account and the region of its table, so other credentials reach the same table or none. */
+    private boolean isTableAnArn() {
+        return options.table().flatMap(AwsDestinationResolver::regionOfArn).isPresent();
+    }
+
+    private void refuseUnless(boolean sameTable, String problem) {
+        if (!sameTable) {
+            throw new RejectedException(problem);
+        }
+        warn(problem);
+    }
+
+    /** A file that was not read is harmless if no profile has a say in the account, the region or the endpoint. */
+    private void checkUnreadFile(AwsSetting path) {
+        AwsProfile none = AwsProfile.empty();
+        boolean accountAndRegion = isTableAnArn()
+                || (credentialSource.precedesProfiles() && region(none).isPresent());
+        refuseUnless(
+                accountAndRegion && (endpoint(none).isPresent() || ignoresEndpoints(none)),
+                path + " is not a file, because Claviger expands neither $VARIABLE nor ~USER. Write the full path");
     }
 
     private void checkDefaultProfile() {
@@ -44,22 +68,29 @@ public final class AwsDestinationResolver {
         if (theirs.name().equals(profile.name())) {
             return;
         }
-        String difference;
-        if (!credentialSource.isSameAs(AwsCredentialSource.of(environment, theirs))) {
-            difference = "other credentials";
-        } else if (!region(profile).map(AwsSetting::value).equals(region(theirs).map(AwsSetting::value))) {
-            difference = "another region";
-        } else if (!endpointChoice(profile).equals(endpointChoice(theirs))) {
-            difference = "another endpoint";
-        } else {
-            return;
+        AwsCredentialSource theirSource = AwsCredentialSource.of(environment, theirs);
+        if (!credentialSource.isSameAs(theirSource)) {
+            refuseUnless(
+                    isTableAnArn() || credentialSource.hasAccountOf(theirSource),
+                    difference(theirs, "other credentials"));
         }
+        if (!region(profile).map(AwsSetting::value).equals(region(theirs).map(AwsSetting::value))) {
+            refuseUnless(isTableAnArn(), difference(theirs, "another region"));
+        }
+        boolean sameUrl =
+                endpoint(profile).map(AwsSetting::value).equals(endpoint(theirs).map(AwsSetting::value));
+        if (!sameUrl || !endpointVariant(profile).equals(endpointVariant(theirs))) {
+            refuseUnless(sameUrl, difference(theirs, "another endpoint"));
+        }
+    }
+
+    private String difference(AwsProfile theirs, String what) {
         String ours = environment
                 .profileSetting()
                 .map(set -> " of " + set.name())
                 .orElse(", which Claviger uses without AWS_PROFILE");
-        throw new RejectedException("AWS_DEFAULT_PROFILE names " + theirs + ", which has " + difference + " than "
-                + profile + ours + ". Set AWS_PROFILE and AWS_DEFAULT_PROFILE to the profile of the table");
+        return "AWS_DEFAULT_PROFILE names " + theirs + ", which has " + what + " than " + profile + ours
+                + ". Set AWS_PROFILE and AWS_DEFAULT_PROFILE to the profile of the table";
     }
 
     private void checkProfileExists() {
@@ -71,12 +102,9 @@ public final class AwsDestinationResolver {
                 || environment.profile(named.get().value()).exists()) {
             return;
         }
-        String problem =
-                named.get() + " names a profile that does not exist. Create the profile, or remove the setting";
-        if (credentialSource.isHostRole()) {
-            throw new RejectedException(problem);
-        }
-        options.warnings().accept(problem);
+        refuseUnless(
+                isTableAnArn() || !credentialSource.isHostRole(),
+                named.get() + " names a profile that does not exist. Create the profile, or remove the setting");
     }
 
     private void compareRegionWithBoto3() {
@@ -132,7 +160,7 @@ public final class AwsDestinationResolver {
         if (options.endpoint().isPresent()) {
             return options.endpoint().map(given -> new AwsSetting("the option endpoint", given.toString()));
         }
-        if (isOn("aws.ignoreConfiguredEndpointUrls", "ignore_configured_endpoint_urls", from)) {
+        if (ignoresEndpoints(from)) {
             return Optional.empty();
         }
         return environment
@@ -145,9 +173,13 @@ public final class AwsDestinationResolver {
                 .or(() -> from.get("endpoint_url"));
     }
 
-    private List<Object> endpointChoice(AwsProfile from) {
+    private boolean ignoresEndpoints(AwsProfile from) {
+        return isOn("aws.ignoreConfiguredEndpointUrls", "ignore_configured_endpoint_urls", from);
+    }
+
+    /** All variants of a region's endpoint have the same tables. */
+    private List<Boolean> endpointVariant(AwsProfile from) {
         return List.of(
-                endpoint(from).map(AwsSetting::value),
                 isOn("aws.useFipsEndpoint", "use_fips_endpoint", from),
                 isOn("aws.useDualstackEndpoint", "use_dualstack_endpoint", from));
     }

@@ -3,6 +3,8 @@ package io.claviger.dynamodb.aws;
 import io.claviger.RejectedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +16,7 @@ public final class AwsEnvironment {
     private final Function<String, @Nullable String> properties;
     private final ProfileFile credentialsFile;
     private final ProfileFile profiles;
+    private final List<AwsSetting> unexpandedPaths = new ArrayList<>();
 
     /**
      * Reads the files of the profiles.
@@ -48,10 +51,7 @@ public final class AwsEnvironment {
     private Optional<ProfileFile> read(Optional<AwsSetting> named, String defaultPath, ProfileFile.Type type) {
         Path path = path(named.map(AwsSetting::value).orElse("~/.aws/" + defaultPath));
         if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
-            if (named.isPresent() && named.get().value().matches("~[^/].*|.*\\$.*")) {
-                throw new RejectedException(named.get()
-                        + " is not a file, because Claviger expands neither $VARIABLE nor ~USER. Write the full path");
-            }
+            named.filter(set -> set.value().matches("~[^/].*|.*\\$.*")).ifPresent(unexpandedPaths::add);
             return Optional.empty();
         }
         try {
@@ -59,6 +59,11 @@ public final class AwsEnvironment {
         } catch (RuntimeException malformed) {
             throw new RejectedException("cannot read the AWS profiles in " + path + ": " + malformed.getMessage());
         }
+    }
+
+    /** Returns the settings for files of profiles that only boto3 finds, because it expands $VARIABLE and ~USER. */
+    List<AwsSetting> unexpandedPaths() {
+        return List.copyOf(unexpandedPaths);
     }
 
     /** Returns a path, with the home directory in place of a leading {@code ~/}. */

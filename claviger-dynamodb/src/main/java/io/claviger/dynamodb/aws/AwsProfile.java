@@ -3,6 +3,7 @@ package io.claviger.dynamodb.aws;
 import io.claviger.RejectedException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import software.amazon.awssdk.profiles.Profile;
 import software.amazon.awssdk.profiles.ProfileFile;
 
@@ -13,6 +14,23 @@ import software.amazon.awssdk.profiles.ProfileFile;
  * @param credentialsFile the credentials file alone
  */
 record AwsProfile(String name, ProfileFile files, ProfileFile credentialsFile) {
+    /** The keys that cannot lead to another table. If not in lower case, they are ignored, as by the SDK. */
+    private static final Set<String> SAME_TABLE_KEYS = Set.of(
+            "role_session_name",
+            "duration_seconds",
+            "external_id",
+            "mfa_serial",
+            "aws_security_token",
+            "imds_use_ipv6",
+            "ec2_metadata_service_endpoint_mode",
+            "use_fips_endpoint",
+            "use_dualstack_endpoint");
+
+    static AwsProfile empty() {
+        ProfileFile none = ProfileFile.aggregator().build();
+        return new AwsProfile("", none, none);
+    }
+
     boolean exists() {
         return files.profile(name).isPresent();
     }
@@ -25,7 +43,7 @@ record AwsProfile(String name, ProfileFile files, ProfileFile credentialsFile) {
     Optional<AwsSetting> get(String key) {
         Map<String, String> all = files.profile(name).map(Profile::properties).orElse(Map.of());
         for (String written : all.keySet()) {
-            if (written.equalsIgnoreCase(key) && !all.containsKey(key)) {
+            if (written.equalsIgnoreCase(key) && !all.containsKey(key) && !SAME_TABLE_KEYS.contains(key)) {
                 throw new RejectedException(written + " of " + this + " is not in lower case. Write " + key);
             }
         }

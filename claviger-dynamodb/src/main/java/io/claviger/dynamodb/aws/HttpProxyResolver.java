@@ -120,7 +120,8 @@ record HttpProxyResolver(AwsEnvironment environment) {
             // Its message may contain the password.
         }
         throw new RejectedException(
-                variable.name() + " is not like http://HOST:PORT or http://USER:PASSWORD@HOST:PORT");
+                variable.name()
+                        + " is not like http://HOST:PORT or http://USER:PASSWORD@HOST:PORT. To connect directly, add the endpoint's host to NO_PROXY");
     }
 
     private static String unescaped(String text) {

@@ -2,6 +2,7 @@ package io.claviger.dynamodb.aws;
 
 import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.aws.HttpProxyResolver.HttpProxy;
+import io.claviger.dynamodb.sdk.NetworkErrorFormatter;
 import io.claviger.dynamodb.sdk.ProxiedRequestException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -31,6 +32,10 @@ public final class ProxyRoutingHttpClient implements SdkAsyncHttpClient {
     private final Supplier<NettyNioAsyncHttpClient.Builder> settings;
     private final Map<String, ProxyRoute> routeOfOrigin = new ConcurrentHashMap<>();
     private final Map<ProxyRoute, SdkAsyncHttpClient> clients = new ConcurrentHashMap<>();
+
+    /** The address that was prepared or first used most recently. */
+    private volatile Optional<URI> latest = Optional.empty();
+
     private boolean closed;
 
     private record ProxyRoute(boolean tls, Optional<HttpProxy> proxy) {}
@@ -52,7 +57,18 @@ public final class ProxyRoutingHttpClient implements SdkAsyncHttpClient {
         open(route(address));
     }
 
+    /** Adds the proxy, if there is one, to a timeout. The SDK reports its timeouts itself, without this client. */
+    public Throwable nameProxy(Throwable failure) {
+        Throwable cause = UserCallbacks.cause(failure);
+        return latest.filter(address -> NetworkErrorFormatter.isTimeout(cause))
+                .<Throwable>flatMap(address -> new HttpProxyResolver(environment)
+                        .proxyFor(address)
+                        .map(proxy -> new ProxiedRequestException(proxy.toString(), address.getHost(), cause)))
+                .orElse(failure);
+    }
+
     private ProxyRoute route(URI address) {
+        latest = Optional.of(address);
         return new ProxyRoute(
                 "https".equals(address.getScheme()), new HttpProxyResolver(environment).proxyFor(address));
     }
@@ -98,21 +114,22 @@ public final class ProxyRoutingHttpClient implements SdkAsyncHttpClient {
     /** Sends a request whose failures name the proxy. A failure arrives twice: at the handler, and in the future. */
     private static CompletableFuture<Void> executeViaProxy(
             HttpProxy proxy, SdkAsyncHttpClient client, AsyncExecuteRequest request) {
+        String host = request.request().host();
         CompletableFuture<Void> sent = client.execute(AsyncExecuteRequest.builder()
                 .request(request.request())
                 .requestContentPublisher(request.requestContentPublisher())
-                .responseHandler(new ProxyErrorHandler(proxy, request.responseHandler()))
+                .responseHandler(new ProxyErrorHandler(proxy, host, request.responseHandler()))
                 .metricCollector(request.metricCollector().orElse(null))
                 .fullDuplex(request.fullDuplex())
                 .httpExecutionAttributes(request.httpExecutionAttributes())
                 .build());
         CompletableFuture<Void> named = sent.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                new ProxiedRequestException(proxy.toString(), UserCallbacks.cause(failure))));
+                new ProxiedRequestException(proxy.toString(), host, UserCallbacks.cause(failure))));
         // The SDK ends a request by failing its future.
         return CompletableFutureUtils.forwardExceptionTo(named, sent);
     }
 
-    private record ProxyErrorHandler(HttpProxy proxy, SdkAsyncHttpResponseHandler handler)
+    private record ProxyErrorHandler(HttpProxy proxy, String host, SdkAsyncHttpResponseHandler handler)
             implements SdkAsyncHttpResponseHandler {
         @Override
         public void onHeaders(SdkHttpResponse headers) {
@@ -126,7 +143,7 @@ public final class ProxyRoutingHttpClient implements SdkAsyncHttpClient {
 
         @Override
         public void onError(Throwable failure) {
-            handler.onError(new ProxiedRequestException(proxy.toString(), failure));
+            handler.onError(new ProxiedRequestException(proxy.toString(), host, failure));
         }
     }
 

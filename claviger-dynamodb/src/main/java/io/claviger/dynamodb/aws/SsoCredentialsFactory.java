@@ -1,9 +1,11 @@
 package io.claviger.dynamodb.aws;
 
+import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.token.credentials.SdkTokenProvider;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.sso.SsoClient;
@@ -16,13 +18,13 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
 /**
  * Creates the SDK's provider for the token that {@code aws sso login} has stored. Only this class needs the optional
  * modules {@code sso} and {@code ssooidc}.
+ *
+ * @param cache the directory of the tokens
+ * @param canRefresh whether the module {@code ssooidc} is present
+ * @param opened receives the clients that the caller must close
  */
-final class SsoCredentialsFactory {
-    private SsoCredentialsFactory() {}
-
-    /** @param opened receives the clients that the caller must close */
-    static AwsCredentialsProvider provider(
-            AwsSetting reason, AwsProfile profile, SdkHttpClient http, Consumer<SdkAutoCloseable> opened) {
+record SsoCredentialsFactory(Path cache, boolean canRefresh, SdkHttpClient http, Consumer<SdkAutoCloseable> opened) {
+    AwsCredentialsProvider provider(AwsSetting reason, AwsProfile profile) {
         GetRoleCredentialsRequest request = GetRoleCredentialsRequest.builder()
                 .accountId(profile.require("sso_account_id", reason).value())
                 .roleName(profile.require("sso_role_name", reason).value())
@@ -32,7 +34,8 @@ final class SsoCredentialsFactory {
                 .value());
         // Without a session, the token is stored under the start URL.
         AwsSetting session = profile.get("sso_session").orElseGet(() -> profile.require("sso_start_url", reason));
-        SdkTokenProvider tokens = tokens(session.value(), region, http, opened);
+        Optional<Supplier<String>> refreshing =
+                canRefresh ? Optional.of(refreshingTokens(session.value(), region)) : Optional.empty();
         SsoClient client = SsoClient.builder()
                 .region(region)
                 .credentialsProvider(AnonymousCredentialsProvider.create())
@@ -43,14 +46,22 @@ final class SsoCredentialsFactory {
         SsoCredentialsProvider.Builder builder = SsoCredentialsProvider.builder();
         return builder.ssoClient(client)
                 .refreshRequest(() -> request.toBuilder()
-                        .accessToken(tokens.resolveToken().token())
+                        .accessToken(token(session.value(), refreshing))
                         .build())
                 .asyncCredentialUpdateEnabled(true)
                 .build();
     }
 
-    private static SdkTokenProvider tokens(
-            String session, Region region, SdkHttpClient http, Consumer<SdkAutoCloseable> opened) {
+    /** The refreshing provider fails in the last five minutes of a token that cannot be refreshed. */
+    private String token(String session, Optional<Supplier<String>> refreshing) {
+        StoredSsoToken stored = StoredSsoToken.read(cache, session);
+        return refreshing
+                .filter(tokens -> stored.isRefreshable())
+                .map(Supplier::get)
+                .orElseGet(stored::accessToken);
+    }
+
+    private Supplier<String> refreshingTokens(String session, Region region) {
         SsoOidcClient client = SsoOidcClient.builder()
                 .region(region)
                 .credentialsProvider(AnonymousCredentialsProvider.create())
@@ -62,6 +73,6 @@ final class SsoCredentialsFactory {
                 .ssoOidcClient(client)
                 .build();
         opened.accept(tokens);
-        return tokens;
+        return () -> tokens.resolveToken().token();
     }
 }

@@ -1,6 +1,5 @@
 package io.claviger.dynamodb.aws;
 
-import io.claviger.RejectedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,13 +47,14 @@ record StsCredentialsFactory(Region region, SdkHttpClient http, Consumer<SdkAuto
         }
     }
 
-    AwsCredentialsProvider assume(String role, AwsProfile profile, AwsCredentialsProvider caller) {
+    AwsCredentialsProvider assume(
+            String role, AwsProfile profile, AwsCredentialsProvider caller, Consumer<String> warnings) {
         AssumeRoleRequest request = AssumeRoleRequest.builder()
                 .roleArn(role)
                 .roleSessionName(sessionName(profile.get("role_session_name")))
                 .externalId(profile.get("external_id").map(AwsSetting::value).orElse(null))
                 .durationSeconds(profile.get("duration_seconds")
-                        .map(StsCredentialsFactory::seconds)
+                        .flatMap(duration -> seconds(duration, warnings))
                         .orElse(null))
                 .build();
         return StsAssumeRoleCredentialsProvider.builder()
@@ -64,11 +64,12 @@ record StsCredentialsFactory(Region region, SdkHttpClient http, Consumer<SdkAuto
                 .build();
     }
 
-    private static Integer seconds(AwsSetting duration) {
+    private static Optional<Integer> seconds(AwsSetting duration, Consumer<String> warnings) {
         try {
-            return Integer.valueOf(duration.value());
+            return Optional.of(Integer.valueOf(duration.value()));
         } catch (NumberFormatException bad) {
-            throw new RejectedException(duration + " is not a number of seconds");
+            warnings.accept(duration + " has no effect. Write a number of seconds");
+            return Optional.empty();
         }
     }
 

@@ -7,9 +7,12 @@ import java.util.Optional;
 public final class ProxiedRequestException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    /** @param proxy the name of the proxy as a message names it */
-    public ProxiedRequestException(String proxy, Throwable cause) {
-        super("through " + proxy, cause);
+    /**
+     * @param proxy the name of the proxy as a message names it
+     * @param host the host that the request was meant for
+     */
+    public ProxiedRequestException(String proxy, String host, Throwable cause) {
+        super("through " + proxy + "; to connect directly, add " + host + " to NO_PROXY", cause);
     }
 
     /** Finds such an exception among a failure and its causes. */

@@ -40,10 +40,14 @@ class AwsDestinationResolverTest {
     }
 
     private AwsDestinationResolver destination(String settings, String config) throws IOException {
+        return destination("locks", settings, config);
+    }
+
+    private AwsDestinationResolver destination(String table, String settings, String config) throws IOException {
         Files.writeString(Files.createDirectories(home.resolve(".aws")).resolve("config"), config);
         return new AwsDestinationResolver(
                 environment(settings),
-                new AwsOptions(Optional.empty(), Optional.empty(), Optional.empty(), false, warnings::add));
+                new AwsOptions(Optional.of(table), Optional.empty(), Optional.empty(), false, warnings::add));
     }
 
     @ParameterizedTest
@@ -75,7 +79,6 @@ class AwsDestinationResolverTest {
 
     @ParameterizedTest
     @CsvSource({
-        "mfa_serial=1|source_profile=base, mfa_serial of the profile 'default' is not supported",
         "source_profile=back|[profile back]|role_arn=r|source_profile=default, source_profile leads in a circle",
         "source_profile=base|credential_source=EcsContainer, needs either source_profile or credential_source"
     })
@@ -86,6 +89,47 @@ class AwsDestinationResolverTest {
                 }))
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"AWS_ACCESS_KEY_ID=a", "AWS_REGION=b", "AWS_ENDPOINT_URL=c"})
+    void anUnexpandedPath_isRefusedOnlyIfItsFileCouldChooseTheTable(String needed) throws IOException {
+        String all = "AWS_SHARED_CREDENTIALS_FILE=$HOME/x AWS_ACCESS_KEY_ID=a AWS_REGION=b AWS_ENDPOINT_URL=c";
+        String config = "[default]\nregion=b\nendpoint_url=c\n" + KEYS.formatted("a");
+        destination(all, config);
+        assertThat(warnings).singleElement().asString().contains("Write the full path");
+        assertThatThrownBy(() -> destination(all.replace(needed, ""), config))
+                .isInstanceOf(RejectedException.class)
+                .hasMessage(warnings.get(0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "AWS_PROFILE=typo",
+                "AWS_DEFAULT_PROFILE=keys",
+                "AWS_DEFAULT_PROFILE=far",
+                "BOTO_CONFIG=~/.aws/config"
+            })
+    void aDoubtAboutAccountOrRegion_isAWarningIfTheTableIsAnArn(String setting) throws IOException {
+        String config = "[profile far]\nregion=b\n[profile keys]\n" + KEYS.formatted("a");
+        destination("arn:aws:dynamodb:eu-west-1:1:table/locks", setting, config);
+        assertThat(warnings).hasSize(1);
+        assertThatThrownBy(() -> destination(setting, config))
+                .isInstanceOf(RejectedException.class)
+                .hasMessage(warnings.get(0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"role_arn=arn:aws:iam::%d:role/b", "sso_account_id=%d"})
+    void aDefaultProfileWithAnotherRole_isRefusedOnlyInAnotherAccount(String role) throws IOException {
+        String config = "[default]\nrole_arn=arn:aws:iam::1:role/a\n[profile b]\n" + role;
+        destination("AWS_DEFAULT_PROFILE=b", config.formatted(1));
+        assertThat(warnings).hasSize(1);
+        assertThatThrownBy(() -> destination("AWS_DEFAULT_PROFILE=b", config.formatted(2)))
+                .hasMessageContaining("other credentials");
+        assertThatThrownBy(() -> destination("AWS_DEFAULT_PROFILE=b", config.formatted(1) + "\nregion=c"))
+                .hasMessageContaining("another region");
     }
 
     @Test
