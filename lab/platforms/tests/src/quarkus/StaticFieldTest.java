@@ -14,7 +14,7 @@ class StaticFieldTest {
 
     @Test
     void releasesItsLock() {
-        LOCKS.client().lock("left").tryAcquire().orElseThrow().release();
+        LOCKS.client().lock("released").tryAcquire().orElseThrow().release();
     }
 
     @Test

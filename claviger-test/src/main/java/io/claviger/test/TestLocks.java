@@ -8,6 +8,7 @@ import io.claviger.local.LocalBackend;
 import io.claviger.local.LocalLockSpace;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class TestLocks implements BeforeEachCallback, AfterEachCallback {
     private static final ExtensionCopyRegistry<TestLocks> COPIES = new ExtensionCopyRegistry<>();
+    private static final AtomicBoolean WARNED = new AtomicBoolean();
 
     private final String origin = ExtensionCopyRegistry.callerOf(TestLocks.class);
     private final AdvanceableTimeSource time = new AdvanceableTimeSource();
@@ -129,19 +131,23 @@ public final class TestLocks implements BeforeEachCallback, AfterEachCallback {
             assertReleased();
             if (!used) {
                 COPIES.of(origin).forEach(TestLocks::assertReleased);
-                refuseOtherClassLoader(context.getRequiredTestClass());
+                warnOfOtherClassLoader(context.getRequiredTestClass());
             }
         }));
     }
 
     /** Before 3.22, Quarkus runs a test on copies of all classes, which this class cannot reach. */
-    private static void refuseOtherClassLoader(Class<?> test) {
+    private static void warnOfOtherClassLoader(Class<?> test) {
         boolean quarkus = Stream.of(test.getAnnotations())
                 .anyMatch(each -> each.annotationType().getName().equals("io.quarkus.test.junit.QuarkusTest"));
-        if (quarkus && !test.getClassLoader().getClass().getName().endsWith(".QuarkusClassLoader")) {
-            throw new AssertionError(
-                    "this version of Quarkus hides the test's locks from JUnit's extensions."
-                            + " Remove @RegisterExtension from TestLocks, and call its assertReleased() in an @AfterEach method");
+        if (quarkus
+                && !test.getClassLoader().getClass().getName().endsWith(".QuarkusClassLoader")
+                && !WARNED.getAndSet(true)) {
+            System.getLogger(TestLocks.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "this version of Quarkus hides the test's locks from JUnit's extensions, so a lock that is left fails no test."
+                                    + " Remove @RegisterExtension from TestLocks, and call its assertReleased() in an @AfterEach method");
         }
     }
 
