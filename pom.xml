@@ -18,6 +18,7 @@
 
   <modules>
     <module>claviger-bom</module>
+    <module>spacers</module>
     <module>claviger-core</module>
     <module>claviger-test</module>
     <module>claviger-testkit</module>
@@ -115,8 +116,10 @@
     <!-- The oldest supported versions, which the published POMs name: Gradle would raise a user's version to a newer one.
          The profile "checkout" replaces them by the versions above. lab/platforms/run tests these. -->
     <micrometer.required>1.10.0</micrometer.required>
+    <!-- Older versions have another registry for Prometheus. -->
     <micrometer-prometheus.required>1.13.0</micrometer-prometheus.required>
     <shedlock.required>6.0.1</shedlock.required>
+    <shedlock-slf4j.required>2.0.16</shedlock-slf4j.required>
     <spring-boot.required>3.5.0</spring-boot.required>
     <spring-boot-jdbc.required>4.0.0</spring-boot-jdbc.required>
     <!-- When this build began, in the form that the distribution's time stamp is set from. -->
@@ -512,6 +515,7 @@
         <micrometer.required>${micrometer.version}</micrometer.required>
         <micrometer-prometheus.required>${micrometer.version}</micrometer-prometheus.required>
         <shedlock.required>${shedlock.version}</shedlock.required>
+        <shedlock-slf4j.required>${slf4j.version}</shedlock-slf4j.required>
         <spring-boot.required>${spring-boot.version}</spring-boot.required>
         <spring-boot-jdbc.required>${spring-boot.version}</spring-boot-jdbc.required>
       </properties>

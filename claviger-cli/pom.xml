@@ -89,6 +89,12 @@
     <dependency>
       <groupId>io.claviger</groupId>
       <artifactId>claviger-server</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>io.claviger</groupId>
+          <artifactId>claviger-spacer-prometheus-a</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <!-- The published POM of claviger-server names an older one. -->

@@ -29,8 +29,10 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-core</artifactId>
+      <!-- It brings micrometer-core. -->
+      <groupId>io.claviger</groupId>
+      <artifactId>claviger-spacer-micrometer-a</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -20,19 +20,6 @@
     <test.jvms>2</test.jvms>
   </properties>
 
-  <dependencyManagement>
-    <dependencies>
-      <dependency>
-        <!-- Older versions have another registry for Prometheus. -->
-        <groupId>io.micrometer</groupId>
-        <artifactId>micrometer-bom</artifactId>
-        <version>${micrometer-prometheus.required}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-    </dependencies>
-  </dependencyManagement>
-
   <dependencies>
     <dependency>
       <groupId>io.claviger</groupId>
@@ -71,8 +58,10 @@
       <artifactId>grpc-stub</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-registry-prometheus</artifactId>
+      <!-- It brings micrometer-registry-prometheus. -->
+      <groupId>io.claviger</groupId>
+      <artifactId>claviger-spacer-prometheus-a</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

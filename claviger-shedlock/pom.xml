@@ -29,8 +29,10 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
-      <groupId>net.javacrumbs.shedlock</groupId>
-      <artifactId>shedlock-core</artifactId>
+      <!-- It brings shedlock-core. -->
+      <groupId>io.claviger</groupId>
+      <artifactId>claviger-spacer-shedlock-a</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>

@@ -39,9 +39,10 @@
       <artifactId>claviger-client</artifactId>
     </dependency>
     <dependency>
-      <!-- It brings spring-aop. A dependency on that would let Maven prefer our version to the application's. -->
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter</artifactId>
+      <!-- It brings spring-boot-starter and spring-aop. A direct dependency would let Maven prefer our version to the application's. -->
+      <groupId>io.claviger</groupId>
+      <artifactId>claviger-spacer-boot-a</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

@@ -1,6 +1,7 @@
-"""Checks that Claviger raises no version of Spring, Micrometer or ShedLock, and that it works with the oldest ones."""
+"""Checks that Claviger changes no version of Spring, Micrometer or ShedLock, and that it works with the oldest ones."""
 
 import os
+import re
 import shutil
 
 from workspace import JAVA, ROOT, Workspace, check, pom_value
@@ -61,15 +62,78 @@ def gradle_versions(work: Workspace) -> str:
 
 def maven_boot(work: Workspace) -> str:
     target = work.folder / "maven-boot/target"
+    work.maven("maven-boot", "compile", "dependency:build-classpath")
+    output = run_starter(work, f"{target / 'classes'}{os.pathsep}{(target / 'classpath').read_text()}")
+    return f"{output.splitlines()[-1]} and ShedLock {pom_value('shedlock.version')}"
 
-    def class_path() -> str:
-        return f"{target / 'classes'}{os.pathsep}{(target / 'classpath').read_text()}"
 
-    work.maven("maven-boot", "dependency:build-classpath")
-    mixed = class_path()
-    oldest = f"shedlock-core-{pom_value('shedlock.required')}.jar"
-    check(oldest in mixed, f"Maven reads that claviger-shedlock needs only {oldest}", mixed)
-    work.maven("maven-boot", "-Pshedlock-core", "compile", "dependency:build-classpath")
-    failure = run_starter(work, mixed, status=1)
-    check("Add the dependency net.javacrumbs.shedlock:shedlock-core" in failure, "the error explains mixed versions", failure)
-    return f"{run_starter(work, class_path()).splitlines()[-1]} and ShedLock {pom_value('shedlock.version')}"
+def coordinates(artifact: str) -> str:
+    return "".join(f"<{tag}>{text}</{tag}>" for tag, text in zip(("groupId", "artifactId", "version"), artifact.split(":"), strict=False))
+
+
+def dependency(artifact: str, excluded: str = "") -> str:
+    exclusions = f"<exclusions><exclusion>{coordinates(excluded)}</exclusion></exclusions>" if excluded else ""
+    return f"<dependency>{coordinates(artifact)}{exclusions}</dependency>"
+
+
+def library(name: str, excluded: str = "") -> str:
+    return dependency(f"io.claviger:claviger-{name}:{pom_value('version')}", excluded)
+
+
+def resolve(work: Workspace, applications: list[str]) -> dict[str, set[str]]:
+    """Returns each GROUP:ARTIFACT:VERSION that Maven chooses, by the dependencies of an application without a BOM."""
+    root = work.folder / "maven-versions"
+
+    def write(folder: str, content: str) -> None:
+        (root / folder).mkdir(exist_ok=True)
+        head = f"<modelVersion>4.0.0</modelVersion>{coordinates(f'app:app{folder}:1')}<packaging>pom</packaging>"
+        (root / folder / "pom.xml").write_text(f"<project>{head}{content}</project>")
+
+    def chosen(folder: str) -> set[str]:
+        return {":".join(found) for found in re.findall(r"(\S+):jar:([^:]+):", (root / folder / "tree").read_text())}
+
+    folders = {str(number): application for number, application in enumerate(applications)}
+    write("", f"<modules>{''.join(f'<module>{folder}</module>' for folder in folders)}</modules>")
+    for folder, application in folders.items():
+        write(folder, f"<dependencies>{application}</dependencies>")
+    work.maven(root.name, "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:tree", "-DoutputFile=tree")
+    return {application: chosen(folder) for folder, application in folders.items()}
+
+
+def maven_versions(work: Workspace) -> str:
+    """Claviger's libraries stand first, where they would win among equally near versions."""
+    boot = "org.springframework.boot:spring-boot-starter"
+    shedlock, micrometer = "net.javacrumbs.shedlock:shedlock", "io.micrometer:micrometer"
+    oldest = {
+        "spring-boot-starter": (boot, "spring-boot.required"),
+        "micrometer": (f"{micrometer}-core", "micrometer.required"),
+        "server": (f"{micrometer}-registry-prometheus", "micrometer-prometheus.required"),
+        "shedlock": (f"{shedlock}-core", "shedlock.required"),
+    }
+    starters = ("", "-actuator", "-batch", "-data-jpa", "-data-rest", "-web", "-websocket")
+    of_shedlock = ("core", "spring", "provider-jdbc-template", "provider-redis-spring")
+    named = [
+        *((f"{boot}{name}:{version}", GROUPS) for name in starters for version in ("3.5.8", pom_value("spring-boot.version"))),
+        *((f"{shedlock}-{name}:{pom_value('shedlock.version')}", (shedlock,)) for name in of_shedlock),
+        *((f"{micrometer}-{name}:{pom_value('micrometer.version')}", GROUPS) for name in ("core", "registry-jmx", "registry-prometheus")),
+    ]
+    libraries = "".join(map(library, oldest))
+    applications = [before + dependency(artifact) for artifact, _ in named for before in ("", libraries)]
+    applications += [library(name, excluded) for name, (artifact, _) in oldest.items() for excluded in ("", artifact)]
+    with_aws = library("shedlock") + library("dynamodb")
+    chosen = resolve(work, [*applications, with_aws, libraries])
+    check(f"org.slf4j:slf4j-api:{pom_value('shedlock-slf4j.required')}" in chosen[with_aws], "ShedLock keeps its SLF4J", chosen[with_aws])
+    parts = {f"{micrometer}-{name}:{pom_value('micrometer.required')}" for name in ("commons", "core", "observation")}
+    check(parts <= chosen[libraries], "the parts of Micrometer have one version", chosen[libraries])
+    changes = []
+    for artifact, groups in named:
+        alone = chosen[dependency(artifact)]
+        check(artifact in alone, f"Maven resolves {artifact}", alone)
+        if lost := sorted(each for each in alone - chosen[libraries + dependency(artifact)] if each.startswith(groups)):
+            changes.append(f"{artifact} loses {lost}")
+    check(not changes, "Claviger changes no version that an application names", "\n".join(changes))
+    for name, (artifact, version) in oldest.items():
+        default = f"{artifact}:{pom_value(version)}"
+        check(default in chosen[library(name)], f"claviger-{name} alone brings {default}", chosen[library(name)])
+        check(default not in chosen[library(name, artifact)], f"{artifact} can be excluded from claviger-{name}")
+    return f"{len(named)} applications keep their versions; the others get the oldest, and can exclude them"

@@ -58,10 +58,10 @@ def pom_value(element: str) -> str:
     return str(re.findall(f"<{re.escape(element)}>(.*?)<", (ROOT / "pom.xml").read_text())[0])
 
 
-def current_jar(module: Path) -> Path | None:
+def current_jar(name: str, module: Path) -> Path | None:
     """Returns the jar that a build has made of a module, unless a source is newer."""
-    changed = max(file.stat().st_mtime for file in module.glob("src/main/**/*") if file.is_file())
-    jars = [module / folder / f"{module.name}-{pom_value('version')}.jar" for folder in ("target", "target/quick")]
+    changed = max((file.stat().st_mtime for file in module.glob("src/main/**/*") if file.is_file()), default=0)
+    jars = [module / folder / f"{name}-{pom_value('version')}.jar" for folder in ("target", "target/quick")]
     return next((jar for jar in jars if jar.exists() and jar.stat().st_mtime >= changed), None)
 
 
@@ -88,20 +88,21 @@ class Workspace:
             if shared != usual / "io/claviger" and not os.path.lexists(link):
                 link.symlink_to(shared)
         poms = {pom.parent.name: pom for pom in ROOT.glob("claviger-*/pom.xml") if pom.parent.name != "claviger-cli"}
+        poms |= {f"claviger-spacer-{pom.parent.name}": pom for pom in ROOT.glob("spacers/*/pom.xml")}
         libraries = [name for name in poms if name != "claviger-bom"]
-        outdated = [name for name in libraries if not current_jar(ROOT / name)]
+        outdated = [f":{name}" for name in libraries if not current_jar(name, poms[name].parent)]
         if outdated:
             print(f"building {', '.join(outdated)}", flush=True)
             build = ["mvn", "-B", "-q", "-Dquick", "-Dmaven.jar.forceCreation", "package", "-am", "-pl", ",".join(outdated)]
             self.run(build, cwd=ROOT)
         version = pom_value("version")
         shutil.rmtree(REPOSITORY / "io/claviger", ignore_errors=True)
-        for name, pom in {**poms, "claviger-parent": ROOT / "pom.xml"}.items():
+        for name, pom in {**poms, "claviger-parent": ROOT / "pom.xml", "claviger-spacers": ROOT / "spacers/pom.xml"}.items():
             staged = REPOSITORY / "io/claviger" / name / version
             staged.mkdir(parents=True)
             shutil.copy(pom, staged / f"{name}-{version}.pom")
             if name in libraries:
-                jar = current_jar(ROOT / name)
+                jar = current_jar(name, pom.parent)
                 check(jar, f"the build has made the jar of {name}")
                 shutil.copy(str(jar), staged)
 

@@ -122,18 +122,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- Without it, Maven takes the old version that claviger-shedlock names, because that artifact stands first. -->
-      <id>shedlock-core</id>
-      <dependencies>
-        <dependency>
-          <groupId>net.javacrumbs.shedlock</groupId>
-          <artifactId>shedlock-core</artifactId>
-          <version>${shedlock.newest}</version>
-        </dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

@@ -31,17 +31,17 @@ class PublishedPomsTest {
     @Test
     void theLibrariesNameTheOldestSupportedVersions() throws IOException {
         List<Dependency> named = new ArrayList<>(dependencies(ROOT.resolve("pom.xml"), "claviger-parent"));
-        try (DirectoryStream<Path> modules = Files.newDirectoryStream(ROOT, "claviger-*")) {
-            for (Path module : modules) {
-                named.addAll(dependencies(
-                        module.resolve("pom.xml"), module.getFileName().toString()));
-            }
-        }
+        named.addAll(dependenciesOfModules(ROOT, "claviger-*"));
+        named.addAll(dependenciesOfModules(ROOT.resolve("spacers"), "*-?"));
         named.removeIf(dependency -> dependency.module().equals("claviger-cli"));
 
         assertThat(named)
                 .extracting(Dependency::artifact)
-                .contains("spring-boot-dependencies", "micrometer-bom", "shedlock-core");
+                .contains(
+                        "spring-boot-dependencies",
+                        "micrometer-bom",
+                        "shedlock-core",
+                        "micrometer-registry-prometheus");
         for (Dependency dependency : named) {
             assertThat(dependency.version()).as("%s", dependency).isEqualTo(oldestSupported(dependency));
         }
@@ -52,6 +52,17 @@ class PublishedPomsTest {
         assertThat(dependencies(ROOT.resolve("claviger-cli/pom.xml"), "claviger-cli"))
                 .extracting(Dependency::version)
                 .containsExactly(resolved("${micrometer.version}"));
+    }
+
+    private static List<Dependency> dependenciesOfModules(Path directory, String glob) throws IOException {
+        List<Dependency> named = new ArrayList<>();
+        try (DirectoryStream<Path> modules = Files.newDirectoryStream(directory, glob)) {
+            for (Path module : modules) {
+                named.addAll(dependencies(
+                        module.resolve("pom.xml"), module.getFileName().toString()));
+            }
+        }
+        return named;
     }
 
     /** Returns the dependencies on the three projects that have a version and reach users. The others get theirs from these. */
@@ -86,7 +97,7 @@ class PublishedPomsTest {
             return "4.0.0"; // Its first version. It is optional.
         }
         String project = project(dependency.group()).orElseThrow();
-        String row = dependency.module().equals("claviger-server") ? "claviger-server" : "claviger-(?!server)[a-z-]+";
+        String row = dependency.module().startsWith("prometheus") ? "claviger-server" : "claviger-(?!server)[a-z-]+";
         Matcher oldest = Pattern.compile("(?m)^\\| `" + row + "` \\| " + project + " (\\d+\\.\\d+)(\\.\\d+)?")
                 .matcher(Files.readString(ROOT.resolve("docs/compatibility.md")));
         assertThat(oldest.find())

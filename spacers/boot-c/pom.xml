@@ -1,0 +1,24 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.claviger</groupId>
+    <artifactId>claviger-spacers</artifactId>
+    <version>0.4.0</version>
+  </parent>
+
+  <artifactId>claviger-spacer-boot-c</artifactId>
+  <name>Claviger spacer boot-c</name>
+  <description>An empty jar between claviger-spring-boot-starter and spring-boot-starter.</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter</artifactId>
+      <version>${spring-boot.required}</version>
+    </dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,24 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.claviger</groupId>
+    <artifactId>claviger-spacers</artifactId>
+    <version>0.4.0</version>
+  </parent>
+
+  <artifactId>claviger-spacer-micrometer-c</artifactId>
+  <name>Claviger spacer micrometer-c</name>
+  <description>An empty jar between claviger-micrometer and micrometer-core.</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.claviger</groupId>
+      <artifactId>claviger-spacer-micrometer-d</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+  </dependencies>
+</project>
