@@ -34,11 +34,11 @@ class UncaughtAssertionExtensionTest {
     }
 
     static class Hanging {
-        static final CompletableFuture<Void> END = new CompletableFuture<>();
+        static volatile CompletableFuture<Void> end = new CompletableFuture<>();
 
         @Test
         void ignoresInterrupts() {
-            END.join();
+            end.join();
         }
     }
 
@@ -53,12 +53,13 @@ class UncaughtAssertionExtensionTest {
         String mode = "junit.jupiter.execution.timeout.thread.mode.default";
         Map<String, String> settings = Map.of(
                 "junit.jupiter.execution.timeout.default", "50 ms", mode, System.getProperty(mode, "SEPARATE_THREAD"));
+        Hanging.end = new CompletableFuture<>();
         try {
             assertThat(CompletableFuture.supplyAsync(() -> failures(Hanging.class, settings)))
                     .succeedsWithin(Duration.ofMinutes(1))
                     .isEqualTo(List.of("ignoresInterrupts()"));
         } finally {
-            Hanging.END.complete(null);
+            Hanging.end.complete(null);
         }
     }
 
