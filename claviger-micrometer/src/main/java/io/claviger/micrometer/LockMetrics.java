@@ -9,8 +9,11 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -18,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,10 +31,14 @@ import org.jspecify.annotations.Nullable;
  * LockClient client = LockClient.connect("claviger://localhost").withListener(new LockMetrics(registry));
  * }</pre>
  *
- * <p>{@code docs/reference/metrics.md} lists the meters. Their number does not depend on the number of locks.
+ * <p>{@code docs/reference/metrics.md} lists the meters. Their number does not depend on the number of locks. If a client has several
+ * of these listeners for one registry, as with Spring Boot's starter, only the one that was added last counts a request.
  */
 public final class LockMetrics implements LockListener {
     private static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);
+
+    /** The listeners of a client get the same request in the same thread, one after the other. */
+    private static final ThreadLocal<WeakReference<MeteredLockUse>> LATEST = new ThreadLocal<>();
 
     private final MeterRegistry registry;
     private final Predicate<String> named;
@@ -87,23 +95,61 @@ public final class LockMetrics implements LockListener {
 
     @Override
     public Use requested(AcquireRequest request) {
-        return new MeteredLockUse(request);
+        WeakReference<MeteredLockUse> reference = LATEST.get();
+        MeteredLockUse latest = reference == null ? null : reference.get();
+        List<LockMetrics> outer = latest == null ? List.of() : latest.listenersOf(request);
+        if (outer.contains(this)) {
+            return new Use() {};
+        }
+        MeteredLockUse use = new MeteredLockUse(request, outer);
+        LATEST.set(new WeakReference<>(use));
+        return use;
+    }
+
+    /** Returns whether the meters of two registries reach a common one. */
+    private static boolean overlap(MeterRegistry one, MeterRegistry other) {
+        if (one instanceof CompositeMeterRegistry composite) {
+            return composite.getRegistries().stream().anyMatch(part -> overlap(part, other));
+        }
+        return other instanceof CompositeMeterRegistry ? overlap(other, one) : one.equals(other);
     }
 
     private final class MeteredLockUse implements Use {
         private final AcquireRequest request;
+        private final List<LockMetrics> outer;
         private final String kind;
         private final Tags tags;
         private Timer.Sample sample = Timer.start(registry);
         private @Nullable Lease lease;
+        private volatile boolean isWaiting = true;
 
-        MeteredLockUse(AcquireRequest request) {
+        MeteredLockUse(AcquireRequest request, List<LockMetrics> outer) {
             this.request = request;
+            this.outer = outer;
             this.kind = LockMetricTags.kind(request);
             Tags ofKind = Tags.of(LockMetricTags.KIND, kind);
             this.tags =
                     withNames ? ofKind.and("lock.name", named.test(request.name()) ? request.name() : "other") : ofKind;
             number(waiting).incrementAndGet();
+        }
+
+        /** Returns the listeners that have already got a request. */
+        @SuppressWarnings("ReferenceEquality") // An equal request belongs to another call.
+        List<LockMetrics> listenersOf(AcquireRequest next) {
+            return next == request && isWaiting
+                    ? Stream.concat(outer.stream(), Stream.of(LockMetrics.this)).toList()
+                    : List.of();
+        }
+
+        /** Applies to timers and counters. Each listener keeps its gauges, because a registry shows only those of one. */
+        private boolean counts() {
+            return outer.stream().noneMatch(other -> overlap(other.registry, registry));
+        }
+
+        private void stop(String timer, String outcome) {
+            if (counts()) {
+                sample.stop(registry.timer(timer, tagsWith(LockMetricTags.OUTCOME, outcome)));
+            }
         }
 
         /** Not {@code Tags}: the registry of Micrometer 1.15, which Spring Boot 3.5 has, lacks the overloads for that type. */
@@ -135,8 +181,9 @@ public final class LockMetrics implements LockListener {
         }
 
         private void waitEnded(String outcome) {
+            isWaiting = false;
             number(waiting).decrementAndGet();
-            sample.stop(registry.timer("claviger.lock.acquire", tagsWith(LockMetricTags.OUTCOME, outcome)));
+            stop("claviger.lock.acquire", outcome);
         }
 
         @Override
@@ -147,16 +194,18 @@ public final class LockMetrics implements LockListener {
         @Override
         public void lost(LossReason reason) {
             ended(LockMetricTags.LOST);
-            registry.counter(
-                            "claviger.lock.lost",
-                            tagsWith("reason", reason.name().toLowerCase(Locale.ROOT)))
-                    .increment();
+            if (counts()) {
+                registry.counter(
+                                "claviger.lock.lost",
+                                tagsWith("reason", reason.name().toLowerCase(Locale.ROOT)))
+                        .increment();
+            }
         }
 
         private void ended(String outcome) {
             held.remove(Objects.requireNonNull(lease));
             number(active).decrementAndGet();
-            sample.stop(registry.timer("claviger.lock.held", tagsWith(LockMetricTags.OUTCOME, outcome)));
+            stop("claviger.lock.held", outcome);
         }
     }
 }

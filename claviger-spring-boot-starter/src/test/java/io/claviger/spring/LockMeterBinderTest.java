@@ -2,12 +2,15 @@ package io.claviger.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.micrometer.JobMetrics;
 import io.claviger.micrometer.LockMetrics;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -84,6 +87,41 @@ class LockMeterBinderTest {
                         .extracting(Timer::getId)
                         .extracting(id -> id.getTag("lock.name"))
                         .containsExactly("a"));
+    }
+
+    @Test
+    void aListenerOfTheApplicationOnTheSameClientCountsOnce() {
+        for (ApplicationContextRunner application : List.of(runner, runner.withUserConfiguration(Named.class))) {
+            application.run(context -> {
+                MeterRegistry meters = context.getBean(MeterRegistry.class);
+                MeterRegistry separate = new SimpleMeterRegistry();
+                LockClient client = context.getBean(LockClient.class)
+                        .withListener(new LockMetrics(separate))
+                        .withListener(context.getBeanProvider(LockMetrics.class)
+                                .getIfAvailable(() -> new LockMetrics(meters)));
+                Lease lease = client.lock("a").acquire();
+                List<CompletableFuture<Lease>> equalRequests = List.of(
+                        client.lock("a").acquireAsync(), client.lock("a").acquireAsync());
+                assertThat(meters.get("claviger.lock.active")
+                                .tag("kind", "lock")
+                                .gauge()
+                                .value())
+                        .isOne();
+                assertThat(meters.get("claviger.lock.waiting")
+                                .tag("kind", "lock")
+                                .gauge()
+                                .value())
+                        .isEqualTo(2);
+                equalRequests.forEach(request -> request.cancel(true));
+                lease.release();
+                assertThat(afterOneLock(context)
+                                .get("claviger.lock.held")
+                                .timer()
+                                .count())
+                        .isEqualTo(2);
+                assertThat(separate.get("claviger.lock.held").timer().count()).isOne();
+            });
+        }
     }
 
     @Test
