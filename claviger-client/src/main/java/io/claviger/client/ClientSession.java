@@ -2,6 +2,7 @@ package io.claviger.client;
 
 import io.claviger.LossReason;
 import io.claviger.ServerAddress;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.client.PendingRequest.FailureCause;
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.CorruptDataException;
@@ -542,10 +543,17 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
     @Override
     public void failStale(Connector.Ending lastError) {
         Map<PendingRequest, PendingRequest.Failure> stale = new LinkedHashMap<>();
+        boolean beginsToFailAtOnce;
         synchronized (this) {
+            boolean failedAtOnce = outage.failsAtOnce();
             for (PendingRequest request : outage.takeStale(lastError, id != 0)) {
                 stale.put(request, outage.failure(request, id != 0, lastError.trouble()));
             }
+            beginsToFailAtOnce = !failedAtOnce && outage.failsAtOnce();
+        }
+        if (beginsToFailAtOnce) {
+            // A log may block, and this thread sends the heartbeats of all clients.
+            UserCallbacks.run(settings.executor(), () -> OutageTimeoutPolicy.warn(lastError.trouble()));
         }
         stale.forEach(PendingRequest::fail);
     }

@@ -1,5 +1,6 @@
 package io.claviger.client;
 
+import io.claviger.LockClient;
 import io.claviger.client.PendingRequest.Failure;
 import io.claviger.client.PendingRequest.FailureCause;
 import io.claviger.internal.ConnectFailure;
@@ -61,6 +62,20 @@ final class OutageTimeoutPolicy {
         outageStart = null;
         failFastReason = null;
         exemptRequest = null;
+    }
+
+    boolean failsAtOnce() {
+        return failFastReason != null;
+    }
+
+    /** Logs that calls begin to fail at once. */
+    static void warn(String reason) {
+        System.getLogger(LockClient.class.getName())
+                .log(
+                        System.Logger.Level.WARNING,
+                        "calls fail at once until the client has reconnected: " + reason
+                                + ". To let each call wait for connect-timeout, set claviger.fail-fast=false in Spring Boot,"
+                                + " or failFast(false) on the client's builder");
     }
 
     /** Adds a request to the queue, or returns the failure for its caller. It may do both: see {@link #isKept}. */

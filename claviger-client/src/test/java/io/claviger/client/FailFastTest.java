@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.IndeterminateException;
 import io.claviger.Lease;
+import io.claviger.LockClient;
 import io.claviger.UnavailableException;
 import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.kv.Value;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -81,6 +84,25 @@ class FailFastTest extends VirtualFixture {
         assertFree(b, "early1");
         assertThat(b.locks.keyValues().get("k")).isEmpty();
         acquire(a, "late").forEach(this::granted);
+    }
+
+    @Test
+    void theLogNamesTheSettingOnceInEachLongOutage() {
+        List<String> logged = new CopyOnWriteArrayList<>();
+        Logger logger = Logger.getLogger(LockClient.class.getName());
+        logger.setFilter(line -> !logged.add(line.getMessage()));
+        try {
+            beginOutage(b, false);
+            for (int seconds : List.of(20, 3, 20)) {
+                beginOutage(a, false);
+                acquire(a, "x");
+                passSeconds(seconds);
+                endOutage();
+            }
+        } finally {
+            logger.setFilter(null);
+        }
+        assertThat(logged).hasSize(2).allMatch(line -> line.contains("claviger.fail-fast=false"));
     }
 
     @Test
