@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -23,9 +24,11 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.util.ClassUtils;
 
 /**
  * Moves the advice that must precede a lock in front of it (SPEC S20). Methods without {@link Locked} keep their order.
+ * With {@code claviger.lock-first=true}, it moves only the advice of run-once jobs.
  *
  * <p>Order numbers cannot do this: validation and Spring's retry ignore them, a transaction can have any number, and
  * the position of a retry differs from method to method. So each such advisor is split in two: one before the lock, and
@@ -44,14 +47,22 @@ final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartInitiali
     private final ConfigurableListableBeanFactory beans;
     private final LockBusyRetryDetector retryDetector;
     private final Advisor first;
+    private final MethodMatcher reordered;
+    private final boolean isOrderChosen;
+    private final EarlyReadWarnings warnings;
 
-    AdviceOrderPostProcessor(LockedPostProcessor locks, ConfigurableListableBeanFactory beans) {
+    AdviceOrderPostProcessor(
+            LockedPostProcessor locks, ConfigurableListableBeanFactory beans, Optional<Boolean> lockFirst) {
         this.locks = locks;
         this.beans = beans;
         this.retryDetector = new LockBusyRetryDetector(beans);
         this.first = new DefaultPointcutAdvisor(
                 locks.pointcut(method -> method.isJob() && method.kind() == ReturnTypeKind.DIRECT),
                 (MethodInterceptor) ScheduledTaskRun::attach);
+        this.reordered = locks.pointcut(method -> method.isJob() || !lockFirst.orElse(false))
+                .getMethodMatcher();
+        this.isOrderChosen = lockFirst.isPresent();
+        this.warnings = new EarlyReadWarnings(beans);
     }
 
     @Override
@@ -66,6 +77,7 @@ final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartInitiali
         for (String name : beans.getSingletonNames()) {
             arrange(beans.getSingleton(name));
         }
+        warnings.started();
     }
 
     private void arrange(@Nullable Object bean) {
@@ -113,7 +125,30 @@ final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartInitiali
                                             positionOf(advisor, inside, method, type) != AdvicePosition.BEFORE)
                             : advisor);
         }
+        Class<?> target = ClassUtils.getUserClass(AopUtils.getTargetClass(proxy));
+        warnings.add(target, () -> isOrderChosen ? List.of() : customAdviceBeforeLocks(inside, target));
         return arranged;
+    }
+
+    /** Names the application's aspects and validators that {@code claviger.lock-first} would put under a lock. */
+    private List<String> customAdviceBeforeLocks(List<Advisor> inside, Class<?> type) {
+        List<String> names = new ArrayList<>();
+        for (Advisor advisor : inside) {
+            AdviceKind kind = kindOf(advisor);
+            if (kind != AdviceKind.EARLY_ASPECT && kind != AdviceKind.VALIDATION) {
+                continue;
+            }
+            for (Method method : locks.plainMethods(type)) {
+                if (applies(advisor, method, type)
+                        && positionOf(advisor, inside, method, type) == AdvicePosition.BEFORE) {
+                    names.addAll(
+                            kind == AdviceKind.VALIDATION
+                                    ? CustomValidatorFinder.find(method, type)
+                                    : List.of(AdviceKind.nameOf(advisor, beans)));
+                }
+            }
+        }
+        return names;
     }
 
     /** A target can be a proxy itself, such as a frozen one. Its checks cannot move, so they run twice. */
@@ -128,7 +163,7 @@ final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartInitiali
     }
 
     private AdvicePosition positionOf(Advisor advisor, List<Advisor> inside, Method method, Class<?> type) {
-        if (!locks.isLocked(method, type)) {
+        if (!reordered.matches(method, type)) {
             return AdvicePosition.INSIDE;
         }
         Method specific = AopUtils.getMostSpecificMethod(method, type);
@@ -154,15 +189,18 @@ final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartInitiali
     private boolean isEnclosed(Advisor advisor, List<Advisor> inside, Method method, Class<?> type) {
         return inside.stream()
                 .takeWhile(outer -> !outer.equals(advisor))
-                .anyMatch(outer -> kindOf(outer) == AdviceKind.TRANSACTION_OR_CACHE
-                        && MethodMatchers.matches(pointcutOf(outer).getMethodMatcher(), method, type, false));
+                .anyMatch(outer -> kindOf(outer) == AdviceKind.TRANSACTION_OR_CACHE && applies(outer, method, type));
+    }
+
+    private static boolean applies(Advisor advisor, Method method, Class<?> type) {
+        return MethodMatchers.matches(pointcutOf(advisor).getMethodMatcher(), method, type, false);
     }
 
     private static boolean hasConstrainedResult(Method method) {
         MergedAnnotations annotations = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
         // The text of the type also shows the annotations of its arguments, as in Optional<@NotBlank String>.
-        return annotations.isPresent("jakarta.validation.Constraint")
-                || annotations.isPresent("jakarta.validation.Valid")
+        return annotations.isPresent(CustomValidatorFinder.CONSTRAINT)
+                || annotations.isPresent(CustomValidatorFinder.VALID)
                 || method.getAnnotatedReturnType().toString().contains("@");
     }
 

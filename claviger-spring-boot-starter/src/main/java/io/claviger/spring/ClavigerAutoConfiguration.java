@@ -47,8 +47,8 @@ class ClavigerAutoConfiguration {
     static final String CLIENT = "lockClient";
 
     @Bean
-    static FencePropertyBinder clavigerFenceProperty(Environment environment) {
-        return new FencePropertyBinder(environment);
+    static BooleanPropertyBinder clavigerFenceProperty(Environment environment) {
+        return new BooleanPropertyBinder(environment);
     }
 
     @Bean
@@ -59,8 +59,9 @@ class ClavigerAutoConfiguration {
 
     @Bean
     static AdviceOrderPostProcessor clavigerAdviceOrder(
-            LockedPostProcessor locks, ConfigurableListableBeanFactory beans) {
-        return new AdviceOrderPostProcessor(locks, beans);
+            LockedPostProcessor locks, ConfigurableListableBeanFactory beans, Environment environment) {
+        return new AdviceOrderPostProcessor(
+                locks, beans, BooleanPropertyBinder.read(environment, BooleanPropertyBinder.LOCK_FIRST));
     }
 
     @Bean
@@ -166,7 +167,7 @@ class ClavigerAutoConfiguration {
             if (StrayCharacters.remove(settings.url()).startsWith("claviger")) {
                 RemoteConfig.Builder config = RemoteConfig.parse(settings.url()).toBuilder();
                 // Connects on first use, so that the application also starts without a server.
-                config.program(program).lazy(true).failFast(true);
+                config.program(program).lazy(true).failFast(settings.failFast());
                 if (password != null) {
                     config.password(PasswordParser.parse(password));
                 }
@@ -226,7 +227,8 @@ class ClavigerAutoConfiguration {
         static final class IsOn implements Condition {
             @Override
             public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-                return FencePropertyBinder.read(context.getEnvironment());
+                return BooleanPropertyBinder.read(context.getEnvironment(), BooleanPropertyBinder.FENCE)
+                        .orElse(false);
             }
         }
 

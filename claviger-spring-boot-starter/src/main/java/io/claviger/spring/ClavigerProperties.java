@@ -14,13 +14,19 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param password the password of the server, or of the database in the URL
  * @param fence whether the databases of the application refuse the transactions of earlier lock holders. This needs
  *     claviger-fence
+ * @param lockFirst whether a method without once or oncePer takes its lock before aspects, authorization, validation and retries. While
+ *     this is not set, it does not, and a warning names the application's aspects and validators that precede such a lock
+ * @param failFast whether calls fail at once after an outage of the server or the database has lasted for connect-timeout. Otherwise each
+ *     call waits for that long, and keeps its thread and its database connection meanwhile
  */
 @ConfigurationProperties(prefix = "claviger", ignoreUnknownFields = false)
 record ClavigerProperties(
         @DefaultValue(ClavigerProperties.DEFAULT_URL) String url,
         @Nullable String username,
         @Nullable String password,
-        @DefaultValue("false") Boolean fence) {
+        @DefaultValue("false") Boolean fence,
+        @Nullable Boolean lockFirst,
+        @DefaultValue("true") Boolean failFast) {
     static final String DEFAULT_URL = "claviger://localhost";
 
     ClavigerProperties {

@@ -31,7 +31,7 @@ import java.lang.annotation.Target;
  *
  * <p><b>Order.</b> Authorization, validation and a retry that names {@link LockBusyException} come before the lock and
  * before a stored result. Other retries, the cache and the transaction run under the lock. For aspects, see
- * {@link #ORDER}.
+ * {@link #ORDER}. With {@code claviger.lock-first=true}, a method that is not a run-once job takes its lock before all of these.
  *
  * <p><b>End.</b> The lock is released after the method has returned and the transaction has ended. It does not matter
  * whether the method or one of its callers began the transaction. If the method returns a {@code CompletableFuture}, a

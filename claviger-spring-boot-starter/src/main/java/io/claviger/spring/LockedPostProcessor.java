@@ -2,6 +2,7 @@ package io.claviger.spring;
 
 import io.claviger.LockClient;
 import java.lang.reflect.Method;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -105,8 +106,12 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
         return new LockedMethodPointcut(filter);
     }
 
-    boolean isLocked(Method method, Class<?> type) {
-        return find(method, type) != null;
+    /** Returns the locked methods of a class that are not run-once jobs. */
+    List<Method> plainMethods(Class<?> type) {
+        return methodsOf(type).entrySet().stream()
+                .filter(entry -> !entry.getValue().isJob())
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /** Returns whether a bean has a run-once method with {@code @Scheduled}, or may have one when it is created. */

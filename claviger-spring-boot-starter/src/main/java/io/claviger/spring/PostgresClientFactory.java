@@ -41,7 +41,7 @@ final class PostgresClientFactory {
             if (password != null) {
                 config.password(PasswordParser.parse(password));
             }
-            return connect(config.program(program).failFast(true));
+            return connect(config.program(program).failFast(settings.failFast()));
         } catch (IllegalArgumentException invalid) {
             throw new InvalidSettingException(
                     "The settings of the locks cannot be used: " + invalid.getMessage(),

@@ -4,6 +4,7 @@ import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
@@ -27,6 +28,7 @@ final class UnknownPropertyAnalyzer extends AbstractFailureAnalyzer<UnboundConfi
         }
         List<String> known = Arrays.stream(ClavigerProperties.class.getRecordComponents())
                 .map(RecordComponent::getName)
+                .map(DataObjectPropertyName::toDashedForm)
                 .map(name -> PREFIX.append(name).toString())
                 .toList();
         return new FailureAnalysis(

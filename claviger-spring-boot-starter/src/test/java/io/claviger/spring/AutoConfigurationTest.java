@@ -13,6 +13,7 @@ import io.claviger.testkit.FaultProxy;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -128,6 +129,17 @@ class AutoConfigurationTest {
     }
 
     @Test
+    void callsFailFastUnlessThePropertySaysNo() {
+        Map.of("", true, "\"\"", true, "n", false, "false", false)
+                .forEach((text, expected) -> runner.withPropertyValues(
+                                "claviger.url=local:", "claviger.fail-fast=" + text)
+                        .run(context -> assertThat(context.getBean(ClavigerProperties.class)
+                                        .failFast())
+                                .as(text)
+                                .isEqualTo(expected)));
+    }
+
+    @Test
     void anEmptyPropertyIsNotSet() throws Exception {
         ApplicationContextRunner empty = runner.withPropertyValues(
                 "claviger.password=${LOCK_PASSWORD:}", "claviger.fence=${LOCK_FENCE:}", "spring.application.name=");
@@ -221,6 +233,8 @@ class AutoConfigurationTest {
     void aMistakeInThePropertiesStopsTheApplication() {
         assertRefused("claviger.ulr=local:", "claviger.ulr");
         assertRefused("claviger.fence=ture", "ture");
+        assertRefused("claviger.lock-first=ture", "claviger.lock-first: ");
+        assertRefused("claviger.fail-fast=flase", "claviger.fail-fast: ");
         assertRefused("claviger.url=claviger://${LOCK_HOST}", "it has a placeholder");
         assertRefused("claviger.url=claviger://a?ca=${CERTS}/ca.pem", "has the placeholder '${CERTS}'");
         runner.withPropertyValues("claviger.ulr=local:")
@@ -230,7 +244,8 @@ class AutoConfigurationTest {
                             assertThat(report.getDescription()).startsWith("Claviger has no property 'claviger.ulr' (");
                             assertThat(report.getAction())
                                     .startsWith(
-                                            "Use claviger.url, claviger.username, claviger.password, claviger.fence.");
+                                            "Use claviger.url, claviger.username, claviger.password, claviger.fence,"
+                                                    + " claviger.lock-first, claviger.fail-fast.");
                         }));
         assertRefused(
                 "claviger.url=claviger://", "'claviger.url=claviger://' cannot be used: 'claviger://' names no host");

@@ -2,6 +2,8 @@ package io.claviger.spring;
 
 import io.claviger.internal.BooleanParser;
 import io.claviger.internal.StrayCharacters;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
@@ -13,26 +15,32 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.core.env.Environment;
 
 /**
- * Reads {@code claviger.fence} like every other boolean of Claviger. An empty value counts as not set. Spring Boot alone
+ * Reads the boolean properties like every other boolean of Claviger. An empty value counts as not set. Spring Boot alone
  * accepts fewer spellings, and reports an empty Boolean as an unknown property.
  */
-final class FencePropertyBinder implements ConfigurationPropertiesBindHandlerAdvisor {
-    private static final ConfigurationPropertyName FENCE = ConfigurationPropertyName.of("claviger.fence");
+final class BooleanPropertyBinder implements ConfigurationPropertiesBindHandlerAdvisor {
+    static final ConfigurationPropertyName FENCE = ConfigurationPropertyName.of("claviger.fence");
+    static final ConfigurationPropertyName LOCK_FIRST = ConfigurationPropertyName.of("claviger.lock-first");
+
+    private static final List<ConfigurationPropertyName> ALL =
+            List.of(FENCE, LOCK_FIRST, ConfigurationPropertyName.of("claviger.fail-fast"));
 
     private final Environment environment;
 
-    FencePropertyBinder(Environment environment) {
+    BooleanPropertyBinder(Environment environment) {
         this.environment = environment;
     }
 
-    /** Returns the value of the property. Throws an {@link InvalidSettingException} if it is not a boolean. */
-    static boolean read(Environment environment) {
+    /** Returns the value of a property, if it is set. Throws an {@link InvalidSettingException} if it is not a boolean. */
+    static Optional<Boolean> read(Environment environment, ConfigurationPropertyName name) {
         String text =
-                Binder.get(environment).bind(FENCE, Bindable.of(String.class)).orElse("");
+                Binder.get(environment).bind(name, Bindable.of(String.class)).orElse("");
         try {
-            return text != null && !StrayCharacters.remove(text).isEmpty() && BooleanParser.parse(text);
+            return Optional.ofNullable(text)
+                    .filter(given -> !StrayCharacters.remove(given).isEmpty())
+                    .map(BooleanParser::parse);
         } catch (IllegalArgumentException invalid) {
-            throw new InvalidSettingException(FENCE + ": " + invalid.getMessage() + ".", "Correct '" + FENCE + "'.");
+            throw new InvalidSettingException(name + ": " + invalid.getMessage() + ".", "Correct '" + name + "'.");
         }
     }
 
@@ -43,16 +51,19 @@ final class FencePropertyBinder implements ConfigurationPropertiesBindHandlerAdv
             public @Nullable Object onFailure(
                     ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
                     throws Exception {
-                return name.equals(FENCE)
-                        ? onSuccess(name, target, context, read(environment))
-                        : super.onFailure(name, target, context, error);
+                if (!ALL.contains(name)) {
+                    return super.onFailure(name, target, context, error);
+                }
+                Optional<Boolean> value = read(environment, name);
+                onSuccess(name, target, context, value.orElse(false));
+                return value.orElse(null);
             }
 
             @Override
             public void onFinish(
                     ConfigurationPropertyName name, Bindable<?> target, BindContext context, @Nullable Object result)
                     throws Exception {
-                if (result == null && name.equals(FENCE)) {
+                if (result == null && ALL.contains(name)) {
                     onSuccess(name, target, context, false);
                 }
                 super.onFinish(name, target, context, result);

@@ -1,0 +1,222 @@
+package io.claviger.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.CurrentLeases;
+import jakarta.validation.Constraint;
+import jakarta.validation.ConstraintValidator;
+import jakarta.validation.ConstraintValidatorContext;
+import jakarta.validation.Payload;
+import jakarta.validation.Valid;
+import jakarta.validation.constraints.NotBlank;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Repeatable;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.aspectj.lang.annotation.Aspect;
+import org.aspectj.lang.annotation.Before;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.EnableAspectJAutoProxy;
+import org.springframework.core.annotation.Order;
+import org.springframework.security.access.prepost.PreAuthorize;
+import org.springframework.security.authentication.TestingAuthenticationToken;
+import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
+import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.util.ReflectionUtils;
+import org.springframework.validation.annotation.Validated;
+import org.springframework.validation.beanvalidation.MethodValidationPostProcessor;
+
+/** Tests {@code claviger.lock-first}, and the warnings about reads that precede a lock. */
+@ExtendWith(OutputCaptureExtension.class)
+class LockFirstTest {
+    private static final List<String> BEFORE = List.of("aspect before", "check before", "validator before");
+    private static final List<String> INSIDE = List.of("aspect inside", "check inside", "validator inside");
+
+    private final ApplicationContextRunner bare = new ApplicationContextRunner()
+            .withConfiguration(AutoConfigurations.of(ClavigerAutoConfiguration.class))
+            .withPropertyValues("claviger.url=local:lock-first");
+    private final ApplicationContextRunner advised = bare.withUserConfiguration(Beans.class, Early.class, Late.class);
+
+    @EnableMethodSecurity
+    @EnableAspectJAutoProxy
+    static class Beans {
+        @Bean
+        static MethodValidationPostProcessor validation() {
+            return new MethodValidationPostProcessor();
+        }
+    }
+
+    /** An argument that notes whether each piece of advice has the lock. */
+    public static class Trace {
+        final List<String> steps = new ArrayList<>();
+
+        public boolean note(String advice) {
+            return steps.add(advice + (CurrentLeases.get().isEmpty() ? " before" : " inside"));
+        }
+    }
+
+    @Target({ElementType.PARAMETER, ElementType.FIELD, ElementType.METHOD, ElementType.TYPE_USE})
+    @Retention(RetentionPolicy.RUNTIME)
+    @Repeatable(Several.class)
+    @Constraint(validatedBy = IsUnused.class)
+    @interface Unused {
+        String message() default "is taken";
+
+        Class<?>[] groups() default {};
+
+        Class<? extends Payload>[] payload() default {};
+    }
+
+    @Target(ElementType.PARAMETER)
+    @Retention(RetentionPolicy.RUNTIME)
+    @interface Several {
+        Unused[] value();
+    }
+
+    @Unused
+    @Retention(RetentionPolicy.RUNTIME)
+    @Constraint(validatedBy = {})
+    @interface Composed {}
+
+    public static class IsUnused implements ConstraintValidator<Unused, Trace> {
+        @Override
+        public boolean isValid(Trace trace, ConstraintValidatorContext context) {
+            return trace.note("validator");
+        }
+    }
+
+    @Aspect
+    @Order(1)
+    static class Early {
+        @Before("within(io.claviger.spring.LockFirstTest.*) && execution(void register*(..)) && args(trace)")
+        void note(Trace trace) {
+            trace.note("aspect");
+        }
+    }
+
+    @Aspect
+    static class Late {
+        @Before("within(io.claviger.spring.LockFirstTest.*) && execution(void rename(..))")
+        void nothing() {}
+    }
+
+    @Validated
+    static class Harmless {
+        @Locked(value = "user", once = "v1")
+        @PreAuthorize("#trace.note('check')")
+        public void registerOnce(@Unused Trace trace) {}
+
+        public void registerUnlocked(@Unused Trace trace) {}
+
+        @Locked("user")
+        @PreAuthorize("hasRole('ADMIN')")
+        public void rename(@NotBlank String name) {}
+    }
+
+    static class Users extends Harmless {
+        @Locked("user")
+        @PreAuthorize("#trace.note('check')")
+        public void register(@Unused Trace trace) {}
+    }
+
+    private void assertOrder(String lockFirst, List<String> expected) {
+        advised.withBean(Users.class)
+                .withPropertyValues("claviger.lock-first=" + lockFirst)
+                .run(context -> {
+                    Trace plain = new Trace();
+                    Trace job = new Trace();
+                    SecurityContextHolder.getContext()
+                            .setAuthentication(new TestingAuthenticationToken("user", "", "USER"));
+                    try {
+                        context.getBean(Users.class).register(plain);
+                        context.getBean(Users.class).registerOnce(job);
+                    } finally {
+                        SecurityContextHolder.clearContext();
+                    }
+                    assertThat(plain.steps).isEqualTo(expected);
+                    assertThat(job.steps).isEqualTo(BEFORE);
+                });
+    }
+
+    @Test
+    void S20_thePropertyPutsOnlyPlainLocksFirst_andEitherValueEndsTheWarning(CapturedOutput log) {
+        assertOrder("y", INSIDE);
+        assertOrder("false", BEFORE);
+        assertThat(log.getAll()).doesNotContain("claviger.lock-first");
+    }
+
+    @Test
+    void S20_withoutThePropertyOneWarningNamesTheEarlyAdvice(CapturedOutput log) {
+        assertOrder("", BEFORE);
+        assertThat(log.getAll())
+                .containsOnlyOnce("claviger.lock-first=true")
+                .contains("its lock: " + Early.class.getName() + ", " + IsUnused.class.getName() + ". ");
+    }
+
+    @Test
+    void otherAdviceCausesNoWarning_andALateBeanCausesOne(CapturedOutput log) {
+        advised.withBean("harmless", Harmless.class, Harmless::new)
+                .withBean(Users.class, Users::new, definition -> definition.setScope("prototype"))
+                .run(context -> {
+                    assertThat(log.getAll()).doesNotContain("claviger.lock-first", "open-in-view");
+                    context.getBean(Users.class);
+                    context.getBean(Users.class);
+                    assertThat(log.getAll()).containsOnlyOnce("claviger.lock-first=true");
+                });
+    }
+
+    record Form(@Unused Trace name) {}
+
+    record Tree(@Valid Tree parent, Form unchecked) {}
+
+    record Wrapper(@Valid Form form) {}
+
+    @Unused
+    record Whole() {}
+
+    interface Api<T> {
+        void inherited(@Unused T name);
+    }
+
+    abstract static class Signatures implements Api<Trace> {
+        @Override
+        public void inherited(Trace name) {}
+
+        abstract void composed(@Composed Trace name);
+
+        abstract void repeated(@Several({@Unused, @Unused}) Trace name);
+
+        abstract void element(Map<String, List<@Unused Trace>> names);
+
+        abstract void nested(@Valid Wrapper wrapper);
+
+        abstract void whole(@Valid Whole whole);
+
+        abstract void list(@Valid List<Form> forms);
+
+        abstract void array(@Valid Form[] forms);
+
+        abstract void none(@NotBlank String name, Form unchecked, @Valid Tree cyclic);
+    }
+
+    @Test
+    void aValidatorIsFoundWhereverAnArgumentCanHaveIt() {
+        for (Method method :
+                ReflectionUtils.getUniqueDeclaredMethods(Signatures.class, ReflectionUtils.USER_DECLARED_METHODS)) {
+            assertThat(List.copyOf(CustomValidatorFinder.find(method, Signatures.class)))
+                    .as(method.toString())
+                    .isEqualTo(method.getName().equals("none") ? List.of() : List.of(IsUnused.class.getName()));
+        }
+    }
+}
