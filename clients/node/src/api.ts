@@ -245,6 +245,9 @@ export interface Client extends AsyncDisposable {
    * Ends watches and the stand-bys of jobs, and waits for running work, which can still take locks. Then it withdraws all
    * waiters. After `timeoutMs`, it signals holders to stop, unless a job runs, and warns of unfinished work. The default is 5 s,
    * or 3 s if only leases from `acquire` are held. Such a lease is then no longer renewed.
+   *
+   * With `abort`, it signals holders at once, and then waits for `timeoutMs`. A job is never signalled. A lock that was taken
+   * during a running job may belong to it, so its holder is signalled when no job runs.
    */
-  close(options?: { timeoutMs?: number }): Promise<void>;
+  close(options?: { timeoutMs?: number; abort?: boolean }): Promise<void>;
 }

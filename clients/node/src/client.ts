@@ -33,9 +33,10 @@ export function createClient(context: ClientContext): Client {
       return createPool(context, name, items);
     },
     async close(options = {}) {
-      check.options(options, ['timeoutMs']);
-      const { timeoutMs } = options;
-      return context.close(timeoutMs === undefined ? undefined : check.millis('timeoutMs', timeoutMs));
+      check.options(options, ['timeoutMs', 'abort']);
+      const { timeoutMs, abort = false } = options;
+      const checkedMs = timeoutMs === undefined ? undefined : check.millis('timeoutMs', timeoutMs);
+      return context.close(checkedMs, check.flag('abort', abort));
     },
     [Symbol.asyncDispose]: () => context.close(),
   };

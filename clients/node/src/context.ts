@@ -4,7 +4,7 @@ import { type HeldLock, HeldLockRegistry } from './held-locks';
 import { quote, warn } from './messages';
 import type { Settings } from './settings';
 import { within } from './timers';
-import { CLOSE_LEASES_MS, RELEASE_MS, STEP_MS } from './times';
+import { CLOSE_LEASES_MS, RELEASE_MS, STEP_MS, STOP_WORK_MS } from './times';
 import { Transport } from './transport';
 import type { WaitQueue } from './wait-queue';
 
@@ -16,6 +16,8 @@ const MAX_NAMED = 5;
  * 1. `closing` ends watches and the stand-bys of jobs. Running work goes on, and can take locks.
  * 2. `closed` ends all other requests. It follows when no work runs, or when the time is up and no job runs.
  * 3. In the latter case, holders are signalled to stop. A job never is, because that would use up an attempt.
+ *
+ * With `abort`, steps 2 and 3 do not wait until the time is up.
  */
 export class ClientContext {
   readonly waitQueues = new Map<string, WaitQueue>();
@@ -27,6 +29,7 @@ export class ClientContext {
   #shutdown?: { readonly reason: Error; readonly becameIdle: () => void };
   /** Is set when the time of `close` is up. */
   #waitedMs?: number;
+  #aborts = false;
   #close?: Promise<void>;
 
   constructor(private readonly readSettings: () => Settings) {}
@@ -50,13 +53,18 @@ export class ClientContext {
     if (this.running.isEmpty) this.closed.check();
   }
 
-  close(timeoutMs?: number): Promise<void> {
-    return (this.#close ??= this.#drain(timeoutMs));
+  close(timeoutMs?: number, abort = false): Promise<void> {
+    this.#close ??= this.#drain(timeoutMs, abort);
+    if (abort && !this.#aborts) {
+      this.#aborts = true;
+      this.#advance();
+      this.#signal(this.running.olderThanJobs());
+    }
+    return this.#close;
   }
 
-  async #drain(given?: number): Promise<void> {
-    const hasOnlyLeases = !this.running.isEmpty && this.running.all().every(({ kind }) => kind === 'lease');
-    const timeoutMs = given ?? (hasOnlyLeases ? CLOSE_LEASES_MS : RELEASE_MS);
+  async #drain(given: number | undefined, abort: boolean): Promise<void> {
+    const timeoutMs = given ?? (this.running.hasOnlyLeases ? CLOSE_LEASES_MS : RELEASE_MS);
     const reason = new RejectedError('the client is closed. Nothing was changed');
     const idle = new Promise<void>(becameIdle => (this.#shutdown = { reason, becameIdle }));
     this.closing.cancel(reason);
@@ -64,21 +72,37 @@ export class ClientContext {
     await within(timeoutMs, idle);
     if (this.running.isEmpty) return;
     this.#waitedMs = timeoutMs;
+    // After an abort, the leases are still renewed.
+    if (this.closed.isCancelled) this.#signal(this.running.all());
     this.#advance();
-    if (!this.running.hasJob) await within(Math.min(timeoutMs, STEP_MS), idle);
+    if (!abort && !this.running.hasJob) await this.#awaitStop(timeoutMs, idle);
     if (!this.running.isEmpty) warn(`close() has waited for ${timeoutMs} ms, but ${describe(this.running.all())}`);
+  }
+
+  /** Work gets more time than a lease, which the application may never release. */
+  async #awaitStop(timeoutMs: number, idle: Promise<void>): Promise<void> {
+    const hasWork = this.running.all().some(({ kind }) => kind === 'work');
+    await within(Math.min(timeoutMs, STEP_MS), idle);
+    const leftMs = Math.min(timeoutMs, STOP_WORK_MS) - STEP_MS;
+    if (hasWork && leftMs > 0 && !this.running.hasOnlyLeases) await within(leftMs, idle);
+  }
+
+  #signal(heldLocks: HeldLock[]): void {
+    const [cause, waitedMs] = ['the client was closed', this.#waitedMs];
+    for (const { grant, kind } of heldLocks) {
+      // The application may release a lease at any time, or never.
+      if (kind === 'lease' && waitedMs !== undefined) grant.abandon(cause);
+      grant.interrupt(waitedMs === undefined ? cause : `${cause}, and has waited for ${waitedMs} ms`);
+    }
   }
 
   #advance(): void {
     if (!this.#shutdown) return;
-    const [{ reason, becameIdle }, waitedMs] = [this.#shutdown, this.#waitedMs];
-    if (!this.closed.isCancelled && (this.running.isEmpty || (waitedMs !== undefined && !this.running.hasJob))) {
+    const { reason, becameIdle } = this.#shutdown;
+    const mustStop = this.#aborts || this.#waitedMs !== undefined;
+    if (!this.closed.isCancelled && (this.running.isEmpty || (mustStop && !this.running.hasJob))) {
       this.closed.cancel(reason);
-      for (const { grant, kind } of this.running.all()) {
-        // The application may release a lease at any time, or never.
-        if (kind === 'lease') grant.abandon('the client was closed');
-        grant.interrupt(`the client was closed, and has waited for ${waitedMs} ms`);
-      }
+      this.#signal(this.running.all());
     }
     if (this.#requests > 0) return;
     this.#transport?.connections.closeIdle();
@@ -94,5 +118,8 @@ function describe(heldLocks: HeldLock[]): string {
   };
   const named = heldLocks.slice(0, MAX_NAMED).map(({ grant, kind }) => texts[kind](quote(grant.name)));
   if (heldLocks.length > MAX_NAMED) named.push(`${heldLocks.length - MAX_NAMED} more locks are held`);
-  return `${named.join(', and ')}. If the process exits now, each lock stays taken for its ttl. Release it first, or raise timeoutMs`;
+  return (
+    `${named.join(', and ')}. If the process exits now, each lock stays taken for its ttl. Release it first, or raise timeoutMs.` +
+    ' Work that ends only at its signal needs close({ abort: true })'
+  );
 }

@@ -17,6 +17,7 @@ let framesNamed = 0;
 /** Tracks the locks of one client under which work runs. */
 export class HeldLockRegistry {
   readonly #byName = new Map<string, Set<HeldLock>>();
+  readonly #oldestFirst = new Set<HeldLock>();
   #jobs = 0;
 
   constructor(private readonly ended: () => void) {}
@@ -29,13 +30,25 @@ export class HeldLockRegistry {
     return this.#jobs > 0;
   }
 
+  get hasOnlyLeases(): boolean {
+    return !this.isEmpty && this.all().every(({ kind }) => kind === 'lease');
+  }
+
   all(): HeldLock[] {
-    return [...this.#byName.values()].flatMap(heldLocks => [...heldLocks]);
+    return [...this.#oldestFirst];
+  }
+
+  /** Returns the locks that no running job can have taken. */
+  olderThanJobs(): HeldLock[] {
+    const all = this.all();
+    const firstJob = all.findIndex(({ kind }) => kind === 'job');
+    return firstJob < 0 ? all : all.slice(0, firstJob);
   }
 
   add(heldLock: HeldLock): void {
     const { name } = heldLock.grant;
     this.#byName.set(name, (this.#byName.get(name) ?? new Set<HeldLock>()).add(heldLock));
+    this.#oldestFirst.add(heldLock);
     if (heldLock.kind === 'job') this.#jobs++;
   }
 
@@ -44,6 +57,7 @@ export class HeldLockRegistry {
     const heldLocks = this.#byName.get(name);
     if (!heldLocks?.delete(heldLock)) return;
     if (heldLocks.size === 0) this.#byName.delete(name);
+    this.#oldestFirst.delete(heldLock);
     if (heldLock.kind === 'job') this.#jobs--;
     this.ended();
   }

@@ -69,7 +69,8 @@ export class JobInvocation {
         if (firstFailure === undefined) {
           const seconds = Math.round(leftMs / 1000);
           warn(
-            `${failure.message}. The job ${quote(name)} keeps its key ${quote(key)}, and tries for ${seconds} s more`,
+            `${failure.message}. The job ${quote(name)} keeps its key ${quote(key)}, and tries for ${seconds} s more.` +
+              ' To end the wait sooner, as in a web request, give the job a timeoutMs',
           );
         }
         firstFailure ??= steady();

@@ -41,6 +41,8 @@ export const MARGIN_MS = 100;
 export const RELEASE_MS = 5000;
 /** The default of `close` if only leases from `acquire` are held. With one `STEP_MS`, it is within Jest's 5 s for a hook. */
 export const CLOSE_LEASES_MS = 3000;
+/** The wait of `close` for work that it has told to stop. With `RELEASE_MS`, it is within Docker's 10 s before KILL. */
+export const STOP_WORK_MS = 3000;
 /** The timeout of a release in the background, if the client has a longer limit than `RECONNECT_MS`. */
 export const BACKGROUND_RELEASE_MS = 120_000;
 

@@ -200,7 +200,7 @@ test('a scheduled start outlasts an outage with its key, unless it has a limit',
     client.once(`${name}/keyed`, 'v1'),
   ];
   await Promise.all(ends.map(each => assert.rejects(each.run(assert.fail), { name: 'UnavailableError' })));
-  for (const each of [`"${name}" keeps`, `${name}/monthly`]) await warned(each, /keeps its key/);
+  for (const each of [`"${name}" keeps`, `${name}/monthly`]) await warned(each, /keeps its key.*timeoutMs/);
   status = undefined;
   const [{ ran, key }, monthly] = await Promise.all(outcomes);
   assert.deepEqual([ran, key, monthly.ran], [true, job.key, true]);

@@ -139,3 +139,12 @@ test('a bundle can use the default export, as a program in Node can', async () =
   await build({ stdin: { contents, resolveDir: PACKAGE }, bundle: true, platform: 'node', format: 'esm', outfile });
   assert.equal(await run(process.execPath, [outfile]), 'true');
 });
+
+test("the guide's leader stops at once, saves and releases", async () => {
+  const leader = start(process.execPath, ['--input-type=module', '-e', examples['leader.mjs']], env);
+  await until(() => leader.output.includes('leading'));
+  leader.kill('SIGTERM');
+  assert.equal((await leader.ended)[0], 0, leader.output);
+  assert.match(leader.output, /saving the position\n.*the client was closed\n$/);
+  await server.has('leader', 'holders', 0);
+});

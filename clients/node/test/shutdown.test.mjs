@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMIT, aborted, server, test, warned, warningsOf } from './servers.mjs';
 
 test('a running job takes locks, items and jobs during a shutdown, however short its time', async ({ open, name }) => {
@@ -80,5 +81,63 @@ test('after the time of a shutdown, only work that was told to stop has failed',
 test('a lease that outlasts its client ends with its ttl', async ({ client, name }) => {
   await client.acquire(name, { ttlMs: 2000 });
   await client.close({ timeoutMs: 0 });
+  await server.has(name, 'holders', 0);
+});
+
+const TOLD_TO_STOP = { name: 'LockLostError', message: /told to stop: the client was closed/ };
+
+test('work that was told to stop gets more than a second, unless the timeout is shorter', async ({ open, name }) => {
+  const stops = async timeoutMs => {
+    const [client, events] = [open(), []];
+    let closed;
+    const work = client.withLock(`${name}/${timeoutMs}`, async ({ signal }) => {
+      closed = client.close({ timeoutMs }).then(() => events.push('closed'));
+      await aborted(signal);
+      await sleep(1500);
+      events.push('saved');
+    });
+    await assert.rejects(work, TOLD_TO_STOP);
+    await closed;
+    return events.join();
+  };
+  assert.deepEqual(await Promise.all([stops(3000), stops(100)]), ['saved,closed', 'closed,saved']);
+});
+
+test('abort signals all holders at once, also in a second call, and waits for them', async ({ open, name }) => {
+  for (const isSecond of [false, true]) {
+    const client = open();
+    const lease = await client.acquire(`${name}/lease`);
+    let closed;
+    const work = client.pool(name, ['a']).withItem(async ({ signal }) => {
+      if (isSecond) void client.close({ timeoutMs: LIMIT });
+      closed = client.close({ timeoutMs: LIMIT, abort: true });
+      await client.records.put(name, `${signal.aborted} ${lease.signal.aborted} ${isSecond}`);
+    });
+    await assert.rejects(work, TOLD_TO_STOP);
+    assert.equal((await open().records.get(name)).text, `true true ${isSecond}`);
+    await assert.rejects(client.withLock(name, assert.fail), /closed/);
+    await assert.rejects(lease.release(), TOLD_TO_STOP);
+    await closed;
+  }
+  assert.deepEqual(warningsOf(name), []);
+  await assert.rejects(open().close({ abort: 'yes' }), /abort must be true or false/);
+});
+
+test('abort spares a job and the locks that it may have taken, but not an older leader', async ({ client, name }) => {
+  const leader = await client.acquire(`${name}/leader`);
+  let closed, younger;
+  const { text } = await client.once(name, 'v1', { attempts: 1 }).run(async attempt => {
+    younger = await client.acquire(`${name}/younger`);
+    closed = client.close({ timeoutMs: LIMIT, abort: true });
+    return client.withLock(`${name}/row`, row => [leader, attempt, younger, row].map(of => of.signal.aborted).join());
+  });
+  assert.equal(text, 'true,false,false,false');
+  for (const lease of [leader, younger]) await assert.rejects(lease.release(), TOLD_TO_STOP);
+  await closed;
+});
+
+test('a lease that ignores an abort ends with its ttl', async ({ client, name }) => {
+  await client.acquire(name, { ttlMs: 2000 });
+  await client.close({ timeoutMs: 0, abort: true });
   await server.has(name, 'holders', 0);
 });
