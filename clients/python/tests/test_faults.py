@@ -94,6 +94,7 @@ def test_O21_a_scheduled_start_outlasts_an_outage(away, proxy, name, threads, ca
     jobs = [away.once_at(name, *_times(3600)), away.once_per(name + "a", "month", zone=datetime.timezone.utc)]
     runs = [threads.submit(jobs[0].run, lambda attempt: attempt.key), threads.submit(asyncio.run, jobs[1].run_async(work))]
     until(lambda: caplog.text.count("goes on trying") == 2)
+    assert caplog.text.count("pass timeout= to once_per") == 2
     proxy("heal")
     assert [each.result(LIMIT).text for each in runs] == [job.key for job in jobs]
 

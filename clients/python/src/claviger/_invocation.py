@@ -72,7 +72,14 @@ class JobInvocation:
         until_next = own.wait_limit(self._time) if own.is_scheduled else own.next - self._time
         left = min(self._outage_ends, self._began + until_next) - now
         if left > 0 and is_new:
-            log.warning("%s. The job %r with the key %r goes on trying for %.0f s", failure, self._name, self.key, left)
+            log.warning(
+                "%s. The job %r with the key %r goes on trying for %.0f s."
+                " To end the wait sooner, as in a web request, pass timeout= to once_per or once_at",
+                failure,
+                self._name,
+                self.key,
+                left,
+            )
         return left > 0
 
     def _clock(self) -> float:

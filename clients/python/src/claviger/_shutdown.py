@@ -117,10 +117,11 @@ class Shutdown:
         for claim in work:
             self._context.workers.warn(
                 "the work under the lock %r still runs %g s after close(), and is asked to stop. The lock stays taken"
-                " until it %s. To give it more time, pass timeout= to close()",
+                " until it %s. To give it more time, pass timeout= to close()%s",
                 claim.name,
                 self._timeout,
                 "has ended" if claim.in_block else "is released, or for its ttl",
+                "" if claim.in_block else ". If the lease's thread or task is idle, release it before close()",
             )
             cause = f"{CAUSE}, and the work has outlasted the timeout of close()"
             claim.validity.interrupt(cause, is_renewed=claim.in_block)

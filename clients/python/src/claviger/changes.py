@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Union
 
 from ._store import Record
@@ -45,7 +45,7 @@ class Holder:
     token: int
     permits: int
     label: str
-    actor: str | None = None
+    actor: str | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -67,7 +67,7 @@ class Ended:
     """Such as "released", "lease_expired" or "revoked". Later servers may have more."""
     held: float
     """The seconds since the grant."""
-    free: bool = False
+    free: bool = field(default=False, compare=False)
     """Whether the lock became free: this was its last holder, and no other follows at once."""
 
 

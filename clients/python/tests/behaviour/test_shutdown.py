@@ -170,9 +170,10 @@ def test_a_handler_that_uninstalls_itself_leaves_the_interrupted_work_its_lease(
     lease.release()
 
 
-def test_a_lease_whose_thread_still_works_outlasts_the_timeout(server, client, name, threads):
+def test_a_lease_whose_thread_still_works_outlasts_the_timeout(server, client, name, threads, caplog):
     lease = client.lock(name, ttl=10 * LIMIT).acquire()
     threads.submit(client.close, 0).result(LIMIT)
+    until(lambda: any(repr(name) in each and "release it before close()" in each for each in caplog.messages))
     assert not server.is_free(name)
     assert lease.lost
     with pytest.raises(claviger.LockLostError, match="timeout of close"):

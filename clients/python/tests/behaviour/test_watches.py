@@ -7,7 +7,7 @@ import pytest
 from claviger import Record, _watch, _watch_targets
 from claviger._connections import ConnectionPool
 from claviger._response import Response
-from claviger.changes import Granted, Holder, LockSnapshot, Put, RecordSnapshot, Removed
+from claviger.changes import Ended, Granted, Holder, LockSnapshot, Put, RecordSnapshot, Removed
 from servers import LIMIT, recipe, until
 
 
@@ -138,6 +138,9 @@ def test_the_events_have_the_fields_of_the_other_languages(client, name):
     changes = [next(locks) for _ in range(4)]
     assert [each.holder.actor for each in changes] == ["job-7", None, None, "job-7"]
     assert [each.free for each in changes[2:]] == [False, True]
+    last = changes[3]
+    plain = Ended(Holder(name, last.holder.token, 1, last.holder.label), "released", last.held)
+    assert last == plain and hash(last) == hash(plain)
     assert 3000 < next(records).record.time_left <= 3600 and next(records).record.time_left is None
 
 
