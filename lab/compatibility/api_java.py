@@ -1,31 +1,16 @@
 """Compares the Java API with japicmp."""
 import re
-import subprocess
 import zipfile
 from collections.abc import Iterator
 from pathlib import Path
 from xml.etree import ElementTree
 
+import maven
 from place import ROOT, SHORT_RUN, Place, jdk, require, version
 from releases import Release
 
 # japicmp calls this a break, but compiled implementations and callers of the method still link.
 HARMLESS = {"METHOD_ABSTRACT_NOW_DEFAULT"}
-
-
-def japicmp(place: Place) -> str:
-    """Returns the class path of japicmp."""
-    pom, kept = ROOT / "lab/compatibility/japicmp/pom.xml", ROOT / "target/tools/japicmp.classpath"
-    current = kept.exists() and kept.stat().st_mtime > pom.stat().st_mtime
-    if current and all(Path(jar).is_file() for jar in kept.read_text().split(":")):
-        return kept.read_text()
-    listed = place.folder / "japicmp.classpath"
-    fetched = subprocess.run(["mvn", "-B", "-q", "-f", pom, "dependency:build-classpath", f"-Dmdep.outputFile={listed}"],
-                             capture_output=True, text=True, check=False)
-    require(fetched.returncode == 0, f"Maven cannot fetch japicmp: {fetched.stdout[:500]}")
-    kept.parent.mkdir(parents=True, exist_ok=True)
-    kept.write_text(listed.read_text())
-    return listed.read_text()
 
 
 def jar(module: Path) -> Path:
@@ -100,7 +85,7 @@ def compare(place: Place, old: list[Path], new: list[Path], classpath: list[str]
     # The other classes matter only as supertypes, which are on the class paths.
     wanted = [name for name in classes(old) if pattern.fullmatch(name)]
     # A class is missing only if the new jars use a library that the release did not.
-    place.run(jdk("java"), *SHORT_RUN, "-cp", japicmp(place), "japicmp.JApiCmp",
+    place.run(jdk("java"), *SHORT_RUN, "-cp", maven.class_path(place, "japicmp"), "japicmp.JApiCmp",
               "--xml-file", report, "-a", "protected", "--include", ";".join(wanted),
               "--old", ";".join(map(str, old)), "--old-classpath", ":".join([*map(str, old), others]),
               "--new", ";".join(map(str, new)), "--new-classpath", ":".join([*map(str, new), others]),

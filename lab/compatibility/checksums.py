@@ -1,4 +1,4 @@
-"""Notices when a fixture is changed or deleted, which would hide a break."""
+"""Notices when a fixture or a released program is changed or deleted, which would hide a break."""
 import hashlib
 from pathlib import Path
 
@@ -23,7 +23,7 @@ def verify(folder: Path) -> None:
     found = {str(file.relative_to(folder)): checksum(file) for file in folder.glob("*/*/*")}
     require(recorded, f"{folder / LIST} is empty")
     for name in sorted(recorded.keys() | found.keys()):
-        require(name in recorded, f"{name} is not in {LIST}. Write fixtures with make-data")
+        require(name in recorded, f"{name} is not in {LIST}. See 'A new release' in lab/compatibility/README.md")
         require(found.get(name) == recorded[name],
-                f"{name} was {'changed' if name in found else 'deleted'}. Restore it: the data of a release never "
-                "changes. If it does not open, write a migration")
+                f"{name} was {'changed' if name in found else 'deleted'}. Restore it: the files of a release never "
+                "change. Data that does not open needs a migration, and a program that fails needs the old behaviour")

@@ -1,0 +1,43 @@
+"""Prepares users' programs for the libraries of a checkout."""
+import sys
+from pathlib import Path
+
+import api_java
+import api_node
+import maven
+import releases
+from place import ROOT, SHORT_RUN, Place, jdk
+
+MODULES = "core", "client", "micrometer", "spring-boot-starter"
+SPRING, WITH_JPA = "spring", "spring,jpa"
+# Standard output belongs to the program.
+SPRING_OPTIONS = ("-Dspring.main.banner-mode=off", "-Dlogging.console.enabled=false", "-Dlogging.file.name=log",
+                  "-Dspring.backgroundpreinitializer.ignore=true")
+ERROR_PRONE = ("-Werror", "-XDcompilePolicy=simple", "--should-stop=ifError=FLOW", "-XDaddTypeAnnotationsToSymbol=true",
+               "-Xplugin:ErrorProne -Xep:FutureReturnValueIgnored:OFF")
+
+
+def class_path(place: Place, checkout: Path, profiles: str) -> str:
+    return ":".join([*(str(api_java.jar(checkout / f"claviger-{each}")) for each in MODULES), maven.class_path(place, profiles)])
+
+
+def compile_java(place: Place, commit: str, sources: list[Path]) -> None:
+    """Compiles with the jars of the programs' own release, as their users did."""
+    exports = [line.replace(" ", "=") for line in (ROOT / ".mvn/jvm.config").read_text().splitlines() if line.startswith("--add-")]
+    place.run(jdk("javac"), *(f"-J{option}" for option in (*SHORT_RUN, *exports)), "-proc:none", "-parameters",
+              *ERROR_PRONE, "-processorpath", maven.class_path(place, "error-prone"),
+              "-cp", class_path(place, releases.built(commit).checkout, WITH_JPA), "-d", place.folder / commit / "classes", *sources)
+
+
+def install_node_package(place: Place, checkout: Path) -> None:
+    api_node.install_typescript()
+    place.run(ROOT / "clients/node/node_modules/.bin/esbuild", checkout / api_node.ENTRY, "--bundle", "--platform=node",
+              "--target=node20.5", "--keep-names", "--outfile=node_modules/claviger/index.js")
+
+
+def command(place: Place, checkout: Path, source: Path) -> list[str]:
+    """Returns the command for a program whose directory is RELEASE/NAME in the place."""
+    if source.suffix != ".java":
+        return [*{".py": [sys.executable, "-Bu"], ".mjs": ["node"], ".sh": ["sh"]}[source.suffix], source.name]
+    libraries = class_path(place, checkout, WITH_JPA if "jakarta.persistence" in source.read_text() else SPRING)
+    return [str(jdk("java")), *SHORT_RUN, *SPRING_OPTIONS, "-cp", f"../classes:{libraries}", f"{source.stem.lower()}.{source.stem}"]
