@@ -38,7 +38,6 @@ class MessagesArchitectureTest {
             "BindFailure.java",
             "TlsFailure.java",
             "PeerTlsErrorFormatter.java",
-            "ShedLockVersionAnalyzer.java",
             "JsonErrorPosition.java",
             "_background.py",
             // AWS
