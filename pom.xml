@@ -125,7 +125,9 @@
     <!-- When this build began, in the form that the distribution's time stamp is set from. -->
     <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ssX</maven.build.timestamp.format>
     <!-- Tests end before the better compiler and collector pay off. Jacoco adds to this in the module that measures coverage. -->
-    <argLine>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=3 -XX:+UseSerialGC -XX:MetaspaceSize=128m ${test.jvm.permissions}</argLine>
+    <argLine>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=3 -XX:+UseSerialGC -XX:MetaspaceSize=128m ${test.jvm.verification} ${test.jvm.permissions}</argLine>
+    <!-- Verifying bytecode costs each JVM a second. It also loads classes, so modules whose tests hide a library keep it. -->
+    <test.jvm.verification>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.verification>
     <test.jvm.permissions/>
     <!-- Each JVM loads and compiles the libraries anew. Only modules with long tests have more than one. -->
     <test.jvms>1</test.jvms>
@@ -445,6 +447,7 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>-XDstringConcat=inline</arg>
                 <arg>${errorprone.options.of.tests}</arg>
               </compilerArgs>
             </configuration>

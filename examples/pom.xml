@@ -17,6 +17,7 @@
   <properties>
     <fixtures.excluded>io/claviger/fixtures/pki/*</fixtures.excluded>
     <module.name>io.claviger.examples</module.name>
+    <test.jvm.verification/>
   </properties>
 
   <dependencies>

@@ -154,8 +154,9 @@ final class ClavigerCommand extends GroupCommand {
         return args.size() == 1 && ArgumentRules.isVersion(name) ? List.of() : COMMANDS;
     }
 
-    static CommandLine commandLine(CliContext context) {
-        return commandLine(context, COMMANDS);
+    /** Returns the parser for some arguments. Without any, it has all sub-commands. */
+    static CommandLine commandLine(CliContext context, String... args) {
+        return commandLine(context, commandsFor(List.of(args)));
     }
 
     private static CommandLine commandLine(CliContext context, List<Map.Entry<String, Class<?>>> commands) {

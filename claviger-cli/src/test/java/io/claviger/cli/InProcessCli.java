@@ -40,7 +40,8 @@ final class InProcessCli {
         // The configuration of the host is in the user's home directory.
         Path host = Path.of(complete.getOrDefault("HOME", "/none"), "host");
         CommandLine line = ClavigerCommand.commandLine(
-                        new CliContext(complete, host, opener, handlers::add, new ByteArrayInputStream(input), bytes))
+                        new CliContext(complete, host, opener, handlers::add, new ByteArrayInputStream(input), bytes),
+                        args)
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true));
         status = CompletableFuture.supplyAsync(() -> line.execute(args), task -> new Thread(task, "claviger").start());

@@ -18,7 +18,7 @@ class SingleServerE2eTest {
     @Test
     void aSingleServerNeverLoadsJRaft(@TempDir Path folder) throws Exception {
         Program.Result server = Program.java(Main.class, folder.toString())
-                .jvmOptions("-XX:TieredStopAtLevel=1", "-Xlog:class+load")
+                .jvmOptions("-Xlog:class+load")
                 .mergeErr()
                 .run();
         List<String> lines = server.out().lines().toList();
