@@ -19,6 +19,7 @@
     <module.name>io.claviger.spring</module.name>
     <resilience4j.version>2.4.0</resilience4j.version>
     <spring-retry.version>2.0.12</spring-retry.version>
+    <test.jvm.verification/>
   </properties>
 
   <dependencyManagement>
@@ -155,6 +156,21 @@
     <dependency>
       <groupId>org.aspectj</groupId>
       <artifactId>aspectjweaver</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-orm</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-web</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>jakarta.persistence</groupId>
+      <artifactId>jakarta.persistence-api</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

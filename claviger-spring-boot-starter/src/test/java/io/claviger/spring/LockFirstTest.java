@@ -29,6 +29,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.EnableAspectJAutoProxy;
 import org.springframework.core.annotation.Order;
+import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
 import org.springframework.security.access.prepost.PreAuthorize;
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
@@ -174,6 +175,23 @@ class LockFirstTest {
                     context.getBean(Users.class);
                     assertThat(log.getAll()).containsOnlyOnce("claviger.lock-first=true");
                 });
+    }
+
+    @Test
+    void openInViewCausesOneWarning_ifAMethodIsLocked(CapturedOutput log) {
+        ApplicationContextRunner web = bare.withPropertyValues("claviger.lock-first=true")
+                .withBean(
+                        OpenEntityManagerInViewInterceptor.class,
+                        OpenEntityManagerInViewInterceptor::new,
+                        definition -> definition.setLazyInit(true));
+        web.run(context -> assertThat(context).hasNotFailed());
+        assertThat(log.getAll()).doesNotContain("open-in-view");
+        web.withBean(Users.class)
+                .withBean(Harmless.class)
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(log.getAll())
+                .containsOnlyOnce("spring.jpa.open-in-view=false")
+                .contains("@Locked");
     }
 
     record Form(@Unused Trace name) {}
