@@ -78,7 +78,8 @@ def differences(expected: str, printed: str, status: int) -> list[str]:
 def execute(command: list[str], folder: Path, env: dict[str, str], cancelled: threading.Event) -> list[str]:
     """Runs a program in its directory, and returns what it has done wrong. Its process group ends with it."""
     with (folder / "out").open("w") as out, (folder / "log").open("a") as log:
-        process = subprocess.Popen(command, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=log, start_new_session=True)
+        # With a session of its own, Linux would give each program as much CPU time as the server and all other tests together.
+        process = subprocess.Popen(command, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=log, process_group=0)
     end = time.monotonic() + TIMEOUT_SECONDS
     while process.poll() is None and time.monotonic() < end and not cancelled.wait(0.1):
         pass
