@@ -48,9 +48,10 @@
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
           <configuration combine.self="override">
-            <!-- A missing directory would cause a warning. -->
+            <!-- Only the directory itself. A missing one would cause a warning. With no entry at all, each build would
+                 write the jar again, and then compile the modules that depend on it. -->
             <classesDirectory>${project.basedir}</classesDirectory>
-            <excludes><exclude>**</exclude></excludes>
+            <excludes><exclude>?*/**</exclude></excludes>
           </configuration>
           <executions>
             <!-- The only step, so early that "mvn compile" finds the jar. -->
