@@ -121,7 +121,9 @@ def maven_versions(work: Workspace) -> str:
     applications = [before + dependency(artifact) for artifact, _ in named for before in ("", libraries)]
     applications += [library(name, excluded) for name, (artifact, _) in oldest.items() for excluded in ("", artifact)]
     with_aws = library("shedlock") + library("dynamodb")
-    chosen = resolve(work, [*applications, with_aws, libraries])
+    with_jersey = library("spring-boot-starter") + dependency("org.glassfish.jersey.core:jersey-client:2.41")
+    chosen = resolve(work, [*applications, with_aws, with_jersey, libraries])
+    check(chosen[library("spring-boot-starter")] <= chosen[with_jersey], "Boot keeps its annotations", chosen[with_jersey])
     check(f"org.slf4j:slf4j-api:{pom_value('shedlock-slf4j.required')}" in chosen[with_aws], "ShedLock keeps its SLF4J", chosen[with_aws])
     parts = {f"{micrometer}-{name}:{pom_value('micrometer.required')}" for name in ("commons", "core", "observation")}
     check(parts <= chosen[libraries], "the parts of Micrometer have one version", chosen[libraries])

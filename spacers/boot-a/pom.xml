@@ -14,7 +14,28 @@
   <name>Claviger spacer boot-a</name>
   <description>An empty jar between claviger-spring-boot-starter and spring-boot-starter.</description>
 
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-dependencies</artifactId>
+        <version>${spring-boot.required}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
+    <!-- Boot's own two, which would be too deep to win against the old versions that other libraries bring. -->
+    <dependency>
+      <groupId>jakarta.annotation</groupId>
+      <artifactId>jakarta.annotation-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.yaml</groupId>
+      <artifactId>snakeyaml</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.claviger</groupId>
       <artifactId>claviger-spacer-boot-b</artifactId>

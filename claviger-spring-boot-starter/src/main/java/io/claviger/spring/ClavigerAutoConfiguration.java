@@ -90,7 +90,8 @@ class ClavigerAutoConfiguration {
         if (version.matches("(2|3\\.[0-4])\\..*")) {
             throw new InvalidSettingException(
                     "Claviger's starter needs Spring Boot 3.5 or newer, but this is " + version + ".",
-                    "Upgrade Spring Boot, or use claviger-client without the starter.");
+                    "Upgrade Spring Boot, or use claviger-client without the starter. If another library has brought"
+                            + " that version, import the BOM spring-boot-dependencies.");
         }
     }
 
