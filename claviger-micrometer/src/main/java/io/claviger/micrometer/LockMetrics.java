@@ -141,15 +141,22 @@ public final class LockMetrics implements LockListener {
                     : List.of();
         }
 
-        /** Applies to timers and counters. Each listener keeps its gauges, because a registry shows only those of one. */
-        private boolean counts() {
-            return outer.stream().noneMatch(other -> overlap(other.registry, registry));
+        /**
+         * Returns the parts of a registry in which no outer listener counts. Gauges need no such care, because a registry shows only those
+         * of one listener.
+         */
+        private Stream<MeterRegistry> uncounted(MeterRegistry part) {
+            if (outer.stream().noneMatch(other -> overlap(other.registry, part))) {
+                return Stream.of(part);
+            }
+            return part instanceof CompositeMeterRegistry composite
+                    ? composite.getRegistries().stream().flatMap(this::uncounted)
+                    : Stream.empty();
         }
 
         private void stop(String timer, String outcome) {
-            if (counts()) {
-                sample.stop(registry.timer(timer, tagsWith(LockMetricTags.OUTCOME, outcome)));
-            }
+            uncounted(registry)
+                    .forEach(part -> sample.stop(part.timer(timer, tagsWith(LockMetricTags.OUTCOME, outcome))));
         }
 
         /** Not {@code Tags}: the registry of Micrometer 1.15, which Spring Boot 3.5 has, lacks the overloads for that type. */
@@ -194,12 +201,10 @@ public final class LockMetrics implements LockListener {
         @Override
         public void lost(LossReason reason) {
             ended(LockMetricTags.LOST);
-            if (counts()) {
-                registry.counter(
-                                "claviger.lock.lost",
-                                tagsWith("reason", reason.name().toLowerCase(Locale.ROOT)))
-                        .increment();
-            }
+            Iterable<Tag> withReason = tagsWith("reason", reason.name().toLowerCase(Locale.ROOT));
+            uncounted(registry)
+                    .forEach(part ->
+                            part.counter("claviger.lock.lost", withReason).increment());
         }
 
         private void ended(String outcome) {

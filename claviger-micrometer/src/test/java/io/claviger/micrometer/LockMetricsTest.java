@@ -6,6 +6,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.List;
@@ -47,6 +48,19 @@ class LockMetricsTest {
             assertThat(count("claviger.lock.acquire", outcome)).as(outcome).isEqualTo(1);
         }
         assertThat(count("claviger.lock.held", "released")).isEqualTo(1);
+    }
+
+    @Test
+    void twoListenersCountOnceInEachPartOfAComposite() throws Exception {
+        SimpleMeterRegistry second = new SimpleMeterRegistry();
+        client.withListener(new LockMetrics(
+                        new CompositeMeterRegistry().add(registry).add(second)))
+                .withListener(new LockMetrics(registry))
+                .lock("a")
+                .acquire()
+                .release();
+        assertThat(count("claviger.lock.held", "released")).isOne();
+        assertThat(second.get("claviger.lock.held").timer().count()).isOne();
     }
 
     @Test
