@@ -112,7 +112,7 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
     }
 
     /** Returns the source that boto3 and the AWS CLI use. */
-    private static AwsCredentialSource ofBoto3(AwsEnvironment environment, AwsProfile profile) {
+    static AwsCredentialSource ofBoto3(AwsEnvironment environment, AwsProfile profile) {
         return by(CredentialKind.VARIABLE_KEYS, environment.variable("AWS_ACCESS_KEY_ID"))
                 .or(() -> by(
                         CredentialKind.ROLE,

@@ -59,7 +59,7 @@ public final class AwsDestinationResolver {
         boolean accountAndRegion = isTableAnArn()
                 || (credentialSource.precedesProfiles() && region(none).isPresent());
         refuseUnless(
-                accountAndRegion && (endpoint(none).isPresent() || ignoresEndpoints(none)),
+                accountAndRegion && endpoint(none).isPresent(),
                 path + " is not a file, because Claviger expands neither $VARIABLE nor ~USER. Write the full path");
     }
 
@@ -71,7 +71,7 @@ public final class AwsDestinationResolver {
         AwsCredentialSource theirSource = AwsCredentialSource.of(environment, theirs);
         if (!credentialSource.isSameAs(theirSource)) {
             refuseUnless(
-                    isTableAnArn() || credentialSource.hasAccountOf(theirSource),
+                    isTableAnArn() || credentialSource.hasAccountOf(AwsCredentialSource.ofBoto3(environment, theirs)),
                     difference(theirs, "other credentials"));
         }
         if (!region(profile).map(AwsSetting::value).equals(region(theirs).map(AwsSetting::value))) {

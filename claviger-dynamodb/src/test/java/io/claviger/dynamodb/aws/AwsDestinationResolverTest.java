@@ -120,6 +120,19 @@ class AwsDestinationResolverTest {
                 .hasMessage(warnings.get(0));
     }
 
+    @Test
+    void aSettingThatOnlySeemsToSettleTheTable_isRefused() {
+        assertThatThrownBy(() -> destination(
+                        "AWS_CONFIG_FILE=$HOME/x AWS_ACCESS_KEY_ID=a AWS_REGION=b AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=true",
+                        ""))
+                .hasMessageContaining("Write the full path");
+        assertThatThrownBy(
+                        () -> destination(
+                                "AWS_DEFAULT_PROFILE=b",
+                                "[default]\nrole_arn=arn:aws:iam::1:role/a\n[profile b]\nsso_account_id=1\nrole_arn=arn:aws:iam::2:role/b"))
+                .hasMessageContaining("other credentials");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"role_arn=arn:aws:iam::%d:role/b", "sso_account_id=%d"})
     void aDefaultProfileWithAnotherRole_isRefusedOnlyInAnotherAccount(String role) throws IOException {
