@@ -247,7 +247,7 @@ export interface Client extends AsyncDisposable {
    * or 3 s if only leases from `acquire` are held. Such a lease is then no longer renewed.
    *
    * With `abort`, it signals holders at once, and then waits for `timeoutMs`. A job is never signalled. A lock that was taken
-   * during a running job may belong to it, so its holder is signalled when no job runs.
+   * during a running job may belong to it, so its holder is signalled when that job has ended.
    */
   close(options?: { timeoutMs?: number; abort?: boolean }): Promise<void>;
 }

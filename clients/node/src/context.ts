@@ -55,11 +55,8 @@ export class ClientContext {
 
   close(timeoutMs?: number, abort = false): Promise<void> {
     this.#close ??= this.#drain(timeoutMs, abort);
-    if (abort && !this.#aborts) {
-      this.#aborts = true;
-      this.#advance();
-      this.#signal(this.running.olderThanJobs());
-    }
+    this.#aborts ||= abort;
+    this.#advance();
     return this.#close;
   }
 
@@ -76,7 +73,9 @@ export class ClientContext {
     if (this.closed.isCancelled) this.#signal(this.running.all());
     this.#advance();
     if (!abort && !this.running.hasJob) await this.#awaitStop(timeoutMs, idle);
-    if (!this.running.isEmpty) warn(`close() has waited for ${timeoutMs} ms, but ${describe(this.running.all())}`);
+    if (this.running.isEmpty) return;
+    const advice = this.#aborts ? '' : '. Work that ends only at its signal needs close({ abort: true })';
+    warn(`close() has waited for ${timeoutMs} ms, but ${describe(this.running.all())}${advice}`);
   }
 
   /** Work gets more time than a lease, which the application may never release. */
@@ -103,6 +102,8 @@ export class ClientContext {
     if (!this.closed.isCancelled && (this.running.isEmpty || (mustStop && !this.running.hasJob))) {
       this.closed.cancel(reason);
       this.#signal(this.running.all());
+    } else if (this.#aborts && this.running.hasJob) {
+      this.#signal(this.running.olderThanJobs());
     }
     if (this.#requests > 0) return;
     this.#transport?.connections.closeIdle();
@@ -118,8 +119,5 @@ function describe(heldLocks: HeldLock[]): string {
   };
   const named = heldLocks.slice(0, MAX_NAMED).map(({ grant, kind }) => texts[kind](quote(grant.name)));
   if (heldLocks.length > MAX_NAMED) named.push(`${heldLocks.length - MAX_NAMED} more locks are held`);
-  return (
-    `${named.join(', and ')}. If the process exits now, each lock stays taken for its ttl. Release it first, or raise timeoutMs.` +
-    ' Work that ends only at its signal needs close({ abort: true })'
-  );
+  return `${named.join(', and ')}. If the process exits now, each lock stays taken for its ttl. Release it first, or raise timeoutMs`;
 }

@@ -141,3 +141,17 @@ test('a lease that ignores an abort ends with its ttl', async ({ client, name })
   await client.close({ timeoutMs: 0, abort: true });
   await server.has(name, 'holders', 0);
 });
+
+test('abort reaches a leader when the older job has ended, although a younger one runs', async ({ client, name }) => {
+  const begin = job =>
+    new Promise(began => {
+      const outcome = client.once(`${name}/${job}`, 'v1').run(() => new Promise(end => began(() => (end(), outcome))));
+    });
+  const [endOlder, leader, endYounger] = [await begin('older'), await client.acquire(name), await begin('younger')];
+  const closed = client.close({ timeoutMs: LIMIT, abort: true });
+  await endOlder();
+  assert(leader.signal.aborted);
+  await assert.rejects(leader.release(), TOLD_TO_STOP);
+  assert((await endYounger()).ran);
+  await closed;
+});
