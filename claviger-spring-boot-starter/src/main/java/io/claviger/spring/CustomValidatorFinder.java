@@ -72,6 +72,9 @@ final class CustomValidatorFinder {
             return;
         }
         addValidators(MergedAnnotations.from(type, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY));
+        if (type.isSealed()) {
+            Stream.of(type.getPermittedSubclasses()).forEach(this::cascade);
+        }
         ReflectionUtils.doWithFields(
                 type, field -> visit(field, field.getAnnotatedType(), ResolvableType.forField(field, type)));
         methodsOf(type)

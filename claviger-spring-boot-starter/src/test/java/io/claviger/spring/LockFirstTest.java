@@ -194,7 +194,9 @@ class LockFirstTest {
                 .contains("@Locked");
     }
 
-    record Form(@Unused Trace name) {}
+    sealed interface Command {}
+
+    record Form(@Unused Trace name) implements Command {}
 
     record Tree(@Valid Tree parent, Form unchecked) {}
 
@@ -218,6 +220,8 @@ class LockFirstTest {
         abstract void element(Map<String, List<@Unused Trace>> names);
 
         abstract void nested(@Valid Wrapper wrapper);
+
+        abstract void subtype(@Valid Command command);
 
         abstract void whole(@Valid Whole whole);
 
