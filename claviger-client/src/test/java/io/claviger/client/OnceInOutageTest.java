@@ -6,11 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.once.Once;
+import io.claviger.testkit.internal.ThreadProgress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
@@ -19,6 +23,7 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("MemberName")
 class OnceInOutageTest extends VirtualFixture {
     private final List<String> keys = new CopyOnWriteArrayList<>();
+    private final List<ThreadProgress> calls = new ArrayList<>();
     private final CompletableFuture<String> warning = new CompletableFuture<>();
 
     private Once job(Duration untilNext) {
@@ -33,18 +38,33 @@ class OnceInOutageTest extends VirtualFixture {
     private FutureTask<Boolean> startInOutage(Once job) {
         a.refuse(true);
         a.cut();
-        FutureTask<Boolean> start = new FutureTask<>(() -> job.run(attempt -> keys.add(attempt.key())));
-        new Thread(start).start();
+        FutureTask<Boolean> start = inThread(() -> job.run(attempt -> keys.add(attempt.key())));
         while (!start.isDone() && !warning.isDone()) {
-            passSeconds(1);
+            passOneSecond();
         }
         return start;
     }
 
     private void passUntilDone(Future<?> start) {
         while (!start.isDone()) {
-            passSeconds(1);
+            passOneSecond();
         }
+    }
+
+    private <T> FutureTask<T> inThread(Callable<T> call) {
+        FutureTask<T> result = new FutureTask<>(call);
+        Thread thread = new Thread(result);
+        thread.start();
+        calls.add(new ThreadProgress(thread));
+        return result;
+    }
+
+    /** Time passes only when all calls wait. */
+    private void passOneSecond() {
+        do {
+            network.settle();
+        } while (calls.stream().anyMatch(call -> call.awaitStandstill(network.patience())));
+        passSeconds(1);
     }
 
     @Test
@@ -72,8 +92,7 @@ class OnceInOutageTest extends VirtualFixture {
     @Test
     void O21_closingTheClientEndsTheWait() {
         FutureTask<Boolean> start = startInOutage(job(Duration.ofDays(30)).outlastingOutages());
-        CompletableFuture<Void> closed = CompletableFuture.runAsync(a.locks::close);
-        passUntilDone(closed);
+        passUntilDone(inThread(Executors.callable(a.locks::close)));
         passUntilDone(start);
 
         assertThatThrownBy(start::get).hasCauseInstanceOf(RejectedException.class);

@@ -54,6 +54,9 @@ final class VirtualNetwork implements ContractBackend {
     private final AtomicInteger queued = new AtomicInteger();
     private final Executor loop;
 
+    /** The refusals that follow the current task of the loop. Used on the loop only. */
+    private final ArrayDeque<Runnable> refusals = new ArrayDeque<>();
+
     /** The task of a thread that waits for the loop. */
     private final Runnable idle;
 
@@ -118,7 +121,9 @@ final class VirtualNetwork implements ContractBackend {
         loop.execute(() -> {
             loopThread = Thread.currentThread();
             try {
-                task.run();
+                for (Runnable next = task; next != null; next = refusals.poll()) {
+                    next.run();
+                }
             } catch (RuntimeException | Error broken) {
                 broken.printStackTrace();
                 throw broken;
@@ -445,7 +450,9 @@ final class VirtualNetwork implements ContractBackend {
                 ByteBuffer response = StandardCharsets.US_ASCII.encode("err,too many connections\n");
                 execute(() -> link.endClient(ConnectionErrors.otherProtocol(address, response)));
             } else if (refusing || deadNodes.contains(address)) {
-                execute(() -> link.endClient("refuses connections"));
+                // A request between an attempt and its refusal counts as sent. With threads, luck would decide that.
+                Executor next = loop instanceof ExecutorService && isOnLoop() ? refusals::add : this::execute;
+                next.execute(() -> link.endClient("refuses connections"));
             } else {
                 links.add(link);
             }
