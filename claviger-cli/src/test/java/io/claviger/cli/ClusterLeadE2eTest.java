@@ -19,6 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 @Timeout(value = 150, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClusterLeadE2eTest {
+    private static final String B_IS_DOWN = "\nb +\\S+ +does not answer\n";
+
     private static InProcessCli run(String url, String... command) throws Exception {
         return InProcessCli.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", url), command);
     }
@@ -51,6 +53,28 @@ class ClusterLeadE2eTest {
             assertThat(status.err()).contains("Healthy nodes: 2 of 3. Do not stop a healthy node");
             await().until(() -> log.contains("Node c is not healthy: does not answer"));
         }
+    }
+
+    @Test
+    void L11_aStoppedNodeDoesNotAnswer_alsoIfTheLeaderRemembersAnEarlierStop(@TempDir Path folder) throws Exception {
+        try (TestCluster cluster = TestCluster.of(3, folder).electionTimeout(TestCluster.LONG_ELECTION_TIMEOUT)) {
+            String url = cluster.start().url();
+            lead(url, "b");
+            cluster.stop("b");
+            assertThat(lead(url, "c")).containsPattern(B_IS_DOWN);
+            // As a follower, c sends no query that would show the return of b.
+            lead(url, "a");
+            cluster.start("b");
+            lead(url, "b");
+            cluster.stop("b");
+            assertThat(lead(url, "c")).containsPattern(B_IS_DOWN);
+        }
+    }
+
+    /** Moves the leadership as soon as the node is healthy, and returns the states of the nodes. */
+    private static String lead(String url, String node) throws Exception {
+        await(node + " leads").until(() -> run(url, "cluster", "lead", node).status() == 0);
+        return run(url, "cluster", "status").result().out();
     }
 
     private static void assertFails(InProcessCli command, String message) throws Exception {

@@ -68,7 +68,7 @@ public final class ClusterHealthMonitor {
     private final long startedNanos = System.nanoTime();
     private final Map<ServerAddress, ObservedNode.StatusResponse> responses = new ConcurrentHashMap<>();
     private final Map<ServerAddress, CompletableFuture<Void>> pendingQueries = new ConcurrentHashMap<>();
-    private final Map<ServerAddress, Long> silentSinceNanos = new ConcurrentHashMap<>();
+    private final Map<ServerAddress, FailedQuery> firstFailures = new ConcurrentHashMap<>();
     private final ScheduledExecutorService pollThread =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-survey-watch", true));
     private volatile NodeHello hello;
@@ -92,6 +92,8 @@ public final class ClusterHealthMonitor {
             Supplier<Optional<String>> notServingReason,
             Supplier<Set<String>> differing,
             Supplier<CompletionStage<?>> appendNoOp) {}
+
+    private record FailedQuery(long term, long nanos) {}
 
     /** Creates a monitor, and registers the handlers for the queries of the other nodes. */
     public ClusterHealthMonitor(ClusterConfig config, RaftLog raftLog, LocalNodeHooks local) {
@@ -331,16 +333,25 @@ public final class ClusterHealthMonitor {
     private void recordResponse(ServerAddress node, ObservedNode.StatusResponse response) {
         responses.put(node, response);
         if (response.report().isPresent()) {
-            silentSinceNanos.remove(node);
+            firstFailures.remove(node);
         } else {
-            silentSinceNanos.putIfAbsent(node, System.nanoTime());
+            firstFailures.put(node, firstFailure(node));
         }
+    }
+
+    /**
+     * Returns the first of the consecutive failures at an address whose query has just failed. Earlier terms do not count: a healthy
+     * follower sends no queries, so it misses the return of a node.
+     */
+    private FailedQuery firstFailure(ServerAddress node) {
+        FailedQuery latest = new FailedQuery(gauges.term(), System.nanoTime());
+        FailedQuery first = firstFailures.getOrDefault(node, latest);
+        return first.term == latest.term ? first : latest;
     }
 
     /** Returns whether a member at an address has sent a Raft message well after its queries began to fail. */
     private boolean isStillReplicating(ServerAddress node) {
-        long now = System.nanoTime();
-        long failingMillis = TimeUnit.NANOSECONDS.toMillis(now - silentSinceNanos.getOrDefault(node, now));
+        long failingMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - firstFailure(node).nanos);
         return raftLog.members().stream()
                 .filter(member -> member.address().equals(node))
                 .anyMatch(member ->
