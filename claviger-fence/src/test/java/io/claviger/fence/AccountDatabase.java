@@ -99,6 +99,12 @@ final class AccountDatabase {
         }
     }
 
+    /** Returns a data source of MariaDB that replays a lost transaction. The driver does so only in a failover mode. */
+    DataSource replaying() throws SQLException {
+        return new MariaDbDataSource(
+                url.replace("jdbc:mariadb:", "jdbc:mariadb:sequential:") + "&transactionReplay=true");
+    }
+
     static int balance(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet row = statement.executeQuery("SELECT balance FROM account WHERE id = 1")) {

@@ -1,5 +1,7 @@
 package io.claviger.fence;
 
+import javax.sql.DataSource;
+
 class MySqlE2eTest extends MySqlFamilyContract {
     @Override
     AccountDatabase start() {
@@ -7,8 +9,8 @@ class MySqlE2eTest extends MySqlFamilyContract {
     }
 
     @Override
-    String reconnecting() {
-        return "&autoReconnect=true";
+    DataSource reconnecting() {
+        return database().source("&autoReconnect=true");
     }
 
     @Override

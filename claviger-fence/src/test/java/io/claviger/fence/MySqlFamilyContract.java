@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 /** The cases that MariaDB and MySQL have in common. */
 @Tag("full")
 abstract class MySqlFamilyContract extends InnerCommitContract {
-    /** Returns the options with which the driver replaces a lost connection by itself. */
-    abstract String reconnecting();
+    /** Returns a data source without a guard, whose driver replaces a lost connection by itself. */
+    abstract DataSource reconnecting() throws SQLException;
 
     /** Returns the fetch size with which the driver streams a result. */
     abstract int streaming();
@@ -62,6 +62,7 @@ abstract class MySqlFamilyContract extends InnerCommitContract {
                 sql(READ, "DROP TABLE IF EXISTS absent"),
                 sql(READ, "!DROP TABLE absent"),
                 sql(READ, "START TRANSACTION"),
+                sql(READ, "COMMIT; START TRANSACTION READ ONLY"),
                 sql(READ, "# why\nBEGIN"),
                 sql(READ, "/*!50000 COMMIT */"),
                 sql(READ, "SET autocommit = 1; SET autocommit = 0"),
@@ -143,6 +144,22 @@ abstract class MySqlFamilyContract extends InnerCommitContract {
     }
 
     @Test
+    final void aClaimDoesNotGuardAnotherDatabaseOfTheSameServer() throws Exception {
+        execute(plain, "DROP DATABASE IF EXISTS tenant");
+        execute(plain, "CREATE DATABASE tenant");
+        execute(plain, "CREATE TABLE tenant.claviger_fence LIKE claviger_fence");
+        DataSource source = process();
+        Lease old = client.lock("a").acquire();
+        laterHolderWrites(old);
+        try (Connection tenant = begin(source)) {
+            tenant.setCatalog("tenant");
+            CurrentLeases.run(old, lease -> run(tenant, "SELECT 1"));
+            assertRefused(old, () -> on(source).write(107));
+        }
+        assertThat(balance()).isEqualTo(150);
+    }
+
+    @Test
     final void autoCommitBySqlIsRefused() throws Exception {
         try (Connection connection = begin(process())) {
             assertThatThrownBy(() -> under("a", () -> run(connection, "SET autocommit = 1", WRITE)))
@@ -154,7 +171,7 @@ abstract class MySqlFamilyContract extends InnerCommitContract {
     @Test
     final void aDriverThatReconnectsCannotOverwriteALaterHolder() throws Exception {
         Lease old = client.lock("a").acquire();
-        try (Connection connection = begin(FencedDataSource.over(database().source(reconnecting())))) {
+        try (Connection connection = begin(FencedDataSource.over(reconnecting()))) {
             CurrentLeases.run(old, lease -> {
                 run(connection, WRITE);
                 kill(connection);
