@@ -114,6 +114,16 @@ public final class LockMetrics implements LockListener {
         return other instanceof CompositeMeterRegistry ? overlap(other, one) : one.equals(other);
     }
 
+    /** Before Micrometer 1.17, the registry for Prometheus drops a meter whose tags have other keys than the first one of its name. */
+    private boolean mayDropMeters(MeterRegistry part, LockMetrics other) {
+        Class<?> type = part.getClass();
+        if (other.withNames == withNames || !type.getSimpleName().equals("PrometheusMeterRegistry")) {
+            return false;
+        }
+        String version = type.getPackage().getImplementationVersion();
+        return version == null || version.matches("1\\.1[0-6]\\..*");
+    }
+
     private final class MeteredLockUse implements Use {
         private final AcquireRequest request;
         private final List<LockMetrics> outer;
@@ -146,7 +156,7 @@ public final class LockMetrics implements LockListener {
          * of one listener.
          */
         private Stream<MeterRegistry> uncounted(MeterRegistry part) {
-            if (outer.stream().noneMatch(other -> overlap(other.registry, part))) {
+            if (outer.stream().noneMatch(other -> overlap(other.registry, part) && !mayDropMeters(part, other))) {
                 return Stream.of(part);
             }
             return part instanceof CompositeMeterRegistry composite

@@ -63,6 +63,26 @@ class LockMetricsTest {
         assertThat(second.get("claviger.lock.held").timer().count()).isOne();
     }
 
+    /** Has the name of the real registry, and no version. */
+    private static final class PrometheusMeterRegistry extends SimpleMeterRegistry {}
+
+    @Test
+    void aListenerWithNamesReplacesOneWithout_unlessTheRegistryMayDropItsMeters() throws Exception {
+        SimpleMeterRegistry prometheus = new PrometheusMeterRegistry();
+        CompositeMeterRegistry both = new CompositeMeterRegistry().add(registry).add(prometheus);
+        client.withListener(new LockMetrics(both))
+                .withListener(new LockMetrics(both, name -> true))
+                .lock("a")
+                .acquire()
+                .release();
+        assertThat(registry.get("claviger.lock.held").timers())
+                .extracting(timer -> timer.getId().getTag("lock.name"))
+                .containsExactly("a");
+        assertThat(prometheus.get("claviger.lock.held").timers())
+                .extracting(timer -> timer.getId().getTag("lock.name"))
+                .containsExactlyInAnyOrder("a", null);
+    }
+
     @Test
     void eachKindOfLockIsCountedApart() throws Exception {
         client.semaphore("s", 2).acquire();
