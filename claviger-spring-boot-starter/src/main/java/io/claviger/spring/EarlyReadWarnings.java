@@ -1,16 +1,21 @@
 package io.claviger.spring;
 
+import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Warns of the parts of an application that can read state before a method has its lock. Each warning comes once, at the start. A bean
@@ -18,9 +23,9 @@ import org.springframework.util.ClassUtils;
  */
 final class EarlyReadWarnings {
     private static final Log LOG = LogFactory.getLog(EarlyReadWarnings.class);
-    private static final List<String> OPEN_IN_VIEW = List.of(
-            "org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor",
-            "org.springframework.orm.jpa.support.OpenEntityManagerInViewFilter");
+    private static final String INTERCEPTOR = "org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor";
+    private static final String FILTER = "org.springframework.orm.jpa.support.OpenEntityManagerInViewFilter";
+    private static final String REGISTRATION = "org.springframework.boot.web.servlet.FilterRegistrationBean";
 
     private final ConfigurableListableBeanFactory beans;
     private final Set<Class<?>> lockedTypes = ConcurrentHashMap.newKeySet();
@@ -55,7 +60,11 @@ final class EarlyReadWarnings {
     }
 
     void started() {
-        boolean isOpenInView = OPEN_IN_VIEW.stream().anyMatch(this::hasBean);
+        boolean isOpenInView = Stream.of(INTERCEPTOR, FILTER)
+                        .flatMap(this::beanNames)
+                        .findAny()
+                        .isPresent()
+                || beanNames(REGISTRATION).map(beans::getSingleton).anyMatch(this::registersFilter);
         synchronized (this) {
             hasStarted = true;
             isOpenInViewUnreported = isOpenInView;
@@ -63,10 +72,25 @@ final class EarlyReadWarnings {
         }
     }
 
-    private boolean hasBean(String type) {
+    private Stream<String> beanNames(String type) {
+        return load(type).stream().flatMap(found -> Stream.of(beans.getBeanNamesForType(found, true, false)));
+    }
+
+    /** The Servlet API is optional, so this uses reflection. */
+    private boolean registersFilter(@Nullable Object registration) {
+        Optional<Class<?>> type = load(FILTER);
+        if (registration == null || type.isEmpty()) {
+            return false;
+        }
+        Method getter = ClassUtils.getMethod(load(REGISTRATION).orElseThrow(), "getFilter");
+        return type.get().isInstance(ReflectionUtils.invokeMethod(getter, registration));
+    }
+
+    private Optional<Class<?>> load(String type) {
         ClassLoader loader = beans.getBeanClassLoader();
         return ClassUtils.isPresent(type, loader)
-                && beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false).length > 0;
+                ? Optional.of(ClassUtils.resolveClassName(type, loader))
+                : Optional.empty();
     }
 
     private void report() {

@@ -3,6 +3,7 @@ package io.claviger.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.CurrentLeases;
+import jakarta.servlet.Filter;
 import jakarta.validation.Constraint;
 import jakarta.validation.ConstraintValidator;
 import jakarta.validation.ConstraintValidatorContext;
@@ -26,9 +27,11 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.EnableAspectJAutoProxy;
 import org.springframework.core.annotation.Order;
+import org.springframework.orm.jpa.support.OpenEntityManagerInViewFilter;
 import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
 import org.springframework.security.access.prepost.PreAuthorize;
 import org.springframework.security.authentication.TestingAuthenticationToken;
@@ -37,6 +40,7 @@ import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.validation.annotation.Validated;
 import org.springframework.validation.beanvalidation.MethodValidationPostProcessor;
+import org.springframework.web.filter.CharacterEncodingFilter;
 
 /** Tests {@code claviger.lock-first}, and the warnings about reads that precede a lock. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -192,6 +196,17 @@ class LockFirstTest {
         assertThat(log.getAll())
                 .containsOnlyOnce("spring.jpa.open-in-view=false")
                 .contains("@Locked");
+    }
+
+    @Test
+    void aRegisteredFilterCausesTheWarning_onlyIfItIsThatOfOpenInView(CapturedOutput log) {
+        for (Filter filter : List.of(new CharacterEncodingFilter(), new OpenEntityManagerInViewFilter())) {
+            assertThat(log.getAll()).doesNotContain("open-in-view");
+            bare.withBean(Users.class)
+                    .withBean("registration", FilterRegistrationBean.class, () -> new FilterRegistrationBean<>(filter))
+                    .run(context -> assertThat(context).hasNotFailed());
+        }
+        assertThat(log.getAll()).containsOnlyOnce("spring.jpa.open-in-view=false");
     }
 
     sealed interface Command {}
