@@ -78,11 +78,14 @@ export class ClientContext {
     warn(`close() has waited for ${timeoutMs} ms, but ${describe(this.running.all())}${advice}`);
   }
 
-  /** Work gets more time than a lease, which the application may never release. */
+  /**
+   * Work gets more time than a lease, which the application may never release. After a timeout above the default, it
+   * does not, because that timeout may have been chosen to end just before a KILL.
+   */
   async #awaitStop(timeoutMs: number, idle: Promise<void>): Promise<void> {
     const hasWork = this.running.all().some(({ kind }) => kind === 'work');
     await within(Math.min(timeoutMs, STEP_MS), idle);
-    const leftMs = Math.min(timeoutMs, STOP_WORK_MS) - STEP_MS;
+    const leftMs = timeoutMs > RELEASE_MS ? 0 : Math.min(timeoutMs, STOP_WORK_MS) - STEP_MS;
     if (hasWork && leftMs > 0 && !this.running.hasOnlyLeases) await within(leftMs, idle);
   }
 

@@ -86,7 +86,7 @@ test('a lease that outlasts its client ends with its ttl', async ({ client, name
 
 const TOLD_TO_STOP = { name: 'LockLostError', message: /told to stop: the client was closed/ };
 
-test('work that was told to stop gets more than a second, unless the timeout is shorter', async ({ open, name }) => {
+test('stopped work gets more than a second, unless the timeout is very short or long', async ({ open, name }) => {
   const stops = async timeoutMs => {
     const [client, events] = [open(), []];
     let closed;
@@ -100,7 +100,7 @@ test('work that was told to stop gets more than a second, unless the timeout is 
     await closed;
     return events.join();
   };
-  assert.deepEqual(await Promise.all([stops(3000), stops(100)]), ['saved,closed', 'closed,saved']);
+  assert.deepEqual(await Promise.all([3000, 100, 5001].map(stops)), ['saved,closed', 'closed,saved', 'closed,saved']);
 });
 
 test('abort signals all holders at once, also in a second call, and waits for them', async ({ open, name }) => {
