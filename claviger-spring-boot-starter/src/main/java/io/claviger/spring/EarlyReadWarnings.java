@@ -1,6 +1,5 @@
 package io.claviger.spring;
 
-import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -76,14 +75,13 @@ final class EarlyReadWarnings {
         return load(type).stream().flatMap(found -> Stream.of(beans.getBeanNamesForType(found, true, false)));
     }
 
-    /** The Servlet API is optional, so this uses reflection. */
-    private boolean registersFilter(@Nullable Object registration) {
-        Optional<Class<?>> type = load(FILTER);
-        if (registration == null || type.isEmpty()) {
-            return false;
-        }
-        Method getter = ClassUtils.getMethod(load(REGISTRATION).orElseThrow(), "getFilter");
-        return type.get().isInstance(ReflectionUtils.invokeMethod(getter, registration));
+    /** Uses reflection, because the Servlet API is optional. The singleton may be missing, or only a factory. */
+    private boolean registersFilter(@Nullable Object singleton) {
+        return load(REGISTRATION)
+                .filter(type -> type.isInstance(singleton))
+                .map(type -> ReflectionUtils.invokeMethod(ClassUtils.getMethod(type, "getFilter"), singleton))
+                .flatMap(filter -> load(FILTER).filter(type -> type.isInstance(filter)))
+                .isPresent();
     }
 
     private Optional<Class<?>> load(String type) {
