@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.backend.LeaseLossListeners.FinalListener;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -108,8 +109,8 @@ class LockMetricsTest {
         CountDownLatch lost = new CountDownLatch(1);
         Lease lease =
                 client.lock("a", LockOptions.manualLease(Duration.ofHours(1))).acquire();
-        // A listener that is added after the loss could run before that of the metrics has ended.
-        lease.onLost(reason -> lost.countDown());
+        // An ordinary listener would run beside that of the metrics.
+        lease.onLost((FinalListener) reason -> lost.countDown());
         lease.renewAsync(Duration.ofMillis(10));
         lost.await();
         lease.close();
