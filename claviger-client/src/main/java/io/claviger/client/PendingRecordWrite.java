@@ -9,6 +9,7 @@ import io.claviger.client.PendingRequest.FailureCause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
+import io.claviger.internal.Reasons;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.WriteGuard;
 import java.util.Optional;
@@ -69,7 +70,8 @@ final class PendingRecordWrite<T> implements PendingRequest.ReplyHandler {
         if (reason == Rejection.NOT_HOLDING && guard.isPresent()) {
             return guard.get().refused(key);
         }
-        return new RejectedException("'" + key + "' was refused: " + EngineErrorTranslator.describe(reason));
+        return Reasons.attach(
+                new RejectedException("'" + key + "' was refused: " + EngineErrorTranslator.describe(reason)), reason);
     }
 
     @Override

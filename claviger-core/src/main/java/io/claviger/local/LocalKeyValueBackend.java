@@ -8,6 +8,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Rejection;
+import io.claviger.internal.Reasons;
 import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.Page;
@@ -107,8 +108,10 @@ final class LocalKeyValueBackend implements KeyValueBackend {
             if (rejected.reason() == Rejection.NOT_HOLDING) {
                 throw guard.orElseThrow().refused(key);
             }
-            throw new RejectedException(
-                    "'" + key + "' was refused: " + EngineErrorTranslator.describe(rejected.reason()));
+            throw Reasons.attach(
+                    new RejectedException(
+                            "'" + key + "' was refused: " + EngineErrorTranslator.describe(rejected.reason())),
+                    rejected.reason());
         } else if (!(reply instanceof Event.VersionMismatch)) {
             throw new IllegalStateException("no reply to a write: " + reply.getClass());
         }
