@@ -208,6 +208,7 @@
               </sourceFileIncludes>
               <sourceFileExcludes>
                 <exclude>io/claviger/once/JobStatusEvaluator.java</exclude>
+                <exclude>io/claviger/once/JobStart.java</exclude>
                 <exclude>io/claviger/once/JobStartRecorder.java</exclude>
                 <exclude>io/claviger/once/JobRecordGrouper.java</exclude>
                 <exclude>io/claviger/once/OutageRetryPolicy.java</exclude>

@@ -1,14 +1,16 @@
 package io.claviger;
 
+import io.claviger.backend.DelayableRelease;
 import io.claviger.backend.UserCallbacks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /** A lease that reports its end to a {@link LockListener}. */
-final class InstrumentedLease implements Lease {
+final class InstrumentedLease implements Lease, DelayableRelease {
     private final Lease lease;
     private final LockListener.Use use;
     private final AtomicBoolean ended = new AtomicBoolean();
@@ -28,6 +30,13 @@ final class InstrumentedLease implements Lease {
     /** Returns the underlying lease of the backend. */
     static Lease unwrap(Lease lease) {
         return lease instanceof InstrumentedLease instrumented ? unwrap(instrumented.lease) : lease;
+    }
+
+    @Override
+    public void delayReleaseAfterLoss(CompletionStage<?> write) {
+        if (lease instanceof DelayableRelease delayable) {
+            delayable.delayReleaseAfterLoss(write);
+        }
     }
 
     private void lost(LossReason reason) {

@@ -172,7 +172,8 @@ final class RemoteGrant implements Grant, ClaimHandle {
         if (overdue && !request.isManual()) {
             long length = validity.leaseNanos();
             long maxNanos = length == 0 ? context.settings().sessionTtl().toNanos() : length;
-            context.time().schedule(this::releaseAfterLoss, Validity.marginNanos(maxNanos));
+            context.time()
+                    .schedule(() -> lease.releaseAfterLoss(this::releaseAfterLoss), Validity.marginNanos(maxNanos));
         }
     }
 

@@ -8,6 +8,7 @@ import io.claviger.test.VirtualTime;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -28,6 +29,11 @@ final class VolatileVirtualServer implements VirtualServer {
     private LockMachine machine;
     private long commands;
 
+    /** The time that did not pass for this server, and since when its clock stands still. */
+    private long downNanos;
+
+    private OptionalLong downSince = OptionalLong.empty();
+
     /** Runs after each command. */
     Runnable afterCommand = () -> {};
 
@@ -46,6 +52,17 @@ final class VolatileVirtualServer implements VirtualServer {
         observers.clear();
     }
 
+    /** Stops the clock, as that of a durable server stands still while it is down, or lets it go on. */
+    void stopClock(boolean stop) {
+        downNanos = time.nanoTime() - nanoTime();
+        downSince = stop ? OptionalLong.of(time.nanoTime()) : OptionalLong.empty();
+        scheduleTick();
+    }
+
+    private long nanoTime() {
+        return downSince.orElse(time.nanoTime()) - downNanos;
+    }
+
     @Override
     public LockMachine machine() {
         return machine;
@@ -53,7 +70,7 @@ final class VolatileVirtualServer implements VirtualServer {
 
     @Override
     public CompletionStage<Event.Reply> submit(Command command) {
-        List<Event> events = machine.apply(machine.lastIndex() + 1, time.nanoTime(), command);
+        List<Event> events = machine.apply(machine.lastIndex() + 1, nanoTime(), command);
         afterCommand.run();
         if (++commands < ALL_CHECKED || commands % ONE_IN == 0) {
             machine.checkInvariants();
@@ -78,9 +95,9 @@ final class VolatileVirtualServer implements VirtualServer {
             tick.cancel();
         }
         long next = machine.nextTickNanos();
-        tick = next == Long.MAX_VALUE
+        tick = next == Long.MAX_VALUE || downSince.isPresent()
                 ? null
-                : time.schedule(() -> loop.execute(() -> submit(new Command.Tick())), next - time.nanoTime());
+                : time.schedule(() -> loop.execute(() -> submit(new Command.Tick())), next - nanoTime());
     }
 
     @Override

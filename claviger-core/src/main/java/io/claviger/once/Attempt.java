@@ -1,20 +1,21 @@
 package io.claviger.once;
 
-import io.claviger.ClavigerException;
 import io.claviger.Lease;
+import io.claviger.LockClient;
 import io.claviger.NotHoldingException;
-import io.claviger.backend.TimeLimitedLease;
 import io.claviger.backend.UserCallbacks;
+import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
-import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * An attempt at a run-once job. Its start is recorded, and its lock is held.
@@ -27,27 +28,30 @@ import java.util.function.Function;
  */
 public final class Attempt implements Once.Turn {
     /**
-     * How long the write of a success is retried while the lock is held, for example on a full disk: one minute.
-     * Without that write, the job would run again.
+     * How long the write of a success is retried, in an outage or on a full disk: one minute. Without that write, the
+     * job would run again. A call {@linkplain Once#outlastingOutages that outlasts outages} tries for longer.
      */
     public static final Duration RECORDING_TIME = Duration.ofMinutes(1);
-
-    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     /**
      * Where an attempt is recorded.
      *
-     * @param previous the value that its record has replaced
+     * @param keep how long the record stays after the end of the attempt, in place of the retention
+     * @param previous the record that it has replaced
      * @param notStarted lets a later call of the same job undo the attempt
+     * @param recordingTime returns how long the write of a success is tried
      */
     record RecordingContext(
             KeyValueStore guarded,
             PutOptions retention,
-            Optional<Value> previous,
+            Optional<Duration> keep,
+            Optional<Entry> previous,
             JobSummaryWriter summary,
-            Runnable notStarted) {}
+            Runnable notStarted,
+            Supplier<Duration> recordingTime,
+            Consumer<String> warn) {}
 
-    private final LockBackend backend;
+    private final LockClient client;
     private final Lease lease;
     private final JobRun run;
     private final JobRunRecord record;
@@ -58,13 +62,13 @@ public final class Attempt implements Once.Turn {
     private final long startNanos;
     private final AtomicReference<CompletableFuture<Void>> end = new AtomicReference<>();
 
-    Attempt(LockBackend backend, Lease lease, JobRunRecord record, Optional<RecordingContext> context) {
-        this.backend = backend;
+    Attempt(LockClient client, Lease lease, JobRunRecord record, Optional<RecordingContext> context) {
+        this.client = client;
         this.lease = lease;
         this.run = record.run();
         this.record = record;
         this.context = context;
-        this.startNanos = backend.time().nanoTime();
+        this.startNanos = client.backend().time().nanoTime();
     }
 
     /** Returns the number of this attempt, from 1. After an earlier attempt, a part of the work may be done. */
@@ -88,7 +92,9 @@ public final class Attempt implements Once.Turn {
     }
 
     /**
-     * Records that the job has succeeded, with a result for all callers.
+     * Records that the job has succeeded, with a result for all callers. If a full store has no room for the result
+     * within {@link #RECORDING_TIME}, the success is recorded without it, and the future fails with an
+     * {@link IllegalArgumentException}.
      *
      * @throws IllegalArgumentException if the result exceeds {@link Once#MAX_RESULT_BYTES}; nothing was recorded
      */
@@ -116,7 +122,7 @@ public final class Attempt implements Once.Turn {
         return endOnce(context -> {
             context.notStarted().run();
             return (context.previous().isPresent()
-                            ? write(context, context.previous().get())
+                            ? restore(context, context.previous().get())
                             : context.guarded().deleteAsync(run.recordKey()).thenAccept(deleted -> {}))
                     .thenCompose(undone -> context.summary().restore());
         });
@@ -128,15 +134,29 @@ public final class Attempt implements Once.Turn {
     }
 
     private CompletableFuture<Void> ended(JobRun.State state, OptionalInt status, Optional<Value> result) {
-        long now = backend.time().nanoTime();
+        long now = client.backend().time().nanoTime();
         JobRunRecord ended =
                 record.endedAs(run.ended(state, Optional.of(Duration.ofNanos(now - startNanos)), status, result));
-        Value value = Value.text(ended.encoded());
-        // A failure needs no retry: the next caller treats a missing report in the same way.
-        return endOnce(context -> (state == JobRun.State.SUCCEEDED
-                        ? writeUntil(context, value, now + RECORDING_TIME.toNanos())
-                        : write(context, value))
-                .thenCompose(written -> context.summary().end(ended)));
+        return endOnce(context -> {
+            // A failure needs no retry: the next caller treats a missing report in the same way.
+            CompletableFuture<Optional<String>> written = state == JobRun.State.SUCCEEDED
+                    ? new SuccessWriter(
+                                    client,
+                                    lease,
+                                    ended,
+                                    context.recordingTime(),
+                                    context.warn(),
+                                    (store, success) -> putEnd(context, store, success))
+                            .start()
+                    : putEnd(context, context.guarded(), ended).thenApply(entry -> Optional.empty());
+            return written.thenCompose(
+                    refusal -> context.summary().end(ended).thenRun(() -> refusal.ifPresent(Attempt::throwTooLarge)));
+        });
+    }
+
+    private static void throwTooLarge(String refusal) {
+        throw new IllegalArgumentException(
+                "the result is too large for the room in the store, so the job has succeeded without it: " + refusal);
     }
 
     private CompletableFuture<Void> endOnce(Function<RecordingContext, CompletableFuture<Void>> writing) {
@@ -158,27 +178,18 @@ public final class Attempt implements Once.Turn {
         return mine.copy();
     }
 
-    private CompletableFuture<Void> writeUntil(RecordingContext context, Value ended, long deadlineNanos) {
-        return write(context, ended).exceptionallyCompose(failure -> {
-            Throwable cause = UserCallbacks.cause(failure);
-            boolean isTransient = cause instanceof ClavigerException && !(cause instanceof NotHoldingException);
-            if (!isTransient
-                    || !TimeLimitedLease.unwrap(lease).isValid()
-                    || backend.time().nanoTime() - deadlineNanos >= 0) {
-                return CompletableFuture.failedFuture(cause);
-            }
-            CompletableFuture<Void> paused = new CompletableFuture<>();
-            backend.time()
-                    .schedule(
-                            () -> UserCallbacks.run(backend.executor(), () -> paused.complete(null)),
-                            RETRY_INTERVAL.toNanos());
-            return paused.thenCompose(later -> writeUntil(context, ended, deadlineNanos));
-        });
+    private CompletableFuture<Entry> putEnd(RecordingContext context, KeyValueStore guarded, JobRunRecord ended) {
+        return guarded.putAsync(
+                run.recordKey(),
+                Value.text(context.keep().map(ended::encodedToKeepFor).orElseGet(ended::encoded)),
+                context.keep().map(PutOptions::timeToLive).orElse(context.retention()));
     }
 
-    private CompletableFuture<Void> write(RecordingContext context, Value state) {
+    private CompletableFuture<Void> restore(RecordingContext context, Entry previous) {
+        PutOptions expiry =
+                JobRunRecord.keepOf(previous).map(PutOptions::timeToLive).orElse(context.retention());
         return context.guarded()
-                .putAsync(run.recordKey(), state, context.retention())
+                .putAsync(run.recordKey(), previous.value(), expiry)
                 .thenAccept(written -> {});
     }
 }

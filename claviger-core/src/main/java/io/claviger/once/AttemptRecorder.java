@@ -13,89 +13,44 @@ import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
-import java.time.Clock;
-import java.time.ZoneId;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides from the record of a run whether a caller makes an attempt, and records it (SPEC O1 to O3).
  *
- * @param attempts the number of attempts of all callers together
- * @param extraRun whether the caller makes an attempt regardless of the record (O23)
- * @param retriesOutages whether a call keeps trying during an outage (O21)
- * @param log gets warnings, and the reason why a call does nothing
  * @param unstarted an attempt of this job that may be recorded although it has never begun
  */
-record AttemptRecorder(
-        int attempts,
-        Clock clock,
-        boolean watched,
-        boolean extraRun,
-        boolean retriesOutages,
-        BiConsumer<System.Logger.Level, String> log,
-        AtomicReference<@Nullable UnstartedAttempt> unstarted) {
+record AttemptRecorder(JobSettings settings, AtomicReference<@Nullable UnstartedAttempt> unstarted) {
     /** The value of an attempt's record, and the value that it has replaced. */
     record UnstartedAttempt(String recordKey, Value written, Optional<Entry> previous) {}
 
-    static AttemptRecorder defaults() {
-        return new AttemptRecorder(
-                Once.DEFAULT_ATTEMPTS,
-                Clock.system(ZoneId.systemDefault()),
-                true,
-                false,
-                false,
-                (level, text) -> System.getLogger(Once.class.getName()).log(level, text),
-                new AtomicReference<@Nullable UnstartedAttempt>());
-    }
-
-    AttemptRecorder withAttempts(int limit) {
-        return new AttemptRecorder(limit, clock, watched, extraRun, retriesOutages, log, unstarted);
-    }
-
-    AttemptRecorder withClock(Clock other) {
-        return new AttemptRecorder(attempts, other, watched, extraRun, retriesOutages, log, unstarted);
-    }
-
-    AttemptRecorder withLog(BiConsumer<System.Logger.Level, String> other) {
-        return new AttemptRecorder(attempts, clock, watched, extraRun, retriesOutages, other, unstarted);
-    }
-
-    AttemptRecorder unwatched() {
-        return new AttemptRecorder(attempts, clock, false, extraRun, retriesOutages, log, unstarted);
-    }
-
-    AttemptRecorder asExtraRun() {
-        return new AttemptRecorder(attempts, clock, watched, true, retriesOutages, log, unstarted);
-    }
-
-    AttemptRecorder retryingOutages() {
-        return new AttemptRecorder(attempts, clock, watched, extraRun, true, log, unstarted);
-    }
-
     /** Does the work of {@link Once#begin}. */
-    CompletableFuture<Once.Turn> begin(LockClient client, Lease lease, String key, Optional<Occurrence> occurrence) {
+    CompletableFuture<Once.Turn> begin(
+            LockClient client,
+            Lease lease,
+            String key,
+            Optional<Occurrence> occurrence,
+            Supplier<Duration> recordingTime) {
         KeyValueStore guarded = client.keyValues().ifHolding(lease);
-        Function<JobRunRecord, JobSummaryWriter> summaries = first -> new JobSummaryWriter(
-                client.backend(),
-                guarded,
-                first,
-                clock.instant(),
-                text -> log.accept(System.Logger.Level.WARNING, text));
+        Function<JobRunRecord, JobSummaryWriter> summaries = first ->
+                new JobSummaryWriter(client, guarded, first, settings.clock().instant(), settings::warn);
         return guarded.getAsync(JobAndPoolNames.onceRecord(lease.name(), key)).thenCompose(read -> {
             Optional<Entry> stored = read.flatMap(this::withoutUnstarted);
             Optional<JobRun> previous = stored.map(AttemptRecorder::parseRun);
             boolean succeeded = previous.filter(run -> run.state() == JobRun.State.SUCCEEDED)
                     .isPresent();
-            if (succeeded && !extraRun) {
+            if (succeeded && !settings.extraRun()) {
                 return summaries
-                        .apply(new JobRunRecord(previous.get(), occurrence, attempts, Optional.empty(), watched))
+                        .apply(new JobRunRecord(
+                                previous.get(), occurrence, settings.attempts(), Optional.empty(), settings.watched()))
                         .begin()
                         .thenApply(summarized -> done(previous.get()));
             }
@@ -103,16 +58,15 @@ record AttemptRecorder(
             JobRunRecord record = new JobRunRecord(
                     run,
                     occurrence,
-                    Math.max(attempts, run.attempts()),
+                    Math.max(settings.attempts(), run.attempts()),
                     TimeLimitedLease.timeLeft(lease).map(run.started()::plus),
-                    watched);
+                    settings.watched());
             if (succeeded) {
                 // If this run crashed with a record of its own, a stand-by would repeat the job.
-                return CompletableFuture.completedFuture(
-                        new Attempt(client.backend(), lease, record, Optional.empty()));
+                return CompletableFuture.completedFuture(new Attempt(client, lease, record, Optional.empty()));
             }
             PutOptions retention = new PutOptions(occurrence.map(Occurrence::retention));
-            Value value = Value.text(record.encoded());
+            Value value = Value.text(record.encodedWithReserve());
             Runnable notStarted = () -> unstarted.set(new UnstartedAttempt(run.recordKey(), value, stored));
             return guarded.putAsync(run.recordKey(), value, retention)
                     .whenComplete((written, failure) -> {
@@ -126,16 +80,29 @@ record AttemptRecorder(
                     .thenCompose(written -> {
                         JobSummaryWriter summary = summaries.apply(record);
                         Attempt.RecordingContext records = new Attempt.RecordingContext(
-                                guarded, retention, stored.map(Entry::value), summary, notStarted);
+                                guarded,
+                                retention,
+                                keepAfter(stored),
+                                stored,
+                                summary,
+                                notStarted,
+                                recordingTime,
+                                settings::warn);
                         return summary.begin().thenApply(summarized -> {
                             summary.lostLock().ifPresent(notHolding -> {
                                 notStarted.run();
                                 throw notHolding;
                             });
-                            return new Attempt(client.backend(), lease, record, Optional.of(records));
+                            return new Attempt(client, lease, record, Optional.of(records));
                         });
                     });
         });
+    }
+
+    /** A caller that names the key of a periodic run must not make that run expire early. */
+    private Optional<Duration> keepAfter(Optional<Entry> previous) {
+        return settings.keep()
+                .filter(time -> previous.map(JobRunRecord::hasKeyOfCaller).orElse(true));
     }
 
     /** An outage may have kept this caller from undoing its attempt. Only this caller knows that it has not begun. */
@@ -148,10 +115,11 @@ record AttemptRecorder(
     }
 
     Once.Done done(JobRun run) {
-        log.accept(
-                System.Logger.Level.DEBUG,
-                "the job " + Once.describe(run.name(), run.key()) + " does not run, because it has succeeded on "
-                        + run.host());
+        settings.log()
+                .accept(
+                        System.Logger.Level.DEBUG,
+                        "the job " + Once.describe(run.name(), run.key())
+                                + " does not run, because it has succeeded on " + run.host());
         return new Once.Done(run);
     }
 
@@ -163,7 +131,7 @@ record AttemptRecorder(
 
     private JobRun next(String key, Optional<JobRun> previous, Lease lease) {
         int used = previous.map(JobRun::attempts).orElse(0);
-        if (previous.isPresent() && used >= attempts && !extraRun) {
+        if (previous.isPresent() && used >= settings.attempts() && !settings.extraRun()) {
             JobRun last = previous.get().abandoned();
             throw new AttemptsExhaustedException(
                     Once.describe(lease.name(), key) + " has no attempt left: attempt " + used + " on " + last.host()
@@ -178,7 +146,7 @@ record AttemptRecorder(
                 Math.min(used, Integer.MAX_VALUE - 1) + 1,
                 ClientLabel.host(),
                 tokenOf(lease),
-                clock.instant(),
+                settings.clock().instant(),
                 Optional.empty(),
                 OptionalInt.empty(),
                 Optional.empty());

@@ -3,6 +3,8 @@ package io.claviger.once;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.Entry;
+import io.claviger.kv.PutOptions;
+import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,6 +30,32 @@ public record JobRunRecord(
     /** The zone in which each day ends last. */
     private static final ZoneOffset LAST_ZONE = ZoneOffset.ofHours(-12);
 
+    /** Covers what the end of an attempt adds, except a result: its state, duration, status and time to keep. */
+    private static final String PADDING = "_".repeat(70);
+
+    private static final String KEEP = "keep_ms";
+
+    /**
+     * Returns whether a record is that of a run with a key of the caller, if it is that of a run at all. All other
+     * records of a job expire, and have no time to keep.
+     */
+    public static boolean hasKeyOfCaller(Entry record) {
+        return record.timeLeft().isEmpty()
+                || new String(record.value().asBytes(), StandardCharsets.ISO_8859_1).contains("&" + KEEP + "=");
+    }
+
+    /** Returns how long the record of an ended run with a key of the caller is kept; empty for any other record. */
+    static Optional<Duration> keepOf(Entry record) {
+        try {
+            return UrlEncodedFields.read(record.value().asBytes(), JobRun.FORMAT)
+                    .optional(KEEP)
+                    .map(millis -> Occurrence.min(JobRecordFields.nearestDuration(millis), PutOptions.MAX_TIME_TO_LIVE))
+                    .filter(time -> !time.isZero());
+        } catch (IllegalArgumentException unreadable) {
+            return Optional.empty();
+        }
+    }
+
     /** Reads a record, without its result. Returns empty if it is not that of a run. */
     public static Optional<JobRunRecord> of(Entry record) {
         return JobAndPoolNames.ofOnceRecord(record.key())
@@ -41,14 +69,15 @@ public record JobRunRecord(
             JobRun run = JobRun.of(parts, fields);
             Optional<Occurrence> occurrence =
                     fields.optional("schedule").map(present -> JobRecordFields.occurrence(run.key(), fields));
+            boolean isKept = fields.optional(KEEP).isPresent();
             return Optional.of(new JobRunRecord(
                                     run,
-                                    occurrence.or(() -> expires ? ofKey(run) : Optional.empty()),
+                                    occurrence.or(() -> expires && !isKept ? ofKey(run) : Optional.empty()),
                                     fields.optional("max_attempts")
                                             .map(Integer::parseInt)
                                             .orElse(0),
                                     fields.optional("deadline_ms").map(JobRecordFields::time),
-                                    !fields.all("watched").contains("false"))
+                                    isKept || !fields.all("watched").contains("false"))
                             .withoutResult())
                     .filter(read -> Occurrence.isPlausible(read.end()));
         } catch (IllegalArgumentException | ArithmeticException | DateTimeException unreadable) {
@@ -117,9 +146,23 @@ public record JobRunRecord(
     }
 
     String encoded() {
+        return fields(watched).encoded();
+    }
+
+    /** Returns the record of an attempt, so large that a full store still accepts its success (SPEC O28). */
+    String encodedWithReserve() {
+        return fields(watched).add("padding", PADDING).encoded();
+    }
+
+    /** Versions up to 0.3.0 take an expiring run with a date as its key for a periodic one, unless it is unwatched. */
+    String encodedToKeepFor(Duration time) {
+        return fields(false).add(KEEP, time.toMillis()).encoded();
+    }
+
+    private UrlEncodedFields fields(boolean isWatched) {
         UrlEncodedFields fields = run.fields().add("max_attempts", maxAttempts);
         occurrence.ifPresent(own -> JobRecordFields.add(fields, own));
         deadline.ifPresent(end -> fields.add("deadline_ms", end.toEpochMilli()));
-        return (watched ? fields : fields.add("watched", false)).encoded();
+        return isWatched ? fields : fields.add("watched", false);
     }
 }

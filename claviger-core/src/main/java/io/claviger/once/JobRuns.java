@@ -22,6 +22,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
@@ -89,6 +90,26 @@ public final class JobRuns {
     public List<JobStatus> check(Instant now) {
         List<JobStatus> jobs = new ArrayList<>();
         JobRecordGrouper grouper = new JobRecordGrouper(now, false, job -> jobs.add(status(job)));
+        client.keyValues().entries(JobAndPoolNames.ONCE_PREFIX, PAGES).forEach(grouper::add);
+        grouper.finish();
+        return jobs.stream().sorted(JobStatus.TROUBLED_FIRST).toList();
+    }
+
+    /**
+     * Returns the states of jobs that are not periodic, the failed ones first. The newest run or start of a job decides.
+     *
+     * @param filter selects the jobs, so that a job for each invoice need not be kept in memory
+     */
+    public List<JobStatus> checkKeyed(Instant now, Predicate<JobStatus> filter) {
+        List<JobStatus> jobs = new ArrayList<>();
+        JobRecordGrouper grouper = new JobRecordGrouper(
+                now,
+                true,
+                job -> Optional.of(job)
+                        .filter(found -> !found.isWatched())
+                        .map(this::status)
+                        .filter(status -> status.occurrence().isEmpty() && filter.test(status))
+                        .ifPresent(jobs::add));
         client.keyValues().entries(JobAndPoolNames.ONCE_PREFIX, PAGES).forEach(grouper::add);
         grouper.finish();
         return jobs.stream().sorted(JobStatus.TROUBLED_FIRST).toList();
@@ -194,6 +215,23 @@ public final class JobRuns {
                     + ", so it was not forgotten. Try again when the attempt has ended");
         }
         return true;
+    }
+
+    /**
+     * Finds the runs with keys of their callers that have ended before a time, in order to forget them (SPEC O29). An
+     * abandoned attempt counts from its start. It leaves out running attempts, and all runs of periodic jobs.
+     *
+     * @param prefix the start of the jobs' names
+     * @throws IllegalArgumentException if the prefix is blank
+     */
+    public OldRuns endedBefore(String prefix, Instant time) {
+        if (prefix.isBlank()) {
+            throw new IllegalArgumentException(
+                    "the prefix is empty. Pass the start of the jobs' names, such as invoice/");
+        }
+        KeyValueStore store = client.keyValues();
+        return new OldRuns(
+                store, store.entries(JobAndPoolNames.ONCE_PREFIX + prefix, PAGES), prefix, time, this::isRunning);
     }
 
     /** Distinguishes a running attempt from an abandoned one. */

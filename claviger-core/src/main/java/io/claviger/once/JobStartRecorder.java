@@ -38,7 +38,7 @@ public final class JobStartRecorder {
     private final String runKey;
     private final Optional<Occurrence> occurrence;
     private final Instant time;
-    private final AttemptRecorder recorder;
+    private final JobSettings settings;
 
     /** Guarded by this. */
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
@@ -49,28 +49,18 @@ public final class JobStartRecorder {
             String runKey,
             Optional<Occurrence> occurrence,
             Instant time,
-            AttemptRecorder recorder) {
+            JobSettings settings) {
         this.client = client;
         this.name = name;
         this.runKey = runKey;
         this.occurrence = occurrence;
         this.time = time;
-        this.recorder = recorder;
+        this.settings = settings;
     }
 
     /** Returns the recorder of a start that happens now. The job must have {@linkplain Once#withCurrentKey its key}. */
     public static JobStartRecorder of(Once job) {
-        return job.start(Optional.empty());
-    }
-
-    /** Returns the recorder of a start that has happened earlier, for example before its client could connect. */
-    public static JobStartRecorder of(Once job, Instant time) {
-        return job.start(Optional.of(time));
-    }
-
-    /** Returns the time from this start until the next scheduled time or period; empty if the job is not periodic. */
-    public Optional<Duration> untilNext() {
-        return occurrence.map(own -> Duration.between(time, own.next()));
+        return job.start(job.settings().clock().instant());
     }
 
     /**
@@ -83,7 +73,7 @@ public final class JobStartRecorder {
     }
 
     /** Like {@link #begun}, for a start that has not got the lock. No run follows, so the role {@code lock} suffices. */
-    public CompletableFuture<Void> gaveUp() {
+    CompletableFuture<Void> gaveUp() {
         return writeIfPeriodic(
                 false,
                 own -> unlessKnown(() -> JobNoteWriter.write(
@@ -138,7 +128,7 @@ public final class JobStartRecorder {
      * Returns whether this start, which has found a success, does not fit its cron schedule: it is later than the
      * tolerance, and was not a stand-by of that run.
      */
-    public boolean isOffSchedule(JobRun success) {
+    boolean isOffSchedule(JobRun success) {
         return occurrence
                 .filter(own -> own.isScheduled() && !own.schedule().isEmpty())
                 .filter(own -> time.isAfter(own.start().plus(own.tolerance())))
@@ -148,7 +138,7 @@ public final class JobStartRecorder {
     }
 
     /** Counts a start that {@linkplain #isOffSchedule is off its schedule}, under the job's lock. */
-    public CompletableFuture<Void> idled(Lease lease) {
+    CompletableFuture<Void> idled(Lease lease) {
         return writeIfPeriodic(false, own -> {
             KeyValueStore guarded = client.keyValues().ifHolding(lease);
             String key = JobAndPoolNames.onceStart(name);
@@ -166,7 +156,7 @@ public final class JobStartRecorder {
     }
 
     /** Returns one or two sentences that explain why this start does nothing. They contain the text of a record. */
-    public String whyIdle(JobRun success) {
+    String whyIdle(JobRun success) {
         String key = occurrence
                 .filter(Occurrence::isScheduled)
                 .map(own -> "for " + utc(own.start()))
@@ -185,15 +175,6 @@ public final class JobStartRecorder {
                         : "");
     }
 
-    /** Logs and counts a start that has found a success under the lock, if it is off its schedule. */
-    public CompletableFuture<Void> found(JobRun success, Lease lease) {
-        if (!isOffSchedule(success)) {
-            return CompletableFuture.completedFuture(null);
-        }
-        recorder.log().accept(System.Logger.Level.WARNING, "a call does nothing: the job " + whyIdle(success));
-        return idled(lease);
-    }
-
     private static String utc(Instant time) {
         String pattern = time.getEpochSecond() % 60 == 0 ? "uuuu-MM-dd HH:mm 'UTC'" : "uuuu-MM-dd HH:mm:ss 'UTC'";
         return DateTimeFormatter.ofPattern(pattern, Locale.ROOT).format(time.atOffset(ZoneOffset.UTC));
@@ -208,8 +189,11 @@ public final class JobStartRecorder {
     }
 
     private CompletableFuture<?> unlessRun(KeyedStartFailureRecord failed) {
-        Function<KeyValueStore, CompletableFuture<?>> write = store -> store.putAsync(
-                JobAndPoolNames.onceKeyedStart(name), failed.encoded(), JobSummaryWriter.retention(time, time));
+        // If it outlasted the run that follows it, the failure would count again.
+        PutOptions kept = PutOptions.timeToLive(
+                Occurrence.min(JobSummaryWriter.RETENTION, settings.keep().orElse(JobSummaryWriter.RETENTION)));
+        Function<KeyValueStore, CompletableFuture<?>> write =
+                store -> store.putAsync(JobAndPoolNames.onceKeyedStart(name), failed.encoded(), kept);
         return client.keyValues()
                 .existsAsync(JobAndPoolNames.onceRecord(name, runKey))
                 .thenCompose(hasRun -> hasRun
@@ -246,7 +230,7 @@ public final class JobStartRecorder {
     }
 
     private CompletableFuture<Void> inOrder(boolean warns, Supplier<CompletableFuture<?>> write) {
-        if (!recorder.watched()) {
+        if (!settings.watched()) {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Void> mine = new CompletableFuture<>();
@@ -258,7 +242,7 @@ public final class JobStartRecorder {
         before.thenCompose(done -> BestEffortTimeout.apply(
                         client.backend(),
                         write,
-                        failure -> recorder.log()
+                        failure -> settings.log()
                                 .accept(
                                         warns ? System.Logger.Level.WARNING : System.Logger.Level.TRACE,
                                         "the check of the job '" + name + "' does not know this start: "

@@ -111,10 +111,10 @@ public final class JobStatusEvaluator {
 
     private void addRunRecord(Entry record, String key) {
         boolean isNewest = newest.isPresent() && newest.get().run().key().equals(key);
-        boolean neverExpires = record.timeLeft().isEmpty();
+        boolean isKeyed = JobRunRecord.hasKeyOfCaller(record);
         boolean isRecent = key.length() != summarized.length() || key.compareTo(summarized) > 0;
-        Optional<Occurrence> byHand = neverExpires && isRecent && !isNewest ? occurrenceOf(key) : Optional.empty();
-        if (isNewest || isKeyOfStart(key) || byHand.isPresent() || (neverExpires ? withAllRuns : isRecent)) {
+        Optional<Occurrence> byHand = isKeyed && isRecent && !isNewest ? occurrenceOf(key) : Optional.empty();
+        if (isNewest || isKeyOfStart(key) || byHand.isPresent() || (isKeyed ? withAllRuns : isRecent)) {
             JobRunRecord.of(record).ifPresent(run -> {
                 startHasRun |= isKeyOfStart(key);
                 addStored(run.in(run.occurrence().or(() -> byHand)));

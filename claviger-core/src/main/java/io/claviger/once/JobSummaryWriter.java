@@ -1,11 +1,11 @@
 package io.claviger.once;
 
+import io.claviger.LockClient;
 import io.claviger.NotHoldingException;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
-import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class JobSummaryWriter {
     /** How long a job stays overdue. */
-    private static final Duration RETENTION = Duration.ofDays(400);
+    static final Duration RETENTION = Duration.ofDays(400);
 
-    private final LockBackend backend;
+    private final LockClient client;
     private final KeyValueStore guarded;
     private final JobRunRecord first;
     private final String name;
@@ -40,9 +40,8 @@ final class JobSummaryWriter {
     private volatile @Nullable NotHoldingException lostLock;
 
     /** Starts to read the summary. {@code first} is the run as this caller has begun or found it. */
-    JobSummaryWriter(
-            LockBackend backend, KeyValueStore guarded, JobRunRecord first, Instant now, Consumer<String> warn) {
-        this.backend = backend;
+    JobSummaryWriter(LockClient client, KeyValueStore guarded, JobRunRecord first, Instant now, Consumer<String> warn) {
+        this.client = client;
         this.guarded = guarded;
         this.first = first;
         this.name = first.run().name();
@@ -76,8 +75,19 @@ final class JobSummaryWriter {
             return records.isEmpty()
                     ? CompletableFuture.completedFuture(null)
                     : CompletableFuture.allOf(
-                            guarded.deleteAsync(key), guarded.deleteAsync(JobAndPoolNames.onceStart(name)));
+                            guarded.deleteAsync(key),
+                            guarded.deleteAsync(JobAndPoolNames.onceStart(name)),
+                            deleteStartNote());
         });
+    }
+
+    private CompletableFuture<?> deleteStartNote() {
+        String note = JobAndPoolNames.onceStartNote(name);
+        Function<KeyValueStore, CompletableFuture<?>> delete = store -> store.deleteAsync(note);
+        return guarded.existsAsync(note)
+                .thenCompose(exists -> exists
+                        ? JobNoteWriter.write(client, name, delete, delete).thenRun(() -> {})
+                        : CompletableFuture.completedFuture(null));
     }
 
     /** Returns the exception that has shown that the lock is lost, perhaps before the lease knows it. */
@@ -154,7 +164,7 @@ final class JobSummaryWriter {
             return CompletableFuture.completedFuture(null);
         }
         return BestEffortTimeout.apply(
-                backend,
+                client.backend(),
                 () -> before.thenCompose(records -> change.apply(records).thenRun(() -> {})),
                 this::failed);
     }

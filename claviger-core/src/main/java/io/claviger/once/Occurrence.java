@@ -153,10 +153,12 @@ public record Occurrence(
         try {
             if (!isScheduled()) {
                 CalendarPeriod period = CalendarPeriod.parse(schedule);
+                ZoneId own = zoneOfPeriod(period);
+                Duration tolerance = max(Duration.ZERO, Duration.between(period.start(start.atZone(own), 2), due));
                 return period.startOf(other)
-                        .map(local -> of(period, local.atZone(zoneOfPeriod(period))))
-                        .map(found ->
-                                new Occurrence(other, schedule, zone, found.start, found.next, found.due, retention))
+                        .map(local -> of(period, local.atZone(own)))
+                        .map(found -> new Occurrence(
+                                other, schedule, zone, found.start, found.next, found.due.plus(tolerance), retention))
                         .filter(found -> isPlausible(found.start));
             }
             if (!other.endsWith("Z")) {

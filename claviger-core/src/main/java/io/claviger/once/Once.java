@@ -12,17 +12,23 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.holds.LockedTaskRunner;
 import io.claviger.kv.KeyValueStore;
+import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import io.claviger.kv.ValueCodec;
+import io.claviger.spi.TimeSource;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -134,7 +140,8 @@ public final class Once {
     }
 
     private static Once create(LockClient client, String name, Function<Clock, RunKey> key) {
-        return create(client, client.lock(name), key, AttemptRecorder.defaults());
+        return create(
+                client, client.lock(name), key, new AttemptRecorder(JobSettings.defaults(), new AtomicReference<>()));
     }
 
     private static Once create(
@@ -177,7 +184,7 @@ public final class Once {
         if (limit < 1) {
             throw new IllegalArgumentException("a job has at least 1 attempt, but this is " + limit);
         }
-        return new Once(client, lock, key, recorder.withAttempts(limit));
+        return with(settings().withAttempts(limit));
     }
 
     /** Returns this job with other options for its lock. */
@@ -187,7 +194,7 @@ public final class Once {
 
     /** Returns this job with another clock and time zone for its periods. The default is the clock of the system. */
     public Once withClock(Clock calendar) {
-        return new Once(client, lock, key, recorder.withClock(calendar));
+        return with(settings().withClock(calendar));
     }
 
     /**
@@ -195,7 +202,7 @@ public final class Once {
      * of this class. The receiver must neither block nor throw.
      */
     public Once withLog(BiConsumer<System.Logger.Level, String> log) {
-        return new Once(client, lock, key, recorder.withLog(log));
+        return with(settings().withLog(log));
     }
 
     /**
@@ -203,7 +210,7 @@ public final class Once {
      * checks without names leave it out.
      */
     public Once unwatched() {
-        return new Once(client, lock, key, recorder.unwatched());
+        return with(settings().unwatched());
     }
 
     /**
@@ -229,22 +236,50 @@ public final class Once {
      * counts as an attempt. <b>Each caller runs the task</b>, so do not use it in a scheduled job.
      */
     public Once again() {
-        return new Once(client, lock, key, recorder.asExtraRun());
+        return with(settings().asExtraRun());
     }
 
     /**
      * Returns this job for a scheduler, which would not retry a failed start (SPEC O21). If the backend is unavailable
      * before the task has begun, {@link #run} and {@link #call} keep trying with the same key: for an hour, or until
      * the next scheduled time or period. They log the first failure. A rejection, an interrupt and closing the client
-     * end the wait.
+     * end the wait. They also try for an hour to record a success, instead of {@link Attempt#RECORDING_TIME} (O28).
      */
     public Once outlastingOutages() {
-        return new Once(client, lock, key, recorder.retryingOutages());
+        return with(settings().retryingOutages());
+    }
+
+    /**
+     * Returns this job as one whose run expires this long after its end (SPEC O29), for a job with many keys, such as one
+     * for each invoice. <b>An expired key can run again.</b> By default, the run stays for ever. An attempt that has not
+     * reported its end does not expire.
+     *
+     * @throws IllegalArgumentException unless the time is from 1 ms to {@link PutOptions#MAX_TIME_TO_LIVE}
+     * @throws IllegalStateException if the job is periodic
+     */
+    public Once keptFor(Duration time) {
+        checkKeep(time);
+        if (occurrence().isPresent()) {
+            throw new IllegalStateException("'" + name() + "' is periodic, so its runs expire by themselves");
+        }
+        return with(settings().keptFor(time));
+    }
+
+    /**
+     * Checks the time of {@link #keptFor} without a client.
+     *
+     * @throws IllegalArgumentException if it is out of range
+     */
+    public static void checkKeep(Duration time) {
+        if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(PutOptions.MAX_TIME_TO_LIVE) > 0) {
+            throw new IllegalArgumentException("the time to keep a run is from 1ms to "
+                    + PutOptions.MAX_TIME_TO_LIVE.toDays() + "d. Set none to keep it for ever");
+        }
     }
 
     /** Returns this job with the key that it has now, even if its period ends. */
     public Once withCurrentKey() {
-        RunKey current = key.apply(recorder.clock());
+        RunKey current = key.apply(settings().clock());
         return new Once(client, lock, later -> current, recorder);
     }
 
@@ -255,14 +290,13 @@ public final class Once {
 
     /** Returns the key. For a job of a period, that is the key of the current period. */
     public String key() {
-        return key.apply(recorder.clock()).text();
+        return key.apply(settings().clock()).text();
     }
 
     /** Returns how long a call waits for the lock; empty for no limit. See {@link Occurrence#waitLimit}. */
     public Optional<Duration> waitLimit() {
-        return key.apply(recorder.clock())
-                .occurrence()
-                .flatMap(current -> current.waitLimit(recorder.clock().instant()));
+        return occurrence()
+                .flatMap(current -> current.waitLimit(settings().clock().instant()));
     }
 
     /** Returns the lock of the job, for {@link #begin}. */
@@ -287,9 +321,9 @@ public final class Once {
      * @throws E the exception of the task
      */
     public <E extends Exception> boolean run(Task<E> task) throws InterruptedException, E {
-        return withCurrentKey().perform(done -> false, attempt -> {
+        return withCurrentKey().perform(done -> false, (attempt, start) -> {
             runOrFail(attempt, task);
-            UserCallbacks.join(attempt.succeeded());
+            awaitRecord(attempt.succeeded(), start);
             return true;
         });
     }
@@ -303,18 +337,18 @@ public final class Once {
      * Like {@link #run}, for a task with a small result. Every caller gets the result of the attempt that succeeded.
      *
      * @return the result; empty if the job has succeeded without one
-     * @throws IllegalArgumentException if the codec refuses the result, or it exceeds {@link #MAX_RESULT_BYTES}. The job
-     *     has succeeded nevertheless, without a result
+     * @throws IllegalArgumentException if the codec refuses the result, or it exceeds {@link #MAX_RESULT_BYTES} or the
+     *     room of a full store. The job has succeeded nevertheless, without a result
      */
     public <T, E extends Exception> Optional<T> call(ValueCodec<T> codec, Call<T, E> task)
             throws InterruptedException, E {
-        return withCurrentKey().perform(done -> done.run().result().map(codec::decode), attempt -> {
+        return withCurrentKey().perform(done -> done.result().map(codec::decode), (attempt, start) -> {
             Optional<T> result = callOrFail(attempt, task);
             try {
                 result.map(codec::encode).ifPresent(attempt::succeeded);
             } finally {
                 // Waits for the write above. Without that write, it records the success alone: the work is done.
-                UserCallbacks.join(attempt.succeeded());
+                awaitRecord(attempt.succeeded(), start);
             }
             return result;
         });
@@ -332,11 +366,15 @@ public final class Once {
      * @throws IllegalArgumentException if the lease has another name, or is shared with other holders
      */
     public CompletableFuture<Turn> begin(Lease lease) {
+        return begin(lease, () -> Attempt.RECORDING_TIME);
+    }
+
+    CompletableFuture<Turn> begin(Lease lease, Supplier<Duration> recordingTime) {
         if (!lease.name().equals(name()) || !lease.isExclusive()) {
             throw new IllegalArgumentException("a run-once job needs an exclusive lease on '" + name() + "'");
         }
-        RunKey current = key.apply(recorder.clock());
-        return recorder.begin(client, lease, current.text(), current.occurrence());
+        RunKey current = key.apply(settings().clock());
+        return recorder.begin(client, lease, current.text(), current.occurrence(), recordingTime);
     }
 
     /**
@@ -346,7 +384,7 @@ public final class Once {
      * @return empty unless the job has succeeded; always empty for {@linkplain #again an extra run}
      */
     public CompletableFuture<Optional<Done>> findSuccess() {
-        if (recorder.extraRun()) {
+        if (settings().extraRun()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return client.keyValues()
@@ -361,15 +399,25 @@ public final class Once {
         return "Once[" + name() + ", " + key() + "]";
     }
 
-    JobStartRecorder start(Optional<Instant> time) {
-        RunKey current = key.apply(recorder.clock());
-        return new JobStartRecorder(
-                client,
-                name(),
-                current.text(),
-                current.occurrence(),
-                time.orElseGet(recorder.clock()::instant),
-                recorder);
+    private Once with(JobSettings changed) {
+        return new Once(client, lock, key, new AttemptRecorder(changed, recorder.unstarted()));
+    }
+
+    JobSettings settings() {
+        return recorder.settings();
+    }
+
+    TimeSource time() {
+        return client.backend().time();
+    }
+
+    Optional<Occurrence> occurrence() {
+        return key.apply(settings().clock()).occurrence();
+    }
+
+    JobStartRecorder start(Instant time) {
+        RunKey current = key.apply(settings().clock());
+        return new JobStartRecorder(client, name(), current.text(), current.occurrence(), time, settings());
     }
 
     static String describe(String name, String key) {
@@ -378,49 +426,49 @@ public final class Once {
 
     /** The work of an attempt, including the report of its end. */
     private interface AttemptBody<R, E extends Exception> {
-        R perform(Attempt attempt) throws E;
+        R perform(Attempt attempt, JobStart start) throws E;
     }
 
-    private <R, E extends Exception> R perform(Function<Done, R> ifDone, AttemptBody<R, E> work)
+    private <R, E extends Exception> R perform(Function<JobRun, R> ifDone, AttemptBody<R, E> work)
             throws InterruptedException, E {
-        JobStartRecorder start = JobStartRecorder.of(this);
-        OutageRetrySleeper sleeper = new OutageRetrySleeper(
-                describe(name(), key()), start, client.backend().time(), recorder.log());
-        AtomicBoolean mayRetry = new AtomicBoolean(recorder.retriesOutages());
+        JobStart start = JobStart.of(
+                this,
+                new JobStart.Caller(
+                        settings().retriesOutages(),
+                        false,
+                        false,
+                        why -> settings().warn("a call does nothing: the job " + why)));
+        AtomicBoolean hasBegun = new AtomicBoolean();
         while (true) {
             try {
-                return tryOnce(start, ifDone, attempt -> {
-                    mayRetry.set(false);
-                    return work.perform(attempt);
+                return tryOnce(start, ifDone, (attempt, same) -> {
+                    hasBegun.set(true);
+                    return work.perform(attempt, same);
                 });
             } catch (RuntimeException failure) {
-                if (!mayRetry.get() || !sleeper.backOffAfter(failure)) {
-                    throw failure;
-                }
+                Optional<JobStart.Retry> retry = hasBegun.get() ? Optional.empty() : start.onFailure(failure);
+                backOff(retry.orElseThrow(() -> failure), failure);
             }
         }
     }
 
-    private <R, E extends Exception> R tryOnce(JobStartRecorder start, Function<Done, R> ifDone, AttemptBody<R, E> work)
+    private <R, E extends Exception> R tryOnce(JobStart start, Function<JobRun, R> ifDone, AttemptBody<R, E> work)
             throws InterruptedException, E {
-        CompletableFuture<Void> known = start.begun();
+        CompletableFuture<Void> known = start.begin();
         Optional<Duration> limit = waitLimit();
         Optional<Lease> granted = limit.isPresent() ? lock.acquire(limit.get()) : Optional.of(lock.acquire());
         if (granted.isEmpty()) {
-            UserCallbacks.join(start.gaveUp());
-            return ifDone.apply(doneWithoutLock());
+            return ifDone.apply(UserCallbacks.join(start.onTimeout()).orElseThrow(this::stillTaken));
         }
         Lease lease = granted.get();
         try {
-            Turn turn = UserCallbacks.join(begin(lease));
+            Turn turn = UserCallbacks.join(start.onGrant(lease));
             if (turn instanceof Attempt attempt) {
                 try (lease) {
-                    return work.perform(attempt);
+                    return work.perform(attempt, start);
                 }
             }
-            Done done = (Done) turn;
-            UserCallbacks.join(start.found(done.run(), lease));
-            return ifDone.apply(done);
+            return ifDone.apply(((Done) turn).run());
         } finally {
             lease.closeUnused();
             // A late write would bring back a job that the caller forgets next.
@@ -428,12 +476,34 @@ public final class Once {
         }
     }
 
-    private Done doneWithoutLock() {
-        return UserCallbacks.join(findSuccess())
-                .orElseThrow(
-                        () -> new RejectedException(
-                                describe(name(), key())
-                                        + " was not started: its lock is still taken, and the next run is due. Check whether the job hangs"));
+    private RejectedException stillTaken() {
+        return new RejectedException(describe(name(), key())
+                + " was not started: its lock is still taken, and the next run is due. Check whether the job hangs");
+    }
+
+    private void backOff(JobStart.Retry retry, RuntimeException failure) throws InterruptedException {
+        CountDownLatch elapsed = new CountDownLatch(1);
+        var unused = time().schedule(elapsed::countDown, retry.backoff().toNanos());
+        settings()
+                .log()
+                .accept(
+                        retry.isFirst() ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
+                        "the job " + describe(name(), key()) + " has not started, and keeps trying: "
+                                + failure.getMessage());
+        elapsed.await();
+    }
+
+    /** An interrupt does not end the wait, because the job would run again. It only shortens the retries. */
+    private static void awaitRecord(CompletableFuture<Void> success, JobStart start) {
+        try {
+            UserCallbacks.get(success);
+        } catch (ExecutionException failed) {
+            throw UserCallbacks.thrown(failed);
+        } catch (InterruptedException shutdown) {
+            start.onShutdown();
+            Thread.currentThread().interrupt();
+            UserCallbacks.join(success);
+        }
     }
 
     private <E extends Exception> void runOrFail(Attempt attempt, Task<E> task) throws E {

@@ -4,11 +4,13 @@ import io.claviger.FencingToken;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
+import io.claviger.backend.DelayableRelease;
 import io.claviger.backend.LeaseLossListeners;
 import io.claviger.backend.UserCallbacks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Threads.</b> The state changes under this object's monitor. The grant and the listeners are called outside it.
  */
-public final class BackendLease implements Lease {
+public final class BackendLease implements Lease, DelayableRelease {
     private enum LeaseState {
         HELD,
         LOST,
@@ -48,6 +50,7 @@ public final class BackendLease implements Lease {
     private boolean renewing;
     private @Nullable PendingRenewal nextRenewal;
     private @Nullable CompletableFuture<Void> releasing;
+    private @Nullable CompletionStage<?> lastWrite;
 
     /**
      * Creates the lease of a grant.
@@ -104,6 +107,24 @@ public final class BackendLease implements Lease {
         }
         grant.ended(overdue);
         listeners.lost(reason);
+    }
+
+    @Override
+    public synchronized void delayReleaseAfterLoss(CompletionStage<?> write) {
+        lastWrite = write;
+    }
+
+    /** Runs the backend's own release of an overdue grant, as soon as no write {@linkplain #delayReleaseAfterLoss delays} it. */
+    public void releaseAfterLoss(Runnable release) {
+        CompletionStage<?> write;
+        synchronized (this) {
+            write = lastWrite;
+        }
+        if (write == null) {
+            release.run();
+        } else {
+            write.whenComplete((written, failure) -> UserCallbacks.runHere(release));
+        }
     }
 
     private synchronized void scheduleExpiryCheck(long nanos) {

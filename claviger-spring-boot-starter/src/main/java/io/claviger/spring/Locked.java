@@ -136,6 +136,12 @@ public @interface Locked {
     int attempts() default Once.DEFAULT_ATTEMPTS;
 
     /**
+     * How long the run of a key in {@link #once} is kept after its end, such as {@code 90d}. The unit is required.
+     * <b>An expired key can run again.</b> By default, the run stays for ever.
+     */
+    String keep() default "";
+
+    /**
      * How late a run with {@link #oncePer} may start before checks and metrics report the job as overdue, such as
      * {@code 1h}. By default, that is 5 minutes after a scheduled time, or the end of the period.
      */

@@ -60,7 +60,7 @@ final class LockedInterceptor implements MethodInterceptor {
     private static @Nullable Object direct(
             MethodLockRequest request, Optional<StandByJob> scheduled, ProxyMethodInvocation call) throws Exception {
         Optional<RunOnceJobCall> job = request.newJob();
-        job.ifPresent(started -> started.announce(scheduled.isPresent()));
+        job.ifPresent(started -> started.start().begin());
         Optional<SharedLease> threadLease = LockedMethodHold.share(request.target());
         Optional<SharedLease> held = threadLease.or(() -> scheduled
                 .map(StandByJob::acquire)

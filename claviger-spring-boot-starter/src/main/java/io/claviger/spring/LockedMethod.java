@@ -56,7 +56,14 @@ final class LockedMethod {
             this.options = options();
             Optional<Duration> limit = duration(settings.maxWait());
             this.maxWait = settings.skip() && limit.isEmpty() ? Optional.of(Duration.ZERO) : limit;
-            this.job = RunOnceJobSettings.of(method, settings, duration(settings.tolerance()), placeholders, beans);
+            this.job = RunOnceJobSettings.of(
+                    method,
+                    settings,
+                    limit.isPresent(),
+                    duration(settings.tolerance()),
+                    duration(settings.keep(), null),
+                    placeholders,
+                    beans);
         } catch (IllegalArgumentException invalid) {
             throw new InvalidSettingException(location() + ": " + invalid.getMessage(), "Correct the annotation.");
         }
@@ -143,11 +150,15 @@ final class LockedMethod {
     }
 
     private Optional<Duration> duration(String text) {
-        String value = placeholders.apply(text);
         // A number without a unit counts milliseconds, as everywhere in Spring.
+        return duration(text, ChronoUnit.MILLIS);
+    }
+
+    private Optional<Duration> duration(String text, @Nullable ChronoUnit bareUnit) {
+        String value = placeholders.apply(text);
         return StrayCharacters.remove(value).isEmpty()
                 ? Optional.empty()
-                : Optional.of(Durations.parseAnyLength(value, ChronoUnit.MILLIS));
+                : Optional.of(Durations.parseAnyLength(value, bareUnit));
     }
 
     /** Returns the method for messages, such as {@code @Locked on Orders.pay}. */
@@ -165,11 +176,6 @@ final class LockedMethod {
                 .min(Comparator.naturalOrder());
     }
 
-    /** Returns whether the annotation limits the wait. */
-    boolean hasMaxWait() {
-        return duration(settings.maxWait()).isPresent();
-    }
-
     /**
      * Declares the schedule of a periodic job, so that the check for overdue jobs notices a scheduler that never fires.
      */
@@ -177,7 +183,9 @@ final class LockedMethod {
         if (name.isConstant() && method.getParameterCount() <= (kind == ReturnTypeKind.SUSPENDING ? 1 : 0)) {
             @Nullable Object[] arguments = new Object[method.getParameterCount()];
             job.filter(RunOnceJobSettings::isExpected)
-                    .ifPresent(once -> call(client.get(), arguments).newJob().ifPresent(RunOnceJobCall::declare));
+                    .ifPresent(once -> call(client.get(), arguments)
+                            .newJob()
+                            .ifPresent(call -> call.start().declare()));
         }
     }
 
@@ -236,9 +244,7 @@ final class LockedMethod {
 
     /** Returns whether a call whose lock was not granted returns normally, because its job has succeeded. */
     CompletableFuture<Boolean> isDoneWithoutLock(Optional<RunOnceJobCall> call) {
-        return call.isEmpty() || settings.skip()
-                ? CompletableFuture.completedFuture(false)
-                : call.get().hasSucceeded();
+        return call.map(RunOnceJobCall::timedOut).orElseGet(() -> CompletableFuture.completedFuture(false));
     }
 
     /**

@@ -4,7 +4,6 @@ import io.claviger.DistributedLock;
 import io.claviger.LockClient;
 import io.claviger.internal.holds.LockTarget;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /** The lock and the run-once job that the arguments of a call select. */
 record MethodLockRequest(
@@ -12,14 +11,14 @@ record MethodLockRequest(
         LockClient client,
         DistributedLock lock,
         LockTarget target,
-        Optional<Supplier<RunOnceJobCall>> jobs) {
+        Optional<RunOnceJobCall.Source> jobs) {
     /** Begins a call of the job, if the method is one. This fixes the key of a period, so it precedes the wait. */
     Optional<RunOnceJobCall> newJob() {
-        return jobs.map(Supplier::get);
+        return jobs.map(source -> source.newCall(false));
     }
 
     /** Returns this request for a call of the job that has begun already. */
     MethodLockRequest with(RunOnceJobCall job) {
-        return new MethodLockRequest(method, client, lock, target, Optional.of(() -> job));
+        return new MethodLockRequest(method, client, lock, target, Optional.of(byScheduler -> job));
     }
 }

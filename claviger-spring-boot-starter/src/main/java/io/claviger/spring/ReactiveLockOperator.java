@@ -152,7 +152,7 @@ final class ReactiveLockOperator {
     }
 
     private void take(NestedCallLeaseQueue leaseQueue, CompletableFuture<Optional<SharedLease>> granted) {
-        job.ifPresent(started -> started.announce(scheduled.isPresent()));
+        job.ifPresent(started -> started.start().begin());
         CompletableFuture<Optional<SharedLease>> acquired = scheduled
                 .map(this::acquireForStandBy)
                 .orElseGet(() -> leaseQueue.take(target, lock, method.maxWait(job)));

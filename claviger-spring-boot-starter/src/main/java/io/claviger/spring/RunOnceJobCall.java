@@ -5,8 +5,10 @@ import io.claviger.internal.holds.SharedLease;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.JobRun;
-import io.claviger.once.JobStartRecorder;
+import io.claviger.once.JobStart;
 import io.claviger.once.Once;
+import io.claviger.spi.LockBackend;
+import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -34,6 +36,11 @@ final class RunOnceJobCall {
         CompletableFuture<Void> ended(boolean committed);
     }
 
+    /** Begins the calls of a job. */
+    interface Source {
+        RunOnceJobCall newCall(boolean byScheduler);
+    }
+
     private record RunningAttempt(Attempt attempt, SharedLease shared) {}
 
     private enum WorkState {
@@ -44,9 +51,8 @@ final class RunOnceJobCall {
 
     private final Once job;
     private final JobResultCodec result;
-    private final JobStartRecorder start;
-    private final boolean hasSchedule;
-    private volatile boolean byScheduler;
+    private final JobStart start;
+    private final LockBackend backend;
 
     /** Completes when the record has its last state, and the share is released. It never fails. */
     private final CompletableFuture<Void> settled = new CompletableFuture<>();
@@ -59,32 +65,16 @@ final class RunOnceJobCall {
 
     private CompletableFuture<Boolean> commit = CompletableFuture.completedFuture(true);
 
-    /**
-     * Creates a call of a job whose key is fixed.
-     *
-     * @param hasSchedule whether the job is periodic and has {@code @Scheduled}
-     */
-    RunOnceJobCall(Once job, JobResultCodec result, boolean hasSchedule) {
+    /** Creates a call of a job whose key is fixed. */
+    RunOnceJobCall(Once job, JobStart.Caller caller, JobResultCodec result, LockBackend backend) {
         this.job = job;
         this.result = result;
-        this.start = JobStartRecorder.of(job);
-        this.hasSchedule = hasSchedule;
+        this.start = JobStart.of(job, caller);
+        this.backend = backend;
     }
 
-    /** Announces the job's schedule without a call. It does not wait for the write. */
-    void declare() {
-        start.declared();
-    }
-
-    /** Makes the job known before it requests its lock. It does not wait for the write. */
-    void announce(boolean isScheduled) {
-        byScheduler = isScheduled;
-        start.begun();
-    }
-
-    /** Returns the time from the start until the job's next one; empty if it is not periodic. */
-    Optional<Duration> untilNext() {
-        return waitLimit().or(start::untilNext);
+    JobStart start() {
+        return start;
     }
 
     String key() {
@@ -105,6 +95,14 @@ final class RunOnceJobCall {
         }
     }
 
+    /** Logs why a call does nothing. */
+    static void logIdle(String why, boolean isManual) {
+        LOG.warn("a call does nothing: the job " + why.replaceAll("\\p{Cc}", "?")
+                + (isManual
+                        ? ". For an extra run, call the same work from a method with a plain @Locked of that name"
+                        : ""));
+    }
+
     /**
      * Returns the time until shortly before the next scheduled run; empty without a schedule. Spring plans a call when the
      * previous one has ended, so a caller that blocks a scheduled task for longer would skip that run.
@@ -123,34 +121,20 @@ final class RunOnceJobCall {
             return earlier.beginNext(this, shared);
         }
         return CompletableFuture.completedFuture(shared.lease())
-                .thenCompose(job::begin)
-                .thenCompose(decision -> {
+                .thenCompose(start::onGrant)
+                .thenAccept(decision -> {
                     if (decision instanceof Attempt attempt) {
                         shared.share();
                         running = new RunningAttempt(attempt, shared);
-                        return CompletableFuture.<Void>completedFuture(null);
+                    } else {
+                        storedResult = ((Once.Done) decision).run().result();
                     }
-                    JobRun success = ((Once.Done) decision).run();
-                    storedResult = success.result();
-                    return explainManualCall(success)
-                            ? CompletableFuture.<Void>completedFuture(null)
-                            : start.found(success, shared.lease());
                 })
                 .whenComplete((begun, failure) -> {
                     if (running == null) {
                         LeaseUsageTracker.of(shared).jobs().remove(job.key());
                     }
                 });
-    }
-
-    /** A direct call of a scheduled method is like a start at a terminal: it always logs why it does nothing. */
-    private boolean explainManualCall(JobRun success) {
-        boolean isManual = hasSchedule && !byScheduler;
-        if (isManual) {
-            LOG.warn("a call does nothing: the job " + start.whyIdle(success).replaceAll("\\p{Cc}", "?")
-                    + ". For an extra run, call the same work from a method with a plain @Locked of that name");
-        }
-        return isManual;
     }
 
     /**
@@ -172,11 +156,15 @@ final class RunOnceJobCall {
         return settled.thenCompose(recorded -> next.begin(shared));
     }
 
-    /** Returns whether the job has succeeded, for a call without the lock. If so, {@link #earlierResult} has its result. */
+    /** Returns whether the job has succeeded, for a stand-by that would otherwise need a thread. */
     CompletableFuture<Boolean> hasSucceeded() {
-        return job.findSuccess().thenApply(success -> {
-            storedResult = success.flatMap(done -> done.run().result());
-            success.ifPresent(done -> explainManualCall(done.run()));
+        return job.findSuccess().thenApply(Optional::isPresent);
+    }
+
+    /** Ends a call without the lock. Returns whether the job has succeeded; {@link #earlierResult} then has its result. */
+    CompletableFuture<Boolean> timedOut() {
+        return start.onTimeout().thenApply(success -> {
+            storedResult = success.flatMap(JobRun::result);
             return success.isPresent();
         });
     }
@@ -198,7 +186,7 @@ final class RunOnceJobCall {
         commit = joined;
         return committed -> {
             joined.complete(committed);
-            return waitsFor(joined) ? settled : CompletableFuture.completedFuture(null);
+            return waitsFor(joined) ? releasingThread(settled) : CompletableFuture.completedFuture(null);
         };
     }
 
@@ -211,8 +199,12 @@ final class RunOnceJobCall {
         try {
             storedResult = result.encode(value).map(Value::text).map(RunOnceJobCall::checkSize);
         } catch (IllegalArgumentException refused) {
-            LOG.warn("the result of " + attempt() + " is not kept: " + refused.getMessage());
+            warnOfResult(refused);
         }
+    }
+
+    private void warnOfResult(IllegalArgumentException refused) {
+        LOG.warn("the result of " + attempt() + " is not kept: " + refused.getMessage());
     }
 
     private static Value checkSize(Value text) {
@@ -238,16 +230,33 @@ final class RunOnceJobCall {
             storeResult(value);
             transaction = commit;
         }
-        if (transaction.isDone()) {
-            return recordOutcome(transaction.join());
-        }
-        transaction.thenCompose(this::recordOutcome).exceptionally(failure -> {
+        CompletableFuture<Void> recorded = transaction.thenCompose(this::recordOutcome);
+        CompletableFuture<Void> awaited =
+                transaction.isDone() ? releasingThread(recorded) : CompletableFuture.completedFuture(null);
+        awaited.thenRun(() -> recorded.exceptionally(failure -> {
             LOG.warn(
                     "the success of " + attempt() + " is not recorded, so the job may run again",
                     UserCallbacks.cause(failure));
             return null;
-        });
-        return CompletableFuture.completedFuture(null);
+        }));
+        return awaited;
+    }
+
+    /**
+     * Ends the caller's wait for a record when another call would give up. A scheduler often has one thread, and its
+     * other tasks must not wait for an hour. The write goes on in the background, with its share of the lease.
+     */
+    private CompletableFuture<Void> releasingThread(CompletableFuture<Void> recorded) {
+        if (start.recordingTime().equals(Attempt.RECORDING_TIME)) {
+            return recorded;
+        }
+        CompletableFuture<Void> awaited = recorded.copy();
+        TimeSource.Timer timeout = backend.time()
+                .schedule(
+                        () -> UserCallbacks.run(backend.executor(), () -> awaited.complete(null)),
+                        Attempt.RECORDING_TIME.toNanos());
+        awaited.whenComplete((done, failure) -> timeout.cancel());
+        return awaited;
     }
 
     /** Ends the work with a failure. The future completes when that is recorded, and never fails. */
@@ -273,8 +282,18 @@ final class RunOnceJobCall {
     private CompletableFuture<Void> recordOutcome(boolean success) {
         // The next caller treats an unrecorded failure like a recorded one.
         return success
-                ? record(attempt -> storedResult.map(attempt::succeeded).orElseGet(attempt::succeeded))
+                ? record(attempt -> storedResult
+                        .map(value -> attempt.succeeded(value).exceptionallyCompose(this::warnIfTooLarge))
+                        .orElseGet(attempt::succeeded))
                 : record(Attempt::failed).exceptionally(unrecorded -> null);
+    }
+
+    private CompletableFuture<Void> warnIfTooLarge(Throwable failure) {
+        if (!(UserCallbacks.cause(failure) instanceof IllegalArgumentException refused)) {
+            return CompletableFuture.failedFuture(failure);
+        }
+        warnOfResult(refused);
+        return CompletableFuture.completedFuture(null);
     }
 
     private CompletableFuture<Void> record(Function<Attempt, CompletableFuture<Void>> write) {

@@ -3,6 +3,7 @@ package io.claviger.spring;
 import io.claviger.LockClient;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.once.CalendarPeriod;
+import io.claviger.once.JobStart;
 import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
 import java.lang.reflect.Method;
@@ -11,7 +12,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
@@ -26,13 +26,16 @@ final class RunOnceJobSettings {
     }
 
     private final JobFactory jobs;
-    private final int attempts;
+    private final Locked settings;
     private final JobResultCodec result;
     private final boolean expected;
+    private final boolean hasMaxWait;
 
-    private RunOnceJobSettings(JobFactory jobs, int attempts, JobResultCodec result, boolean expected) {
+    private RunOnceJobSettings(
+            JobFactory jobs, Locked settings, boolean hasMaxWait, JobResultCodec result, boolean expected) {
         this.jobs = jobs;
-        this.attempts = attempts;
+        this.settings = settings;
+        this.hasMaxWait = hasMaxWait;
         this.result = result;
         this.expected = expected;
     }
@@ -46,7 +49,9 @@ final class RunOnceJobSettings {
     static Optional<RunOnceJobSettings> of(
             Method method,
             Locked settings,
+            boolean hasMaxWait,
             Optional<Duration> tolerance,
+            Optional<Duration> keep,
             UnaryOperator<String> placeholders,
             BeanFactory beans) {
         boolean hasKey = !settings.once().equals(Locked.UNSET);
@@ -60,6 +65,10 @@ final class RunOnceJobSettings {
             throw new IllegalArgumentException(
                     "'tolerance' must be above 0, and up to " + Occurrence.MAX_TOLERANCE.toDays() + "d");
         }
+        if (keep.isPresent() && !hasKey) {
+            throw new IllegalArgumentException("'keep' needs 'once'. The runs of 'oncePer' expire by themselves");
+        }
+        keep.ifPresent(Once::checkKeep);
         if (!hasKey && !hasPeriod) {
             if (settings.attempts() != Once.DEFAULT_ATTEMPTS) {
                 throw new IllegalArgumentException("'attempts' needs 'once' or 'oncePer'");
@@ -78,8 +87,8 @@ final class RunOnceJobSettings {
             throw new IllegalArgumentException("'attempts' is " + settings.attempts() + ", but must be at least 1");
         }
         if (hasKey) {
-            JobFactory jobs = perKey(placeholders.apply(settings.once()), method, beans);
-            return Optional.of(new RunOnceJobSettings(jobs, settings.attempts(), new JobResultCodec(method), false));
+            JobFactory jobs = perKey(placeholders.apply(settings.once()), keep, method, beans);
+            return Optional.of(new RunOnceJobSettings(jobs, settings, hasMaxWait, new JobResultCodec(method), false));
         }
         Optional<CalendarPeriod> period = Optional.of(StrayCharacters.remove(placeholders.apply(settings.oncePer())))
                 .filter(word -> !word.equalsIgnoreCase(SCHEDULE))
@@ -87,7 +96,8 @@ final class RunOnceJobSettings {
         MethodCronSchedule schedule = new MethodCronSchedule(method, placeholders, beans, period.isEmpty());
         return Optional.of(new RunOnceJobSettings(
                 perPeriod(period, schedule, tolerance),
-                settings.attempts(),
+                settings,
+                hasMaxWait,
                 new JobResultCodec(method),
                 MethodCronSchedule.isScheduled(method) && !schedule.isDisabled()));
     }
@@ -97,7 +107,7 @@ final class RunOnceJobSettings {
         return expected;
     }
 
-    private static JobFactory perKey(String template, Method method, BeanFactory beans) {
+    private static JobFactory perKey(String template, Optional<Duration> keep, Method method, BeanFactory beans) {
         if (StrayCharacters.remove(template).isBlank()) {
             throw new IllegalArgumentException("the key in 'once' is empty");
         }
@@ -106,7 +116,10 @@ final class RunOnceJobSettings {
                     + " oncePer = \"" + template + "\". For the key itself, write {'" + template + "'}");
         }
         LockNameTemplate key = new LockNameTemplate(template, "key", method, beans);
-        return (client, name, arguments) -> client.once(name, key.evaluate(arguments));
+        return (client, name, arguments) -> {
+            Once job = client.once(name, key.evaluate(arguments));
+            return keep.map(job::keptFor).orElse(job);
+        };
     }
 
     private static JobFactory perPeriod(
@@ -137,9 +150,20 @@ final class RunOnceJobSettings {
      * @param watched whether the job must run in each of its periods
      * @throws IllegalArgumentException if the key is not allowed
      */
-    Supplier<RunOnceJobCall> calls(LockClient client, String name, boolean watched, @Nullable Object[] arguments) {
-        Once counted = jobs.of(client, name, arguments).withAttempts(attempts).withLog(RunOnceJobCall::log);
+    RunOnceJobCall.Source calls(LockClient client, String name, boolean watched, @Nullable Object[] arguments) {
+        Once counted = jobs.of(client, name, arguments)
+                .withAttempts(settings.attempts())
+                .withLog(RunOnceJobCall::log);
         Once job = watched ? counted : counted.unwatched();
-        return () -> new RunOnceJobCall(job.withCurrentKey(), result, expected);
+        return byScheduler -> {
+            // A direct call of a scheduled method is like a start at a terminal.
+            boolean isManual = expected && !byScheduler;
+            JobStart.Caller caller = new JobStart.Caller(
+                    byScheduler && !hasMaxWait,
+                    isManual,
+                    settings.skip(),
+                    why -> RunOnceJobCall.logIdle(why, isManual));
+            return new RunOnceJobCall(job.withCurrentKey(), caller, result, client.backend());
+        };
     }
 }

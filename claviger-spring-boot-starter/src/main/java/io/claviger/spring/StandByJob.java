@@ -4,13 +4,12 @@ import io.claviger.ClavigerException;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.once.OutageRetryPolicy;
+import io.claviger.once.JobStart;
 import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -43,8 +42,6 @@ final class StandByJob {
     private final Consumer<StandByJob> scheduler;
     private final Optional<Duration> maxWait;
     private final long startNanos;
-    private final Optional<OutageRetryPolicy> outage;
-    private final AtomicBoolean warned = new AtomicBoolean();
 
     /** Whether a shutdown ends this call. An earlier start that finds its lock free is running work, and goes on. */
     private volatile boolean endsAtShutdown;
@@ -66,7 +63,7 @@ final class StandByJob {
      */
     StandByJob(
             MethodLockRequest request, StandByRegistry standBys, Consumer<StandByJob> scheduler, boolean isInShutdown) {
-        this.job = request.newJob().orElseThrow();
+        this.job = request.jobs().orElseThrow().newCall(true);
         this.request = request.with(job);
         this.id = new StandByKey(request.method(), request.lock().name(), job.key());
         this.backend = request.client().backend();
@@ -74,8 +71,6 @@ final class StandByJob {
         this.scheduler = scheduler;
         this.maxWait = request.method().maxWait(Optional.of(job));
         this.startNanos = backend.time().nanoTime();
-        this.outage =
-                request.method().hasMaxWait() ? Optional.empty() : Optional.of(new OutageRetryPolicy(job.untilNext()));
         this.endsAtShutdown = isInShutdown;
     }
 
@@ -192,7 +187,7 @@ final class StandByJob {
     boolean retriesAfter(Throwable cause) {
         if (!standBys.add(this)) {
             // A later start with the same key stands by already.
-            return outage.isPresent() && OutageRetryPolicy.isTransient(cause);
+            return job.start().outlasts(cause);
         }
         boolean waits = scheduleRetry(cause);
         if (!waits) {
@@ -202,19 +197,19 @@ final class StandByJob {
     }
 
     private boolean scheduleRetry(Throwable cause) {
-        Optional<Duration> backoff = outage.filter(rules -> OutageRetryPolicy.isTransient(cause) && !isWithdrawn())
-                .flatMap(rules -> rules.nextBackoff(elapsed()));
-        if (backoff.isEmpty()) {
+        Optional<JobStart.Retry> next =
+                isWithdrawn() ? Optional.empty() : job.start().onFailure(cause);
+        if (next.isEmpty()) {
             return false;
         }
-        if (!warned.getAndSet(true)) {
+        if (next.get().isFirst()) {
             LOG.warn("the job " + job + " waits for the end of an outage: " + cause.getMessage());
         }
         endsAtShutdown = true;
         backend.time()
                 .schedule(
                         () -> UserCallbacks.run(backend.executor(), this::retry),
-                        backoff.get().toNanos());
+                        next.get().backoff().toNanos());
         return true;
     }
 

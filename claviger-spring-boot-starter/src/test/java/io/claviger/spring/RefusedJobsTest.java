@@ -43,6 +43,18 @@ class RefusedJobsTest {
         @Locked(value = "a", once = "day")
         void periodAsKey();
 
+        @Says("'keep' needs 'once'")
+        @Locked(value = "a", oncePer = "day", keep = "90d")
+        void keptPeriod();
+
+        @Says("unit")
+        @Locked(value = "a", once = "v1", keep = "90")
+        void keptWithoutUnit();
+
+        @Says("from 1ms")
+        @Locked(value = "a", once = "v1", keep = "0")
+        void keptForNoTime();
+
         @Says("exclude each other")
         @Locked(value = "a", once = "v1", oncePer = "day")
         void keyAndPeriod();

@@ -17,6 +17,7 @@ import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.PutRequest;
 import io.claviger.test.VirtualTime;
+import io.claviger.testkit.internal.ThreadProgress;
 import java.lang.reflect.Proxy;
 import java.time.Clock;
 import java.time.Duration;
@@ -60,6 +61,7 @@ class ScheduledStartsTest {
     @EnableScheduling
     static class Beans {
         final AtomicInteger calls = new AtomicInteger();
+        volatile Runnable work = () -> {};
         volatile Instant now = THREE.minusSeconds(600);
 
         @Bean
@@ -84,6 +86,7 @@ class ScheduledStartsTest {
         @Locked(value = "nightly", oncePer = "schedule", attempts = 1)
         public void nightly() {
             beans.calls.incrementAndGet();
+            beans.work.run();
         }
 
         @Scheduled(cron = NIGHTLY, zone = "UTC")
@@ -196,6 +199,24 @@ class ScheduledStartsTest {
         start("limited");
         assertThat(scheduler.errors).hasSize(2);
         assertThatThrownBy(context.getBean(Jobs.class)::nightly).isInstanceOf(UnavailableException.class);
+    }
+
+    @Test
+    void O28_aSuccessIsRecordedAfterALongOutage_whichBlocksTheSchedulerForAMinute() {
+        CompletableFuture<Thread> worker = new CompletableFuture<>();
+        beans.work = () -> {
+            outage = Optional.of(new UnavailableException("refused"));
+            worker.complete(Thread.currentThread());
+        };
+        beans.now = THREE;
+        scheduler.start("nightly");
+        new ThreadProgress(worker.join()).awaitStandstill(Duration.ofSeconds(60));
+        pass(Duration.ofSeconds(61));
+        time.advance(Duration.ofMinutes(50));
+        outage = Optional.empty();
+        time.advance(Duration.ofSeconds(1));
+        assertThat(scheduler.errors).isEmpty();
+        assertThat(runs.last("nightly", 9)).extracting(JobRun::state).containsExactly(JobRun.State.SUCCEEDED);
     }
 
     @Test

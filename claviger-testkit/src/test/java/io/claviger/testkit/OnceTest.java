@@ -9,11 +9,14 @@ import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
+import io.claviger.engine.Rejection;
+import io.claviger.internal.Reasons;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
+import io.claviger.once.JobStart;
 import io.claviger.once.JobStatus;
 import io.claviger.once.Once;
 import io.claviger.spi.KeyValueBackend;
@@ -186,6 +189,24 @@ class OnceTest {
         full = false;
         job.run(attempt -> started.add(attempt.number()));
         assertThat(started).containsExactly(1);
+    }
+
+    @Test
+    void O28_aStartThatOutlastsOutagesAlsoOutlastsAFullDisk_andKeepsItsResult() {
+        RejectedException noSpace = Reasons.attach(new RejectedException("the disk is full"), Rejection.NO_STORAGE);
+        Once once = withWrites(put -> full, CompletableFuture.failedFuture(noSpace))
+                .once("job", "key")
+                .withLog((level, text) -> {});
+        Attempt attempt = (Attempt) JobStart.of(once, new JobStart.Caller(true, false, false, why -> {}))
+                .onGrant(once.lock().tryAcquire().orElseThrow())
+                .join();
+        full = true;
+        CompletableFuture<Void> recorded = attempt.succeeded(Value.text("receipt"));
+        space.advance(Duration.ofMinutes(59));
+        full = false;
+        space.advance(Duration.ofSeconds(1));
+        assertThat(recorded).isCompleted();
+        assertThat(runs.get("job", "key").orElseThrow().result()).contains(Value.text("receipt"));
     }
 
     private CompletableFuture<Void> succeedWhileFull() {

@@ -29,7 +29,7 @@ class PublicApiTest {
     @Test
     void apiPackagesHaveOnlyInternalClassesThatCannotMove() throws IOException {
         String needPackagePrivateMembers =
-                "once.(JobStatusEvaluator|JobStartRecorder|JobRecordGrouper|OutageRetryPolicy|JobRunRecord"
+                "once.(JobStatusEvaluator|JobStart|JobStartRecorder|JobRecordGrouper|OutageRetryPolicy|JobRunRecord"
                         + "|CronTimetable)|client.ConnectorClientFactory";
         String namedElsewhere = ".*BackendProvider|postgresql.(HostAddressFactory|LibpqSslFactory)";
         String offeredByARelease = "client.(CommandExit|Connector)";

@@ -40,6 +40,14 @@ public final class OptionConverters {
         }
     }
 
+    /** Converts a time that is usually days, so that a number without a unit would be misread as seconds. */
+    public static final class UnitRequiredConverter implements ITypeConverter<Duration> {
+        @Override
+        public Duration convert(String text) throws Exception {
+            return of(given -> Durations.parse(given, null)).convert(text);
+        }
+    }
+
     private static <T> void register(
             CommandLine line, Class<T> primitive, Class<T> boxed, ITypeConverter<T> converter) {
         line.registerConverter(primitive, converter).registerConverter(boxed, converter);

@@ -20,7 +20,7 @@ import io.claviger.engine.Rejection;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Durations;
 import io.claviger.internal.Reasons;
-import io.claviger.once.OutageRetryPolicy;
+import io.claviger.once.JobStart;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -123,7 +123,7 @@ final class LockAcquirer implements AutoCloseable {
                 return leases.get();
             }
             releaseUnused();
-            if (retriesInOutage() && backOffInOutage()) {
+            if (backOffInOutage()) {
                 continue;
             }
             String problem = isOnTable()
@@ -137,13 +137,10 @@ final class LockAcquirer implements AutoCloseable {
         }
     }
 
-    private boolean retriesInOutage() {
-        return selection.job().filter(JobInvocation::retriesInOutage).isPresent();
-    }
-
     /** Returns whether {@link #acquire} retries after a failure of its check, because an outage may have caused it. */
     boolean retriesAfter(Throwable failure) {
-        boolean retries = OutageRetryPolicy.isTransient(failure) && retriesInOutage();
+        boolean retries =
+                selection.job().filter(job -> job.start().outlasts(failure)).isPresent();
         if (retries) {
             uncertain = Optional.ofNullable(failure.getMessage());
             unreachable = failure instanceof UnavailableException;
@@ -151,17 +148,17 @@ final class LockAcquirer implements AutoCloseable {
         return retries;
     }
 
-    /** Returns false if the time for an outage has passed. It prints nothing before that, because cron mails all output. */
+    /** Returns false if the start outlasts no outage, or its time for one has passed. It prints nothing before that, since cron mails all output. */
     private boolean backOffInOutage() throws EarlyExitException, InterruptedException {
-        Optional<Duration> pause = selection.job().flatMap(JobInvocation::outageBackoff);
+        Optional<Duration> pause =
+                selection.job().flatMap(job -> job.start().nextRetry()).map(JobStart.Retry::backoff);
         if (pause.isEmpty() && !unreachable) {
             return false;
         }
         if (pause.isEmpty()) {
-            reporter.accept(
-                    "not started, because an outage has lasted for " + Durations.format(OutageRetryPolicy.MAX_OUTAGE)
-                            + " or until the job's next time: "
-                            + TerminalText.of(uncertain.orElse("no response came in time")));
+            reporter.accept("not started, because an outage has lasted for " + Durations.format(JobStart.MAX_OUTAGE)
+                    + " or until the job's next time: "
+                    + TerminalText.of(uncertain.orElse("no response came in time")));
             throw new EarlyExitException(ExitCodes.NO_SERVER);
         }
         if (events.poll(pause.get().toMillis(), TimeUnit.MILLISECONDS)
@@ -204,8 +201,7 @@ final class LockAcquirer implements AutoCloseable {
             }
             throw failed(failed.failure());
         }
-        if (event instanceof RunLoopEvent.JobAlreadySucceeded done) {
-            selection.job().ifPresent(job -> job.foundSuccess(done.success(), Optional.empty()));
+        if (event instanceof RunLoopEvent.JobAlreadySucceeded) {
             throw new EarlyExitException(0);
         }
         Optional<MultiLease> granted = ((RunLoopEvent.AcquireCompleted) event).leases();
@@ -257,12 +253,9 @@ final class LockAcquirer implements AutoCloseable {
                     ? locks.acquire(limit.get().isNegative() ? Duration.ZERO : limit.get())
                     : Optional.of(locks.acquire());
             unused = granted.orElse(null);
-            Optional<JobInvocation> refused = job.filter(started -> granted.isEmpty());
-            refused.ifPresent(JobInvocation::gaveUp);
-            events.add(refused.filter(started -> !selection.skips())
-                    .flatMap(JobInvocation::findSuccess)
-                    .<RunLoopEvent>map(RunLoopEvent.JobAlreadySucceeded::new)
-                    .orElse(new RunLoopEvent.AcquireCompleted(granted)));
+            boolean isDone = granted.isEmpty()
+                    && job.filter(JobInvocation::isDoneWithoutLock).isPresent();
+            events.add(isDone ? new RunLoopEvent.JobAlreadySucceeded() : new RunLoopEvent.AcquireCompleted(granted));
         } catch (InterruptedException e) {
             // Only a signal interrupts this thread. The main thread has handled the signal and does not wait for a
             // result.

@@ -92,7 +92,10 @@ public final class RunCommand extends CliCommand {
         List<String> names = names(command);
         Optional<JobInvocation> job = once.plan(names, locking, context.environment(), this::printError)
                 .map(plan -> new JobInvocation(
-                        plan, locking.waiting.isLimited() || options.hasConnectTimeout(), this::printError));
+                        plan,
+                        locking.waiting.isLimited() || options.hasConnectTimeout(),
+                        locking.waiting.skips(),
+                        this::printError));
         try {
             return run(command, names, job);
         } catch (BadOptionException wrong) {

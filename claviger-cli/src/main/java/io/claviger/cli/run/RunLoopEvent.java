@@ -4,7 +4,6 @@ import io.claviger.Lease;
 import io.claviger.LossReason;
 import io.claviger.MultiLease;
 import io.claviger.cli.process.Signals;
-import io.claviger.once.JobRun;
 import java.util.Optional;
 
 /**
@@ -21,7 +20,7 @@ sealed interface RunLoopEvent {
     record AcquireCompleted(Optional<MultiLease> leases) implements RunLoopEvent {}
 
     /** The lock was not granted, but its run-once job has succeeded. */
-    record JobAlreadySucceeded(JobRun success) implements RunLoopEvent {}
+    record JobAlreadySucceeded() implements RunLoopEvent {}
 
     /** The request for the locks failed. */
     record AcquireFailed(RuntimeException failure) implements RunLoopEvent {}

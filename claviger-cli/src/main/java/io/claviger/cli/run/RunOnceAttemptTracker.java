@@ -16,6 +16,7 @@ import io.claviger.internal.Durations;
 import io.claviger.internal.ShellWords;
 import io.claviger.once.Attempt;
 import io.claviger.once.JobRun;
+import io.claviger.once.JobStart;
 import io.claviger.once.Once;
 import java.time.Duration;
 import java.util.Map;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +43,7 @@ final class RunOnceAttemptTracker implements AttemptTracker {
 
     private static final long POLL_INTERVAL_MILLIS = 50;
 
-    private final JobInvocation start;
+    private final JobStart start;
     private final RunOncePlan plan;
     private final LockAcquirer acquirer;
     private final Optional<String> url;
@@ -49,9 +51,9 @@ final class RunOnceAttemptTracker implements AttemptTracker {
     private @Nullable Attempt attempt;
 
     /** @param url the value of {@code --url}, if it was on the command line */
-    RunOnceAttemptTracker(JobInvocation start, LockAcquirer acquirer, Optional<String> url, Consumer<String> reporter) {
-        this.start = start;
-        this.plan = start.plan();
+    RunOnceAttemptTracker(JobInvocation job, LockAcquirer acquirer, Optional<String> url, Consumer<String> reporter) {
+        this.start = job.start();
+        this.plan = job.plan();
         this.acquirer = acquirer;
         this.url = url;
         this.reporter = reporter;
@@ -61,14 +63,13 @@ final class RunOnceAttemptTracker implements AttemptTracker {
     public boolean begin(MultiLease leases, LockAcquirer.LeaseCheck leaseCheck)
             throws EarlyExitException, InterruptedException {
         Lease lease = leases.leases().get(0);
-        CompletableFuture<Once.Turn> begun = start.job().begin(lease);
+        CompletableFuture<Once.Turn> begun = start.onGrant(lease);
         Optional<Throwable> failure = await(begun, lease);
         if (failure.isPresent()) {
             exitUnlessTransient(failure.get());
             return false;
         }
-        if (begun.join() instanceof Once.Done done) {
-            start.foundSuccess(done.run(), Optional.of(lease));
+        if (begun.join() instanceof Once.Done) {
             throw new EarlyExitException(0);
         }
         attempt = (Attempt) begun.join();
@@ -133,14 +134,15 @@ final class RunOnceAttemptTracker implements AttemptTracker {
     }
 
     private int succeeded() throws InterruptedException {
+        long endNanos = System.nanoTime() + start.recordingTime().toNanos();
         CompletableFuture<Void> write = attempt().exited(0);
         boolean slow = !isDoneWithin(write, SILENT_WAIT.toMillis());
         if (slow) {
             reporter.accept("the command has succeeded, but that is not recorded yet. Retrying for up to "
-                    + Durations.format(Attempt.RECORDING_TIME)
+                    + Durations.format(start.recordingTime())
                     + (acquirer.isOnTable() ? "" : ". Check: claviger status"));
         }
-        Optional<Throwable> failure = await(write, attempt().lease());
+        Optional<Throwable> failure = await(write, () -> endNanos - System.nanoTime() > 0, "no response came in time");
         if (failure.isEmpty()) {
             if (slow) {
                 reporter.accept("the success is recorded");
@@ -152,13 +154,21 @@ final class RunOnceAttemptTracker implements AttemptTracker {
         return ExitCodes.NOT_RECORDED;
     }
 
+    private Optional<Throwable> await(CompletableFuture<?> request, Lease lease) throws InterruptedException {
+        return await(request, lease::isValid, "the lock was lost");
+    }
+
     /**
-     * Waits for a request, but only briefly after a signal or the loss of the lock.
+     * Waits for a request, but only briefly after a signal, or when it is no longer worth it.
      *
+     * @param whyNot the reason for the latter
      * @return its failure, or a {@link TimeoutException} if it is still under way
      */
-    private Optional<Throwable> await(CompletableFuture<?> request, Lease lease) throws InterruptedException {
-        while (acquirer.pendingSignal().isEmpty() && lease.isValid() && !isDoneWithin(request, POLL_INTERVAL_MILLIS)) {
+    private Optional<Throwable> await(CompletableFuture<?> request, BooleanSupplier isWorthIt, String whyNot)
+            throws InterruptedException {
+        while (acquirer.pendingSignal().isEmpty()
+                && isWorthIt.getAsBoolean()
+                && !isDoneWithin(request, POLL_INTERVAL_MILLIS)) {
             // A signal stays in the queue, for the LockAcquirer.
         }
         try {
@@ -169,7 +179,7 @@ final class RunOnceAttemptTracker implements AttemptTracker {
         } catch (TimeoutException late) {
             return Optional.of(new TimeoutException(acquirer.pendingSignal()
                     .map(signal -> "the signal " + signal + " ended the wait")
-                    .orElse("the lock was lost")));
+                    .orElse(whyNot)));
         }
     }
 

@@ -27,6 +27,7 @@ final class RunOnceOptions {
     static final String HEADING = "Succeed once, on one of several hosts";
 
     private static final String TOLERANCE = "--tolerance";
+    private static final String KEEP = "--keep";
     private static final String ONCE = "--once";
     private static final String ONCE_PER = JobPeriodParser.NAME;
 
@@ -47,14 +48,21 @@ final class RunOnceOptions {
     private Optional<Duration> tolerance = Optional.empty();
 
     @OptionGroup
-    private final ExtraRunOption extra = new ExtraRunOption();
+    private final RepeatingOptions extra = new RepeatingOptions();
 
-    /** A forgotten variable would repeat the job on every host. */
+    /** A forgotten variable would let jobs run again. */
     @CommandLineOnly
     @HelpHeading(HEADING)
-    static final class ExtraRunOption {
+    static final class RepeatingOptions {
         @Option(name = "--again", description = "run it once more. In a crontab, it would run on every host")
         boolean again;
+
+        @Option(
+                name = KEEP,
+                label = "90d",
+                description = "forget the run of --once this long after its end",
+                converter = OptionConverters.UnitRequiredConverter.class)
+        Optional<Duration> keep = Optional.empty();
     }
 
     /** Explains a missing name if the shell may have dropped an empty value. Returns empty without these options. */
@@ -77,6 +85,7 @@ final class RunOnceOptions {
     Optional<RunOncePlan> plan(
             List<String> names, LockingOptions locking, Map<String, String> environment, Consumer<String> reporter) {
         tolerance.ifPresent(this::checkTolerance);
+        extra.keep.ifPresent(this::checkKeep);
         if (key.isEmpty() && period.isEmpty()) {
             checkUnused(environment);
             return Optional.empty();
@@ -109,7 +118,8 @@ final class RunOnceOptions {
                 current.map(now -> now.occurrence().key()).orElseGet(key::orElseThrow),
                 current,
                 attempts.orElse(Once.DEFAULT_ATTEMPTS),
-                extra.again);
+                extra.again,
+                extra.keep);
         try {
             Once.check(plan.name(), plan.key());
         } catch (IllegalArgumentException invalid) {
@@ -143,6 +153,17 @@ final class RunOnceOptions {
             throw new BadOptionException(
                     TOLERANCE,
                     "must be above 0, and up to " + Occurrence.MAX_TOLERANCE.toDays() + "d. Write a time such as 1h");
+        }
+    }
+
+    private void checkKeep(Duration time) {
+        if (key.isEmpty()) {
+            throw new BadOptionException(KEEP, "needs --once as well. The runs of --once-per expire by themselves");
+        }
+        try {
+            Once.checkKeep(time);
+        } catch (IllegalArgumentException invalid) {
+            throw new BadOptionException(KEEP, "is invalid: " + invalid.getMessage());
         }
     }
 

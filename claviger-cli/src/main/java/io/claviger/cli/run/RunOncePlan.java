@@ -12,8 +12,10 @@ import java.util.Optional;
  *
  * @param period the source of the key; empty if the user has chosen the key
  * @param isExtraRun whether this is an extra run
+ * @param keep how long a run with a key of the user stays after its end; empty for ever
  */
-record RunOncePlan(String name, String key, Optional<Period> period, int attempts, boolean isExtraRun) {
+record RunOncePlan(
+        String name, String key, Optional<Period> period, int attempts, boolean isExtraRun, Optional<Duration> keep) {
     /** The occurrence that the start of the command belongs to, and that start by the host's clock. */
     record Period(Occurrence occurrence, Instant start) {}
 
@@ -29,7 +31,7 @@ record RunOncePlan(String name, String key, Optional<Period> period, int attempt
      */
     Once of(LockClient client) {
         Once job = period.map(current -> Once.recurring(client, name, clock -> current.occurrence()))
-                .orElseGet(() -> client.once(name, key))
+                .orElseGet(() -> keep.map(client.once(name, key)::keptFor).orElseGet(() -> client.once(name, key)))
                 .withAttempts(attempts);
         return isExtraRun ? job.again() : job;
     }

@@ -13,6 +13,7 @@ import io.claviger.spi.Grant;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.Validity;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -236,9 +237,13 @@ public final class DynamoGrant implements Grant {
         if (overdue) {
             backend.onLoop(() -> {
                 renewer.failWaitingCalls();
-                backend.onLoopAfter(() -> startRelease(0, false), Math.max(0, leaseNanos() - elapsedNanos()));
+                backend.onLoopAfter(this::releaseAfterLoss, Math.max(0, leaseNanos() - elapsedNanos()));
             });
         }
+    }
+
+    private void releaseAfterLoss() {
+        Objects.requireNonNull(lease).releaseAfterLoss(() -> backend.onLoop(() -> startRelease(0, false)));
     }
 
     /** Ends the lease, since the grant is no longer in the table. Called on the loop. */

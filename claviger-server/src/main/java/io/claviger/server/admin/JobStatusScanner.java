@@ -4,8 +4,10 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
 import io.claviger.engine.RecordView;
 import io.claviger.internal.JobAndPoolNames;
+import io.claviger.kv.Entry;
 import io.claviger.once.JobRecordGrouper;
 import io.claviger.once.JobRun;
+import io.claviger.once.JobRunRecord;
 import io.claviger.once.JobStatus;
 import io.claviger.once.JobStatusEvaluator;
 import java.time.Instant;
@@ -45,7 +47,7 @@ final class JobStatusScanner {
     private final List<JobStatusEvaluator> unresolved = new ArrayList<>();
     private long unresolvedBytes;
     private long textBytes;
-    private int permanentRuns;
+    private int keyedRuns;
     private int standBys;
     private int omitted;
     private Optional<String> lastOmitted = Optional.empty();
@@ -72,10 +74,11 @@ final class JobStatusScanner {
 
     /** Adds the next record in the order of the keys. */
     void add(RecordView record) {
-        if (scope == Scope.ALL && record.leftNanos() == Long.MAX_VALUE && ++permanentRuns > JobPageSearch.MAX_RECORDS) {
+        Entry entry = RecordScanner.entry(record);
+        if (scope == Scope.ALL && JobRunRecord.hasKeyOfCaller(entry) && ++keyedRuns > JobPageSearch.MAX_RECORDS) {
             return;
         }
-        if (!survey.add(RecordScanner.entry(record))) {
+        if (!survey.add(entry)) {
             Optional<String> job = JobAndPoolNames.ownerOfRecord(record.key());
             omitted += job.equals(lastOmitted) ? 0 : 1;
             lastOmitted = job;
@@ -96,7 +99,7 @@ final class JobStatusScanner {
 
     /** Returns whether no job was left out, and no run of a job that is not periodic. */
     boolean isComplete() {
-        return omitted == 0 && permanentRuns <= JobPageSearch.MAX_RECORDS;
+        return omitted == 0 && keyedRuns <= JobPageSearch.MAX_RECORDS;
     }
 
     /** Returns the number of jobs that are nested too deeply. */

@@ -1,0 +1,68 @@
+package io.claviger.once;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/**
+ * The settings of a {@link Once}.
+ *
+ * @param attempts the number of attempts of all callers together
+ * @param extraRun whether the caller makes an attempt regardless of the record (SPEC O23)
+ * @param retriesOutages whether a call keeps trying during an outage (O21)
+ * @param keep how long a run with a key of the caller stays after its end (O29); empty for ever
+ * @param log gets warnings, and the reason why a call does nothing
+ */
+record JobSettings(
+        int attempts,
+        Clock clock,
+        boolean watched,
+        boolean extraRun,
+        boolean retriesOutages,
+        Optional<Duration> keep,
+        BiConsumer<System.Logger.Level, String> log) {
+    static JobSettings defaults() {
+        return new JobSettings(
+                Once.DEFAULT_ATTEMPTS,
+                Clock.system(ZoneId.systemDefault()),
+                true,
+                false,
+                false,
+                Optional.empty(),
+                (level, text) -> System.getLogger(Once.class.getName()).log(level, text));
+    }
+
+    JobSettings withAttempts(int limit) {
+        return new JobSettings(limit, clock, watched, extraRun, retriesOutages, keep, log);
+    }
+
+    JobSettings withClock(Clock other) {
+        return new JobSettings(attempts, other, watched, extraRun, retriesOutages, keep, log);
+    }
+
+    JobSettings withLog(BiConsumer<System.Logger.Level, String> other) {
+        return new JobSettings(attempts, clock, watched, extraRun, retriesOutages, keep, other);
+    }
+
+    JobSettings unwatched() {
+        return new JobSettings(attempts, clock, false, extraRun, retriesOutages, keep, log);
+    }
+
+    JobSettings asExtraRun() {
+        return new JobSettings(attempts, clock, watched, true, retriesOutages, keep, log);
+    }
+
+    JobSettings retryingOutages() {
+        return new JobSettings(attempts, clock, watched, extraRun, true, keep, log);
+    }
+
+    JobSettings keptFor(Duration time) {
+        return new JobSettings(attempts, clock, watched, extraRun, retriesOutages, Optional.of(time), log);
+    }
+
+    void warn(String text) {
+        log.accept(System.Logger.Level.WARNING, text);
+    }
+}
