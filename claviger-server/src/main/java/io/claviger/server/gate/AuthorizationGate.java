@@ -303,9 +303,13 @@ public final class AuthorizationGate {
 
         private Event.@Nullable Rejected checkRoles(Command command, LockMachine machine) {
             String denial = CommandPermissionChecker.denial(caller, command, machine.holdings());
-            return denial == null
-                    ? null
-                    : recorded(Event.Rejected.notAllowed(sessionOf(command), denial), command, machine);
+            if (denial == null) {
+                return null;
+            }
+            Event.Rejected rejection = Event.Rejected.notAllowed(sessionOf(command), denial);
+            return CommandPermissionChecker.isExpectedOfJob(caller, command)
+                    ? rejection
+                    : recorded(rejection, command, machine);
         }
 
         /** A retry of a command that has taken effect gets its reply, and is not a denial. */

@@ -96,6 +96,22 @@ final class CommandPermissionChecker {
                 : denial(caller, Operation.LOCK, guard.get().name());
     }
 
+    /**
+     * Returns whether a denied command is a usual step of a job with only the role {@code lock}. Its client does not know
+     * its roles, so it tries to write without a guard first (O19).
+     */
+    static boolean isExpectedOfJob(Caller caller, Command command) {
+        String key = "";
+        if (command instanceof Command.PutRecord put && put.guard().isEmpty()) {
+            key = put.key();
+        } else if (command instanceof Command.DeleteRecord delete
+                && delete.guard().isEmpty()) {
+            key = delete.key();
+        }
+        return JobAndPoolNames.isStartOrNote(key)
+                && caller.may(AccessRole.LOCK, JobAndPoolNames.jobOfRecord(key).orElseThrow());
+    }
+
     /** Returns whether a record belongs to the job or the pool whose lock guards the write. */
     static boolean isGuardedByOwner(String key, Optional<RecordWriteGuard> guard) {
         return guard.isPresent()
