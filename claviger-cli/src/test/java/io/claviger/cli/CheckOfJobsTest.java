@@ -3,9 +3,11 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.fixtures.server.Identities;
 import io.claviger.fixtures.server.TestServer;
@@ -13,12 +15,16 @@ import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
+import io.claviger.once.CalendarPeriod;
 import io.claviger.server.security.Security;
+import io.claviger.wire.HistoryEvent;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,11 +54,127 @@ class CheckOfJobsTest {
     }
 
     /** Returns the message of one check; empty without one. */
-    private String message() throws Exception {
+    private String message(String... options) throws Exception {
         Path file = Files.writeString(folder.resolve("message"), "");
-        assertThat(claviger(0, "once", "check", "--on-change", "cat >'" + file + "'"))
+        Stream<String> check = Stream.of("once", "check", "--on-change", "cat >'" + file + "'");
+        assertThat(claviger(0, Stream.concat(check, Stream.of(options)).toArray(String[]::new)))
                 .isEmpty();
         return Files.readString(file);
+    }
+
+    @Test
+    void O11_withKeysTheCheckAlsoReportsAFailedMigration_andItsRecovery() throws Exception {
+        assertThat(claviger(1, "once", "check", "--with-keys")).contains("no periodic job");
+        claviger(0, "run", "--once", "7", "invoice/7", "--", "true");
+        assertThat(claviger(0, "once", "check", "--with-keys")).doesNotContain("invoice");
+        claviger(0, "run", "--once-per", RARE, "backup", "--", "true");
+        claviger(1, "run", "--once", "v42", "migrate", "--", "false");
+
+        assertThat(claviger(0, "once", "check")).doesNotContain("migrate");
+        assertThat(claviger(1, "once", "check", "--with-keys"))
+                .containsSubsequence("migrate", "failed", "backup")
+                .doesNotContain("invoice");
+        assertThat(message()).isEmpty();
+        assertThat(message("--with-keys")).contains("migrate", "failed");
+        assertThat(message() + message("--with-keys")).isEmpty();
+        claviger(0, "run", "--once", "v42", "migrate", "--", "true");
+        assertThat(message("--with-keys")).contains("migrate", "ok").doesNotContain("invoice");
+        assertThat(message("--with-keys")).isEmpty();
+    }
+
+    @Test
+    void O29_oldRunsAreForgottenOnlyWithAPrefix_anAge_andAConfirmation() throws Exception {
+        Clock earlier = Clock.offset(Clock.systemUTC(), Duration.ofDays(-91));
+        others.once("invoice/1", "1").withClock(earlier).run(attempt -> {});
+        others.once("invoice/2", "2").run(attempt -> {});
+        assertThat(claviger(2, "once", "forget", "--prefix", "", "--older-than", "90d", "--yes"))
+                .contains("is empty");
+        assertThat(claviger(2, "once", "forget", "--prefix", "invoice/", "--yes"))
+                .contains("needs --older-than");
+        assertThat(claviger(2, "once", "forget", "--older-than", "90d", "invoice/1", "1"))
+                .contains("needs --prefix");
+        assertThat(claviger(2, "once", "forget", "--prefix", "invoice/", "--older-than", "90", "--yes"))
+                .contains("unit");
+        assertThat(claviger(2, "once", "forget", "--prefix", "i", "--older-than", "90d", "x"))
+                .contains("NAME");
+        assertThat(claviger(2, "once", "forget", "--prefix", "invoice/", "--older-than", "90d"))
+                .contains("1 run ", "--yes");
+        assertThat(claviger(0, "once", "forget", "--prefix", "invoice/", "--older-than", "90d", "--yes"))
+                .contains("forgot 1 run ");
+        assertThat(claviger(0, "once", "ls")).contains("invoice/2").doesNotContain("invoice/1");
+    }
+
+    @Test
+    void O29_keepNeedsAKeyAndAUnit_andHasNoVariable() throws Exception {
+        assertThat(claviger(2, "run", "--keep", "90d", "job", "--", "true")).contains("needs --once");
+        assertThat(claviger(2, "run", "--keep", "90d", "--once-per", "day", "job", "--", "true"))
+                .contains("needs --once");
+        assertThat(claviger(2, "run", "--keep", "90", "--once", "k", "job", "--", "true"))
+                .contains("unit");
+        assertThat(claviger(2, "run", "--keep", "0", "--once", "k", "job", "--", "true"))
+                .contains("for ever");
+        InProcessCli.start(
+                        connection -> LockClient.connect(url),
+                        Map.of("CLAVIGER_KEEP", "1d"),
+                        "run",
+                        "--once",
+                        "k",
+                        "job",
+                        "--",
+                        "true")
+                .status();
+        assertThat(others.keyValues()
+                        .get(JobAndPoolNames.onceRecord("job", "k"))
+                        .orElseThrow()
+                        .timeLeft())
+                .isEmpty();
+    }
+
+    @Test
+    void O19_theRoleLockLeavesNoRefusalInTheHistory_andNoStartOfAnUnwatchedJob() throws Exception {
+        try (TestServer server = TestServer.builder()
+                        .identities(
+                                folder, Identities.identity("ops", "*=admin"), Identities.identity("team", "job=lock"))
+                        .start();
+                LockClient team = RemoteConfig.parse(server.url()).toBuilder()
+                        .password(Identities.password("team"))
+                        .build()
+                        .connect();
+                RemoteAdmin ops = RemoteConfig.parse(server.url()).toBuilder()
+                        .password(Identities.password("ops"))
+                        .build()
+                        .connectAdmin()) {
+            NotifiedHosts host = new NotifiedHosts(
+                    new BackendClientFactory(),
+                    Map.of("CLAVIGER_URL", server.url(), "CLAVIGER_PASSWORD", Identities.password("team")),
+                    folder);
+            try (Lease taken = team.lock("job").acquire()) {
+                host.claviger(123, "run", "--once-per", RARE, "--no-wait", taken.name(), "--", "true");
+            }
+            host.claviger(127, "run", "--once", "k", "job", "--", "/none/job");
+            host.job(127, "job", "/none/job");
+            host.claviger(0, "once", "mute", "job", "--for", "1h");
+            host.claviger(0, "once", "mute", "job", "--for", "0");
+            host.job(0, "job", "true");
+            team.oncePer("job", CalendarPeriod.DAY)
+                    .unwatched()
+                    .withLog((level, text) -> {})
+                    .run(attempt -> {});
+            assertThat(team.keyValues().exists(JobAndPoolNames.onceStartNote("job")))
+                    .isFalse();
+            assertThat(ops.history("", 0, 100).events())
+                    .extracting(HistoryEvent::kind)
+                    .isNotEmpty()
+                    .doesNotContain(HistoryEvent.Kind.REFUSED);
+
+            assertThatThrownBy(() -> team.keyValues().put(JobAndPoolNames.onceMute("job"), Value.text("x")))
+                    .isInstanceOf(RejectedException.class);
+            assertThatThrownBy(() -> team.keyValues().delete(JobAndPoolNames.onceRecord("job", "k")))
+                    .isInstanceOf(RejectedException.class);
+            assertThat(ops.history("", 0, 100).events())
+                    .extracting(HistoryEvent::kind)
+                    .containsOnlyOnce(HistoryEvent.Kind.REFUSED);
+        }
     }
 
     @Test

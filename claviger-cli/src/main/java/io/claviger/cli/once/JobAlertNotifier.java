@@ -25,8 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -52,13 +52,26 @@ final class JobAlertNotifier {
 
     /** The calls with equal values share their messages. */
     record AlertSubscription(
-            String command, List<String> names, Optional<Duration> within, boolean asJson, String lockPrefix) {
+            String command,
+            List<String> names,
+            Optional<Duration> within,
+            boolean withKeys,
+            boolean asJson,
+            String lockPrefix) {
         String id() {
-            Stream<String> options =
-                    Stream.of(command, within.map(Duration::toString).orElse(""), "" + asJson);
+            Stream<String> options = Stream.of(
+                    command, within.map(Duration::toString).orElse(""), asJson + (withKeys ? " with keys" : ""));
             return ReportedAlertStore.digest(
                     Stream.concat(options, names.stream()).toList());
         }
+    }
+
+    /** @param hasAnyJob whether there is a job, even if it has no line because it is healthy and not periodic */
+    record Findings(List<JobCheckResult> jobs, boolean hasAnyJob) {}
+
+    /** Checks the jobs. Those that were reported need a line even if they are healthy, for their recovery. */
+    interface Check {
+        Findings run(JobRuns runs, Instant now, Predicate<String> wasReported);
     }
 
     private final AlertSubscription subscription;
@@ -78,7 +91,7 @@ final class JobAlertNotifier {
     }
 
     /** Returns the exit status. */
-    int run(BiFunction<JobRuns, Instant, List<JobCheckResult>> check) throws InterruptedException {
+    int run(Check check) throws InterruptedException {
         try (LockClient client = context.clientFactory().open(connection)) {
             JobRuns runs = JobRuns.of(client);
             String name = subscription.lockPrefix() + subscription.id();
@@ -89,7 +102,7 @@ final class JobAlertNotifier {
                                     + Durations.format(LOCK_WAIT) + ". See: claviger ls"));
             try {
                 ReportedAlertStore reported = new ReportedAlertStore(client, lease);
-                return reportChanges(reported, check.apply(runs, reported.now()));
+                return reportChanges(reported, check.run(runs, reported.now(), reported::contains));
             } finally {
                 lease.closeUnused();
             }
@@ -106,10 +119,10 @@ final class JobAlertNotifier {
         }
     }
 
-    private int reportChanges(ReportedAlertStore reported, List<JobCheckResult> found) throws InterruptedException {
-        List<JobCheckResult> lines = new ArrayList<>(found);
+    private int reportChanges(ReportedAlertStore reported, Findings found) throws InterruptedException {
+        List<JobCheckResult> lines = new ArrayList<>(found.jobs());
         lines.add(
-                found.isEmpty()
+                !found.hasAnyJob()
                         ? JobCheckResult.missing(ALL_JOBS, NO_JOB)
                         : JobCheckResult.fine(ALL_JOBS, "a job was found"));
         List<JobCheckResult> changes = new ArrayList<>(reported.update(lines));

@@ -10,6 +10,7 @@ import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.OptionGroup;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.once.JobRuns;
 import java.time.Instant;
@@ -61,6 +62,11 @@ abstract class JobRunsCommand extends CliCommand {
         Stream.of(typed).forEach(literal::check);
         printError(message);
         return NOTHING;
+    }
+
+    /** Reports a job without records, and returns the exit status. The job's name follows the start of the message. */
+    final int noJob(String start, String job) {
+        return notFound(start + LockFormatter.quoted(job) + ". To see the jobs: claviger once check", job);
     }
 
     /** Returns a time in UTC, for a table. */

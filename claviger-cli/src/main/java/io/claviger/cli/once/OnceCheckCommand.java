@@ -13,8 +13,12 @@ import io.claviger.cli.output.TablePrinter;
 import io.claviger.once.JobRuns;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 
 /** {@code claviger once check}: reports which jobs are overdue or have failed. */
 @CommandDefinition(
@@ -42,6 +46,9 @@ final class OnceCheckCommand extends JobRunsCommand {
 
     @Option(name = "--within", label = "26h", description = "also demand a success within this time")
     private Optional<Duration> within = Optional.empty();
+
+    @Option(name = "--with-keys", description = "without NAME, also report failed jobs with --once")
+    private boolean withKeys;
 
     @OptionGroup
     private final NotifyOptions notifyOptions = new NotifyOptions();
@@ -89,13 +96,14 @@ final class OnceCheckCommand extends JobRunsCommand {
             throw new BadOptionException(LOCK_PREFIX, "needs " + ON_CHANGE + " as well");
         }
         return withRuns(runs -> {
-            List<JobCheckResult> jobs = check(runs, Instant.now());
+            JobAlertNotifier.Findings found = check(runs, Instant.now(), name -> false);
+            List<JobCheckResult> jobs = found.jobs();
             try {
                 print(jobs);
             } catch (TablePrinter.OutputClosedException closed) {
                 // The status must indicate the result, even if nothing reads the lines.
             }
-            if (jobs.isEmpty()) {
+            if (!found.hasAnyJob()) {
                 printError(JobAlertNotifier.NO_JOB);
                 return NOTHING;
             }
@@ -111,12 +119,27 @@ final class OnceCheckCommand extends JobRunsCommand {
                 command,
                 names.stream().sorted().distinct().toList(),
                 within,
+                withKeys && names.isEmpty(),
                 format.json,
                 notifyOptions.lockPrefix.orElse("once-check/"));
         return new JobAlertNotifier(subscription, connection(), context, this::printError).run(this::check);
     }
 
-    private List<JobCheckResult> check(JobRuns runs, Instant now) {
+    private JobAlertNotifier.Findings check(JobRuns runs, Instant now, Predicate<String> wasReported) {
+        List<JobCheckResult> jobs = new ArrayList<>(checkNamedOrPeriodic(runs, now));
+        AtomicBoolean hasAnyJob = new AtomicBoolean(!jobs.isEmpty());
+        if (withKeys && names.isEmpty()) {
+            runs.checkKeyed(now, job -> {
+                        hasAnyJob.set(true);
+                        return !job.isHealthy() || wasReported.test(job.name());
+                    })
+                    .forEach(job -> jobs.add(JobCheckResult.of(job, Optional.empty(), now)));
+            jobs.sort(Comparator.comparing(job -> !job.needsAttention()));
+        }
+        return new JobAlertNotifier.Findings(jobs, hasAnyJob.get());
+    }
+
+    private List<JobCheckResult> checkNamedOrPeriodic(JobRuns runs, Instant now) {
         if (names.isEmpty()) {
             return runs.check(now).stream()
                     .map(job -> JobCheckResult.of(job, within, now))

@@ -1,6 +1,7 @@
 package io.claviger.cli.once;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
@@ -10,28 +11,34 @@ import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.once.JobRuns;
 import io.claviger.once.Once;
+import java.util.List;
 import java.util.Optional;
 
-/** {@code claviger once forget}: deletes the record of a run, or all records of a job. */
+/** {@code claviger once forget}: deletes the record of a run, all records of a job, or old runs. */
 @CommandDefinition(
         name = "forget",
         header = {
             "Let a job run again with a key, with all its attempts, or retire it.",
             "",
-            "  claviger once forget migrate v42",
             "  claviger once forget migrate v42      the key is in: claviger once ls",
             "  claviger once forget nightly --all    once check no longer expects it",
+            "  claviger once forget --prefix invoice/ --older-than 90d",
             ""
         },
         usage = "claviger once forget [options] NAME KEY|--all",
         footer = "Exit status: 0 done, 1 no such run, 123 running or refused, 125 no server.")
-final class OnceForgetCommand extends JobChangeCommand {
+final class OnceForgetCommand extends JobRunsCommand {
+    @Argument(label = "NAME", optional = true)
+    private Optional<String> job = Optional.empty();
 
     @Argument(label = "KEY", index = 1, optional = true)
     private Optional<String> key = Optional.empty();
 
     @OptionGroup
     private final AllRunsOption scope = new AllRunsOption();
+
+    @OptionGroup
+    private final OldRunsForgetter oldRuns = new OldRunsForgetter();
 
     /** A variable must not widen a deletion. */
     @CommandLineOnly
@@ -45,7 +52,26 @@ final class OnceForgetCommand extends JobChangeCommand {
     }
 
     @Override
-    int change(String job) {
+    boolean onlyReads() {
+        return false;
+    }
+
+    @Override
+    protected int run() {
+        Optional<String> prefix = oldRuns.prefix();
+        if (prefix.isEmpty()) {
+            return forget(
+                    job.orElseThrow(() -> new BadOptionException("NAME is missing. Take it from 'claviger once ls'")));
+        }
+        if (job.isPresent() || scope.all) {
+            throw new BadOptionException("--prefix", "cannot be combined with " + (scope.all ? "--all" : "a NAME"));
+        }
+        literal.checkPrefix(prefix.get(), () -> false);
+        return withRuns(runs -> oldRuns.run(runs, out(), err(), this::printError));
+    }
+
+    private int forget(String job) {
+        LockNameValidator.check(List.of(job));
         if (scope.all == key.isPresent()) {
             throw new BadOptionException(
                     scope.all

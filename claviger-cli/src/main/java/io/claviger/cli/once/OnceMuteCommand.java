@@ -1,6 +1,8 @@
 package io.claviger.cli.once;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.LockNameValidator;
+import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
@@ -9,6 +11,7 @@ import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockFormatter;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger once mute}: keeps a job from failing the check for a time. */
@@ -23,7 +26,9 @@ import java.util.Optional;
         },
         usage = "claviger once mute [options] NAME --for TIME",
         footer = "Exit status: 0 done, 1 no such job, 123 refused, 125 no server.")
-final class OnceMuteCommand extends JobChangeCommand {
+final class OnceMuteCommand extends JobRunsCommand {
+    @Argument(label = "NAME")
+    private String job = "";
 
     @OptionGroup
     private final MuteDurationOption length = new MuteDurationOption();
@@ -40,7 +45,13 @@ final class OnceMuteCommand extends JobChangeCommand {
     }
 
     @Override
-    int change(String job) {
+    boolean onlyReads() {
+        return false;
+    }
+
+    @Override
+    protected int run() {
+        LockNameValidator.check(List.of(job));
         Duration time = length.time.orElseThrow(() ->
                 new BadOptionException("--for is missing. Write a time such as --for 2d, or --for 0 to end the mute"));
         return withRuns(runs -> {

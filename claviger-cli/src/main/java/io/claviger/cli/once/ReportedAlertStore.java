@@ -88,6 +88,11 @@ final class ReportedAlertStore {
         return now;
     }
 
+    /** Returns whether an earlier check has reported a job that has not recovered since. */
+    boolean contains(String job) {
+        return !before.isEmpty() && before.containsKey(digest(List.of(job)));
+    }
+
     /**
      * Returns the jobs that have gone wrong, are still wrong after a mute, or have recovered. A retired job leaves
      * without a message.

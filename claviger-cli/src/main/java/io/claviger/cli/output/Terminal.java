@@ -1,8 +1,11 @@
 package io.claviger.cli.output;
 
 import io.claviger.cli.process.CallerEnvironment;
+import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +78,18 @@ public final class Terminal {
         return runForOutput(
                         new ProcessBuilder("/bin/sh", "-c", "test -t 0").redirectInput(ProcessBuilder.Redirect.INHERIT))
                 .isPresent();
+    }
+
+    /** Asks a question, and returns whether the user has typed yes. <b>Blocks</b> for a line of standard input. */
+    public static boolean confirms(PrintWriter err, String question) {
+        err.print(question + " [y/N] ");
+        err.flush();
+        try {
+            String input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
+            return input != null && input.strip().matches("(?i)y|yes");
+        } catch (IOException unanswered) {
+            return false;
+        }
     }
 
     /**

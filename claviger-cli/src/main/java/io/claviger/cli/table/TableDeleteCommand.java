@@ -9,10 +9,6 @@ import io.claviger.cli.options.Option;
 import io.claviger.cli.output.Terminal;
 import io.claviger.dynamodb.DynamoTables;
 import io.claviger.dynamodb.TableEntry;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /** {@code claviger table delete}: deletes a DynamoDB table after the user has confirmed it. */
@@ -55,7 +51,7 @@ final class TableDeleteCommand extends TableBaseCommand {
                 printError(refusal.get());
                 return NOTHING;
             }
-            if (!yes && !userConfirms()) {
+            if (!yes && !Terminal.confirms(err(), "Delete the table '" + name + "' and all that is in it?")) {
                 printError("the table '" + name + "' was not deleted");
                 return NOTHING;
             }
@@ -80,17 +76,5 @@ final class TableDeleteCommand extends TableBaseCommand {
             case UNSUPPORTED -> " has no tags, because this service does not support them";
         };
         return Optional.of(named + why + ", so it may contain other data. --any deletes it anyway");
-    }
-
-    private boolean userConfirms() {
-        err().print("Delete the table '" + name + "' and all that is in it? [y/N] ");
-        err().flush();
-        try {
-            String input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
-            return input != null && input.strip().matches("(?i)y|yes");
-        } catch (IOException e) {
-            // Without a confirmation, the table is not deleted.
-            return false;
-        }
     }
 }
