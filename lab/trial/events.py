@@ -80,14 +80,14 @@ def pause(trial: Trial, chance: random.Random) -> None:
 
 
 def away(seconds: int, trial: Trial, _: random.Random) -> None:
-    with trial.outage() as outage:
+    with trial.outage(keeps_grants=True) as outage:
         trial.store.stop()
         time.sleep(seconds)
         outage.end = trial.store.resume()
 
 
 def start_while_away(trial: Trial, chance: random.Random) -> None:
-    with trial.outage() as outage:
+    with trial.outage(keeps_grants=True) as outage:
         trial.store.stop()
         chance.choice(trial.instances).kill()
         trial.fill()
@@ -96,20 +96,20 @@ def start_while_away(trial: Trial, chance: random.Random) -> None:
 
 
 def restart(trial: Trial, _: random.Random) -> None:
-    with trial.outage() as outage:
+    with trial.outage(keeps_grants=True) as outage:
         trial.store.crash()
         outage.end = trial.store.resume()
 
 
 def leader(trial: Trial, _: random.Random) -> None:
-    with trial.outage():
+    with trial.outage(keeps_grants=not trial.store.is_database):
         trial.store.change_leader()
     trial.settle()
     trial.store.repair()
 
 
 def slow(trial: Trial, _: random.Random) -> None:
-    with trial.outage():
+    with trial.outage(keeps_grants=True):
         for direction in ("TO_SERVER", "TO_CLIENT"):
             trial.proxies.call("delay", direction, SLOW_MILLIS)
         time.sleep(SLOW_SECONDS)

@@ -84,8 +84,16 @@ def repeated_work(facts: Facts) -> Iterator[str]:
 
 
 def may_be_unrecorded(facts: Facts, success: Work) -> bool:
-    causes = facts.outages + facts.stalls(success.instance) + of(success.instance, facts.crashes)
-    # A job that was held up between its grant and its beginning may belong to the scheduled time before.
+    """The ledger calls work succeeded only if it has ended in time. Its record then needs only a grant that still exists."""
+    stopped = facts.lives[success.instance].stopped
+    causes = facts.stalls(success.instance) + of(success.instance, facts.crashes)
+    for outage in facts.outages:
+        # The transaction of a request commits after its line in the ledger.
+        breaks_commit = bool(success.key) and outage.subject == "database"
+        # A job that was held up between its grant and its beginning may belong to the scheduled time before.
+        holds_up = outage.overlaps(success.begin - REPORT_SECONDS, success.begin)
+        if not outage.keeps_grants or breaks_commit or holds_up or stopped < facts.clock.after(outage.end, REPORT_SECONDS):
+            causes.append(outage)
     return touches(causes, success.begin - REPORT_SECONDS, facts.clock.after(success.end, REPORT_SECONDS))
 
 

@@ -20,12 +20,15 @@ class Span:
     outage   the store is away, slow or cut off; `subject` is "database" if that is also the application's database
     pause    the instance `subject` is frozen
     quiet    nothing happens
+
+    `keeps_grants` marks an outage after which the store still has the locks that were held.
     """
 
     kind: str
     subject: str
     begin: float
     end: float = NEVER
+    keeps_grants: bool = False
 
     def overlaps(self, begin: float, end: float) -> bool:
         return self.begin <= end and begin <= self.end

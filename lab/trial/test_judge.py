@@ -100,6 +100,15 @@ class JudgeTest(unittest.TestCase):
         self.record.lives[0].ready = NEVER
         self.assert_kept()
 
+    def test_2_an_outage_that_the_grant_survives_excuses_no_repetition(self):
+        self.work("b", 75, 85, token=61)
+        self.record.spans.append(Span("outage", "", 69, 74))
+        self.assert_kept()
+        self.record.spans[-1].keeps_grants = True
+        self.assert_broken(2, saying="b repeated 'report'")
+        self.record.works[1].outcome = "failed"
+        self.assert_kept()
+
     def test_2_a_key_succeeds_once(self):
         self.work("a", 20, 21, token=1, lock="refund", key="7")
         self.work("b", 22, 23, token=2, lock="refund", key="8")

@@ -147,12 +147,12 @@ class Trial:
         return next((w for w in reversed(self.record.works) if w.lock == self.host.job and w.end == NEVER and w.instance in alive), None)
 
     @contextlib.contextmanager
-    def span(self, kind: str, subject: str = "") -> Iterator[Span]:
+    def span(self, kind: str, subject: str = "", keeps_grants: bool = False) -> Iterator[Span]:
         """Records a period. It ends with the block, unless that has set an earlier end."""
-        span = Span(kind, subject, time.time())
+        span = Span(kind, subject, time.time(), keeps_grants=keeps_grants)
         self.record.spans.append(span)
         yield span
         span.end = min(span.end, time.time())
 
-    def outage(self) -> contextlib.AbstractContextManager[Span]:
-        return self.span("outage", "database" if self.store.is_database else "")
+    def outage(self, keeps_grants: bool = False) -> contextlib.AbstractContextManager[Span]:
+        return self.span("outage", "database" if self.store.is_database else "", keeps_grants)
