@@ -18,7 +18,7 @@ public class Invoices {
         this.database = database;
     }
 
-    @Locked(value = "invoice/{#invoice.id}", once = "{#invoice.id}")
+    @Locked(value = "invoice/{#invoice.id}", once = "{#invoice.id}", keep = "90d")
     @Transactional
     public String send(Invoice invoice) {
         String receipt = UUID.randomUUID().toString();
