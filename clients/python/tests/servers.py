@@ -1,6 +1,8 @@
 """Starts real servers, clusters and fault proxies on free ports of loopback."""
 
+import base64
 import contextlib
+import hashlib
 import http.client
 import json
 import os
@@ -40,8 +42,17 @@ def environment(**variables):
     return {**inherited, "no_proxy": "*", **variables}
 
 
-def command(*arguments):
-    return subprocess.run([program(), *arguments], env=environment(), capture_output=True, text=True, timeout=LIMIT)
+def command(*arguments, **variables):
+    words = [program(), *arguments]
+    return subprocess.run(words, env=environment(**variables), capture_output=True, text=True, timeout=LIMIT)
+
+
+def access_file(folder, identities):
+    """Returns the option for an access file. The password of each identity is its name."""
+    with (folder / "access.yaml").open("w") as file:
+        for name, rules in identities.items():
+            print(f"{name}:\n  passwords: ['sha256:{hashlib.sha256(name.encode()).hexdigest()}']\n  {rules}", file=file)
+    return "--access-file", folder / "access.yaml"
 
 
 def python(code, *arguments, first="", **variables):
@@ -73,8 +84,9 @@ def reserved_port():
 class Server:
     """A durable server or a node. It keeps its ports over a restart."""
 
-    def __init__(self, folder, *options):
+    def __init__(self, folder, *options, password=None):
         folder.mkdir(exist_ok=True)
+        self.password = password
         self._reserved = [reserved_port(), reserved_port()]
         self.native_port, self.port = (each.getsockname()[1] for each in self._reserved)
         self.url, self.native_url = f"http://127.0.0.1:{self.port}", f"claviger://127.0.0.1:{self.native_port}"
@@ -113,18 +125,20 @@ class Server:
             each.close()
 
     def connect(self, **settings):
-        return claviger.connect(self.url, **settings)
+        return claviger.connect(self.url, password=self.password, **settings)
 
     def advance(self, seconds):
         time.sleep(seconds)
 
     def command(self, name, *arguments):
-        return command(name, "--url", self.native_url, *arguments)
+        variables = {"CLAVIGER_PASSWORD": self.password} if self.password else {}
+        return command(name, "--url", self.native_url, *arguments, **variables)
 
     def _admin(self, method, path, **query):
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=LIMIT)
+        headers = {"Authorization": b"Basic " + base64.b64encode(f":{self.password}".encode())} if self.password else {}
         with contextlib.closing(connection):
-            connection.request(method, f"/api/v1/{path}?{urllib.parse.urlencode(query)}")
+            connection.request(method, f"/api/v1/{path}?{urllib.parse.urlencode(query)}", headers=headers)
             response = connection.getresponse()
             assert response.status == 200
             return json.load(response)

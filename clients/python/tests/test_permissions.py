@@ -1,14 +1,15 @@
 """The roles and limits of an access file."""
 
-import hashlib
 import pickle
+from datetime import datetime, timedelta, timezone
 
 import claviger
 import pytest
-from servers import LIMIT, Server
+from servers import LIMIT, Server, access_file
 
 IDENTITIES = {
     "worker": "allow: {'jobs/*': [lock]}",
+    "writer": "allow: {'jobs/*': [lock, write]}",
     "small": "allow: {'small/*': [lock, write]}\n  limits: {claims: 1, record-bytes: 1KiB}",
 }
 
@@ -17,10 +18,7 @@ IDENTITIES = {
 def connect(tmp_path_factory):
     """Connects an identity, whose password is its name."""
     folder = tmp_path_factory.mktemp("permissions")
-    with (folder / "access.yaml").open("w") as file:
-        for name, rules in IDENTITIES.items():
-            print(f"{name}:\n  passwords: ['sha256:{hashlib.sha256(name.encode()).hexdigest()}']\n  {rules}", file=file)
-    with Server(folder, "--access-file", folder / "access.yaml") as server:
+    with Server(folder, *access_file(folder, IDENTITIES)) as server:
         yield lambda name, **more: claviger.connect(server.ready().url, password=name, connect_timeout=LIMIT, **more)
 
 
@@ -66,6 +64,31 @@ def test_O13_the_role_lock_is_enough_for_the_summary_of_a_job(connect):
     with connect("worker") as client:
         client.once_per("jobs/daily", "day").run(lambda _: None)
         assert "succeeded" in client.records.get(".claviger/once/jobs/daily/ ").text
+
+
+def _at(client, name, **options):
+    scheduled = datetime(2020, 1, 1, tzinfo=timezone.utc)
+    return client.once_at(name, scheduled, scheduled + timedelta(days=1), **options)
+
+
+@pytest.mark.parametrize("identity", ["worker", "writer"])
+def test_O19_an_unwatched_call_deletes_the_note_of_a_start(connect, identity):
+    name = f"jobs/noted-{identity}"
+    note = f".claviger/once/{name}/.item/check/  "
+    with connect("worker") as worker, connect(identity) as client:
+        with client.lock(name), pytest.raises(claviger.LockBusyError):
+            _at(worker, name, timeout=0).run(pytest.fail)
+        assert "key=2020-01-01" in worker.records.get(note).text
+        for watched in True, False:
+            _at(client, name, watched=watched).run(lambda _: None)
+        assert worker.records.get(note) is None and not worker.lock(f"{name}/.item/check").locked()
+
+
+def test_O19_a_note_that_cannot_be_written_changes_no_outcome(connect, monkeypatch):
+    monkeypatch.setattr("claviger._notes._MAX_WAIT", 0.01)
+    with connect("worker") as client, client.lock("jobs/busy"), client.lock("jobs/busy/.item/check"):
+        with pytest.raises(claviger.LockBusyError, match="'jobs/busy' is taken"):
+            _at(client, "jobs/busy", timeout=0).run(pytest.fail)
 
 
 def test_a_refused_password_is_read_again_from_its_file(connect, tmp_path):

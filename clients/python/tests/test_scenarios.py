@@ -7,15 +7,16 @@ import time
 
 import claviger
 import pytest
-from servers import LIMIT, PACKAGE, until
+from job_steps import JobSteps
+from servers import LIMIT, PACKAGE, Server, access_file, until
 
 SCENARIOS = [each.splitlines() for each in (PACKAGE.parent / "scenarios.txt").read_text("utf-8").split("\n\n")[1:]]
 
 
-class Steps:
+class Steps(JobSteps):
     def __init__(self, server, proxy, proxied, direct, name, loop):
-        self.server, self.proxy, self.proxied, self.direct = server, proxy, proxied, direct
-        self.name, self.loop = name, loop
+        super().__init__(server, proxy, direct, name)
+        self.proxied, self.loop = proxied, loop
         self.requests, self.leases, self.losses, self.token = {}, {}, set(), 0
 
     def perform(self, verb, *words):
@@ -81,9 +82,8 @@ class Steps:
         assert self.server.command("unlock", self.name, "--all", "--now").returncode == 0
 
     def restart(self):
-        self.server.kill()
-        self.server.start()
-        self.server.ready()
+        self.stop()
+        self.resume()
 
     def pause(self, seconds):
         time.sleep(float(seconds))
@@ -100,12 +100,33 @@ def loop():
     running.close()
 
 
+@pytest.fixture
+def server(server, scenario, tmp_path):
+    """A scenario with roles has a server of its own, with an identity for each role."""
+    if not any("role=" in line for line in scenario):
+        yield server
+        return
+    identities = {role: f"allow: {{'*': [{role}]}}" for role in ("admin", "lock")}
+    with Server(tmp_path, *access_file(tmp_path, identities), password="admin") as own:
+        yield own.ready()
+
+
+def _words(line):
+    """Returns nothing for a step of other callers."""
+    callers, _, step = line.rpartition("]")
+    return step.split() if not callers or "python" in callers.strip(" [").split() else []
+
+
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda scenario: scenario[0])
 def test_a_scenario(scenario, server, proxy, client, name, loop):
-    with claviger.connect(proxy.url, connect_timeout=LIMIT) as proxied:
+    with claviger.connect(proxy.url, password=server.password, connect_timeout=LIMIT) as proxied:
         steps = Steps(server, proxy, proxied, client, name, loop)
-        for line in [*scenario[1:], "proxy heal"]:
-            print(line)
-            steps.perform(*line.split())
+        try:
+            for words in filter(None, map(_words, scenario[1:])):
+                print(*words)
+                steps.perform(*words)
+        finally:
+            proxy("heal")
+            steps.end_hosts()
         for each in proxied, client:
             each.close(timeout=0)

@@ -144,14 +144,20 @@ class Client:
         timeout: Duration | None = None,
         ttl: Duration = DEFAULT_TTL,
         at_most: Duration | None = None,
+        keep: Duration | None = None,
     ) -> Once:
         """Describes a job that succeeds once for a key, such as a version. All callers share the attempts.
 
         `timeout`, `ttl` and `at_most` are those of the job's lock, which has the job's name.
+
+        keep: how long the run is kept after an attempt has ended, up to 36,500 days. Then the key can run again, with
+            all its attempts. None keeps it for ever.
         """
         key = _arguments.text("key", key, MAX_NAME_LENGTH)
-        job = Once(self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most), self._contexts, key, attempts)
+        lock = self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most)
+        job = Once(lock, self._contexts, key, attempts, keep=keep)
         _mistakes.check_key(name, key)
+        _mistakes.check_keep(name, keep)
         return job
 
     def once_per(

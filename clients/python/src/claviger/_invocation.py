@@ -7,7 +7,7 @@ import socket
 import time
 import urllib.parse
 
-from . import _runs
+from . import _notes, _runs
 from ._clock import steady
 from ._errors import ClavigerError, UnavailableError
 from ._log import log
@@ -16,7 +16,7 @@ from ._process import ProcessContext
 from ._store import Record, RecordStore
 
 MAX_OUTAGE = 3600.0
-"""The maximum outage that a scheduled start waits for."""
+"""The maximum outage that a scheduled start, or the write of its success, waits for."""
 
 _FORMAT = "1"
 
@@ -34,7 +34,8 @@ class JobInvocation:
         """Whether the record of the start is still to be written."""
         self.replaced: dict[int, Record | None] = {}
         """By its token, the record that an earlier runner has perhaps replaced by an attempt that never began."""
-        self._context, self._name, self._has_no_timeout = context, name, has_no_timeout
+        self.outlasts_outages = has_no_timeout and self.occurrence is not None
+        self._context, self._name = context, name
         self._time = time.time() + context.clock_offset()
         self._began = self._clock()
         self._failed_at = self._outage_ends = -math.inf
@@ -45,24 +46,28 @@ class JobInvocation:
         limit = math.inf if self.occurrence is None else self.occurrence.wait_limit(self._time)
         return max(0.001, round(self._began + limit - self._clock(), 3))
 
-    def record(self, store: RecordStore) -> None:
-        """Writes the record of the start if the job has no summary. A failure never keeps it from running (O12)."""
+    def record(self, store: RecordStore, *, has_given_up: bool = False) -> None:
+        """Writes the record of the start if the job has no summary. A failure never keeps it from running (O12).
+
+        With only the role `lock`, the run makes the job known, or a note if the caller has given up its wait (O19).
+        """
         own = self.occurrence
         assert own is not None
+        fields = {"format": _FORMAT, "key": own.key, **_runs.fields_of(own), "host": socket.gethostname()}
+        value = urllib.parse.urlencode({**fields, "started_ms": int(1000 * self._time)}).encode()
+        ttl = _runs.retention_for_check(own, self._time)
         try:
             if store.get(_runs.summary_key(self._name)) is None:
-                fields = {"format": _FORMAT, "key": own.key, **_runs.fields_of(own), "host": socket.gethostname()}
-                value = urllib.parse.urlencode({**fields, "started_ms": int(1000 * self._time)}).encode()
-                store.put(_runs.start_key(self._name), value, _runs.retention_for_check(own, self._time), 0, None)
-        except UnavailableError:
-            return
-        except ClavigerError:
-            pass  # Another host was faster, or the identity may write only under the lock. The run makes the job known.
-        self.is_unknown = False
+                store.put(_runs.start_key(self._name), value, ttl, 0, None)
+            self.is_unknown = False
+        except ClavigerError as failure:
+            self.is_unknown = isinstance(failure, UnavailableError) or _notes.lacks_role(failure)
+            if has_given_up and _notes.lacks_role(failure):
+                _notes.write_start(self._context, self._name, value, ttl)
 
     def outlasts(self, failure: ClavigerError) -> bool:
         """Returns whether to retry after a failure that came before the task began."""
-        if self.occurrence is None or not self._has_no_timeout or getattr(failure, "_is_permanent", False):
+        if self.occurrence is None or not self.outlasts_outages or getattr(failure, "_is_permanent", False):
             return False
         now, own = self._clock(), self.occurrence
         is_new = self._context.transport.responded_at >= self._failed_at

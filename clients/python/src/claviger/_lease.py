@@ -171,17 +171,17 @@ def report(claim: Claim, failure: BaseException | None) -> None:
     claim.is_released = True
     _transactions.check(claim.name, claim.epilogue is not None)
     if failure is None and claim.epilogue is None and not claim.workers.inherited:
-        cause = claim.validity.loss()
-        if cause is not None:
-            raise _lost(claim, cause)
+        if claim.validity.loss() is not None:
+            raise lost(claim)
 
 
 def check(claim: Claim) -> None:
     if claim.validity.remaining() == 0:
-        raise _lost(claim, claim.validity.loss() or "it was released")
+        raise lost(claim)
 
 
-def _lost(claim: Claim, cause: str) -> LockLostError:
+def lost(claim: Claim) -> LockLostError:
+    cause = claim.validity.loss() or "it was released"
     return LockLostError(f"lost the lock {claim.name!r} with the token {claim.token}: {cause}")
 
 

@@ -49,6 +49,14 @@ def check_key(name: str, key: str) -> None:
         warn(f"{begin} has quotation marks, so the job also runs for the key without them")
 
 
+def check_keep(name: str, keep: object) -> None:
+    if isinstance(keep, (int, float)) and keep < 60:
+        warn(
+            f"the job {name!r} can run again after {keep:g} seconds, which is the unit of keep."
+            f" For days, pass keep=timedelta(days={keep:g})"
+        )
+
+
 def check_zone(name: str) -> None:
     """Django sets TZ for its process. Then other programs on the host can be in another day."""
     zone = os.environ.get("TZ")

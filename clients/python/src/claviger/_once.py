@@ -27,21 +27,20 @@ from ._errors import (
 )
 from ._future import Future
 from ._invocation import JobInvocation
-from ._lease import Lease, check
+from ._lease import Lease, check, lost
 from ._lock import Lock
 from ._log import log
-from ._occurrences import Occurrence, Period
+from ._occurrences import MAX_SECONDS, Occurrence, Period
 from ._process import ContextRegistry, ProcessContext, closed
 from ._runs import RunRecord
 from ._shutdown import enclosing_job
 from ._store import Record, RecordStore
+from ._success import SuccessWriter
 from ._summary import JobSummary
 
 DEFAULT_ATTEMPTS = 3
 MAX_RESULT_BYTES = 64 * 1024
 
-# The write of a success is retried for this long, for example on a full disk. Without it, the job would run again.
-_RECORDING_TIME = 60.0
 _OUTAGE_PAUSE = 0.5
 _KEPT = (str, bytes, bytearray)
 
@@ -82,6 +81,8 @@ class Once:
     unless the job has one attempt.
     """
 
+    _keep_ms: int | None = None  # A job that an older version has pickled lacks it.
+
     def __init__(
         self,
         lock: Lock,
@@ -89,6 +90,7 @@ class Once:
         when: str | Occurrence | Period,
         attempts: int,
         watched: bool = True,
+        keep: _arguments.Duration | None = None,
     ) -> None:
         # Pickles contain the names of these attributes.
         self._lock = lock
@@ -97,6 +99,8 @@ class Once:
         _runs.record_key(lock.name, self.key)
         self._watched = _arguments.flag("watched", watched)
         self._attempts = _arguments.count("attempts", attempts, 2**31 - 1)
+        if keep is not None:
+            self._keep_ms = round(1000 * _arguments.seconds("keep", keep, 0.001, MAX_SECONDS))
 
     @property
     def key(self) -> str:
@@ -115,6 +119,7 @@ class Once:
 
         A job of a period or a scheduled time outlasts an outage for an hour, or until its next time if that comes
         first. A `timeout` of the job, or a `connect_timeout` or `reconnect_timeout` of the client, replaces that.
+        Such a job also tries for an hour to record its success, and any other for a minute.
 
         If this method returns, the job has succeeded, here or elsewhere.
         """
@@ -123,7 +128,7 @@ class Once:
             raise TypeError("task is a coroutine function. Use 'await once.run_async(task)'")
         invocation = self._new_invocation()
         while True:
-            runner = _AttemptRunner(self._shares.current(), self._lock, invocation, self._attempts)
+            runner = _AttemptRunner(self._shares.current(), self._lock, invocation, self._attempts, self._keep_ms)
             try:
                 return self._take(runner, invocation, task)
             except (UnavailableError, LockLostError) as failure:
@@ -140,7 +145,7 @@ class Once:
         _check(task)
         invocation = self._new_invocation()
         while True:
-            runner = _AttemptRunner(self._shares.current(), self._lock, invocation, self._attempts)
+            runner = _AttemptRunner(self._shares.current(), self._lock, invocation, self._attempts, self._keep_ms)
             try:
                 return await self._take_async(runner, invocation, task)
             except (UnavailableError, LockLostError) as failure:
@@ -242,7 +247,9 @@ class _AttemptRunner:
     The caller only notes how far its task has come. Workers do the rest, and the release of the lock waits for `finish`.
     """
 
-    def __init__(self, context: ProcessContext, lock: Lock, invocation: JobInvocation, attempts: int) -> None:
+    def __init__(
+        self, context: ProcessContext, lock: Lock, invocation: JobInvocation, attempts: int, keep_ms: int | None
+    ) -> None:
         self.context = context
         self._invocation = invocation
         self._name = lock.name
@@ -252,15 +259,16 @@ class _AttemptRunner:
         self._occurrence = invocation.occurrence
         self._retention = None if invocation.occurrence is None else invocation.occurrence.retention
         self._summary: JobSummary | None = None
-        self._attempts = attempts
+        self._attempts, self._keep_ms = attempts, keep_ms
         self._mutex = _native.mutex()
         self._lease: Lease
-        self._previous: bytes | None = None
+        self._previous: Record | None = None
         self._run: RunRecord | None = None
         self.has_started = self._is_finished = False
         self._returned: dict[None, object] = {}
         self._concluded: Future[Outcome] = Future(self.context.workers)
         self._began = steady()
+        self._succeeded_at: float | None = None
 
     @property
     def is_due(self) -> bool:
@@ -279,7 +287,7 @@ class _AttemptRunner:
     def success_without_lock(self, store: RecordStore) -> Outcome | None:
         """Returns the earlier success of a scheduled run whose caller has given up its wait (O8)."""
         if self._invocation.is_unknown:
-            self._invocation.record(store)
+            self._invocation.record(store, has_given_up=True)
         record = None if self._invocation.wait_limit == math.inf else store.get(self._record_key)
         last = None if record is None else RunRecord.of(record)
         return Outcome(False, self._key, last.result) if last is not None and last.state == "succeeded" else None
@@ -302,6 +310,7 @@ class _AttemptRunner:
         """Records the success."""
         if self.context.workers.inherited:
             self._lease.check()
+        self._note_end()
         value = self._returned[None]
         if value is not None and not isinstance(value, _KEPT):
             log.warning(
@@ -309,7 +318,8 @@ class _AttemptRunner:
                 self._name,
                 type(value).__name__,
             )
-        self.context.jobs.submit(self.finish)
+        lane = self.context.periodic_successes if self._invocation.outlasts_outages else self.context.jobs
+        lane.submit(self.finish)
         return self._concluded
 
     def finish(self) -> None:
@@ -326,7 +336,12 @@ class _AttemptRunner:
         # The next caller treats a missing report like a failure.
         with contextlib.suppress(ClavigerError):
             run = self._ended("failed", None) if self.has_started else None
-            self._write(self._previous if run is None else run.encoded().encode())
+            if run is not None:
+                self._write(run.encoded().encode(), self._retention_of(run))
+            elif self._previous is not None:
+                self._write(self._previous.value, _runs.keep_of(self._previous) or self._retention)
+            else:
+                self._write(None, None)
             if self._summary is not None:
                 self._summary.update(run)
 
@@ -364,13 +379,13 @@ class _AttemptRunner:
                     " Allow more attempts, or call forget() of the job"
                 )
             number = 1 if last is None else last.attempts + 1
-            self._previous = None if record is None else record.value
+            self._previous = record
             now = int(1000 * self._now())
             deadline = None if self._at_most is None else now + int(1000 * self._at_most)
             run = RunRecord("running", number, socket.gethostname(), self._lease.token, now, deadline_ms=deadline)
             self._run = self._described(run)
             self._invocation.replaced[run.token] = record
-            self._write(self._run.encoded().encode())
+            self._write(self._run.encoded().encode() + _runs.PADDING, self._retention)
             self._summarize(self._run)
             self._began = steady()
             return None
@@ -379,54 +394,55 @@ class _AttemptRunner:
         """An outage may have kept an earlier runner from rolling back its attempt, which has not begun (O3)."""
         return None if record is None else self._invocation.replaced.get(RunRecord.of(record).token, record)
 
+    def _note_end(self) -> None:
+        """Only a task that has returned before it was told to stop has succeeded (O28)."""
+        if self._succeeded_at is None and self._lease._claim.validity.remaining() > 0:
+            self._succeeded_at = steady()
+
     def _succeed(self) -> Outcome:
-        validity = self._lease._claim.validity
-        if validity.remaining() == 0 and validity.stop_cause:
+        self._note_end()
+        if self._succeeded_at is None:
             self._fail()
-            self._lease.check()
+            if self.context.is_closed and not self._lease._claim.validity.stop_cause:
+                raise closed()
+            raise lost(self._lease._claim)
         value, result = self._returned[None], None
         try:
             if isinstance(value, _KEPT):
                 result = _arguments.data("the job has succeeded, but its result", value, MAX_RESULT_BYTES)
         finally:
             # The work is done, even if its result cannot be kept.
-            run = self._ended("succeeded", result)
-            self._write_with_retries(run.encoded().encode())
+            writer = SuccessWriter(self._lease._claim, self._invocation, self._succeeded_at)
+            run = writer.write(self._ended("succeeded", result), self._put_success)
             if self._summary is not None:
                 self._summary.update(run)
+        if run.result != result:
+            raise ValueError("the job has succeeded, but its result is too large for the room left on the server")
         return Outcome(True, self._key, result)
 
     def _ended(self, state: str, result: bytes | None) -> RunRecord:
         assert self._run is not None
-        duration_ms = int(1000 * (steady() - self._began))
-        return dataclasses.replace(self._run, state=state, duration_ms=duration_ms, result=result, deadline_ms=None)
+        duration_ms = int(1000 * ((self._succeeded_at or steady()) - self._began))
+        keep_ms = None if _runs.is_periodic(self._previous) else self._keep_ms
+        return dataclasses.replace(
+            self._run, state=state, duration_ms=duration_ms, result=result, deadline_ms=None, keep_ms=keep_ms
+        )
 
-    def _write_with_retries(self, value: bytes) -> None:
-        deadline = steady() + _RECORDING_TIME
-        while True:
-            if self.context.is_closed and self._lease._claim.validity.remaining() == 0:
-                raise closed()
-            try:
-                return self._write(value)
-            except ClavigerError as failure:
-                if isinstance(failure, LockLostError) or steady() >= deadline or not self._is_held_after(1):
-                    raise
+    def _retention_of(self, ended: RunRecord) -> float | None:
+        return self._retention if ended.keep_ms is None else ended.keep_ms / 1e3
 
-    def _is_held_after(self, seconds: float) -> bool:
-        """Waits for a loss of the grant. The time limit is none, because the task has returned before it."""
-        validity = self._lease._claim.validity
-        if validity.signal.wait(seconds) and validity.held() > 0:
-            self._lease._claim.ended.wait(seconds)
-        return validity.held() > 0
+    def _put_success(self, run: RunRecord, timeout: float) -> None:
+        store, guard = RecordStore(self.context.transport, timeout), (self._name, self._lease.token)
+        store.put(self._record_key, run.encoded().encode(), self._retention_of(run), None, guard)
 
-    def _write(self, value: bytes | None) -> None:
+    def _write(self, value: bytes | None, ttl: float | None) -> None:
         if self._lease._claim.validity.held() == 0:
             self._lease.check()
         store, guard = RecordStore(self.context.transport), (self._name, self._lease.token)
         if value is None:
             store.delete(self._record_key, None, guard)
         else:
-            store.put(self._record_key, value, self._retention, None, guard)
+            store.put(self._record_key, value, ttl, None, guard)
 
 
 @contextlib.contextmanager

@@ -61,6 +61,7 @@ class ProcessContext:
         self.withdrawals = Lane(workers, 4)
         self.records = Lane(workers, 16)
         self.jobs = Lane(workers, 8)
+        self.periodic_successes = Lane(workers, 8)  # Each can take an hour (O28).
         self.pools = Lane(workers, 4)
         self.waiters = WaiterScheduler(workers, self.transport, self.first_calls)
         self.operations: set[Operation] = set()

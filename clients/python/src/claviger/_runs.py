@@ -17,6 +17,9 @@ _STATES = ("running", "succeeded", "failed", "abandoned")
 _RETENTION_FOR_CHECK = 400 * DAY
 _MAX_DIGITS = 20
 
+PADDING = b"&padding=" + 70 * b"_"
+"""Ends the record of a running attempt, to reserve the room for its success without a result (O28)."""
+
 MAX_TEXT_LENGTH = 255
 MAX_LONG_TEXT_LENGTH = 1024
 
@@ -56,6 +59,19 @@ def number(text: str) -> int:
     return int(text)
 
 
+def is_periodic(record: Record | None) -> bool:
+    return record is not None and "schedule" in decoded(record.value)
+
+
+def keep_of(record: Record) -> float | None:
+    """Returns the seconds for which the record of an ended attempt is kept, if its caller has limited that (O29)."""
+    try:
+        seconds = number(decoded(record.value)["keep_ms"]) / 1e3
+    except (KeyError, ValueError):
+        return None
+    return min(seconds, MAX_SECONDS) if seconds > 0 else None
+
+
 def fields_of(own: Occurrence) -> dict[str, object]:
     times = {"scheduled_ms": own.start, "next_ms": own.next, "due_ms": own.due}
     return {"schedule": own.schedule, "zone": own.zone, **{name: round(1000 * time) for name, time in times.items()}}
@@ -84,6 +100,7 @@ class RunRecord:
     occurrence: Occurrence | None = None
     deadline_ms: int | None = None
     watched: bool = True
+    keep_ms: int | None = None
 
     @staticmethod
     def of(record: Record) -> RunRecord:
@@ -120,7 +137,9 @@ class RunRecord:
             "result": None if self.result is None else base64.urlsafe_b64encode(self.result),
             "max_attempts": self.max_attempts,
             "deadline_ms": self.deadline_ms,
-            "watched": None if self.watched else "false",
+            # Older checks would take an expiring record with a date as its key for a periodic run.
+            "watched": None if self.watched and self.keep_ms is None else "false",
+            "keep_ms": self.keep_ms,
         }
         if self.occurrence is not None:
             fields.update(fields_of(self.occurrence))

@@ -7,7 +7,7 @@ import dataclasses
 import urllib.parse
 from collections.abc import Iterator
 
-from . import _runs
+from . import _notes, _runs
 from ._errors import ClavigerError, LockLostError
 from ._occurrences import Occurrence
 from ._process import ProcessContext
@@ -65,6 +65,7 @@ class JobSummary:
             elif record is not None:
                 store.delete(self._key, None, self._guard)
                 store.delete(_runs.start_key(self._name), None, self._guard)
+                _notes.delete_start(self._context, self._name)
             if not (run.state == "succeeded" and last and last.has_succeeded and last.occurrence.due == self._own.due):
                 self.update(run)
 
