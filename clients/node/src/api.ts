@@ -83,6 +83,11 @@ export interface JobOptions extends LeaseOptions {
   attempts?: number;
 }
 
+export interface KeyedJobOptions extends JobOptions {
+  /** How long the run is kept after an attempt has ended, up to 36,500 days. Then the key can run again. Default: for ever. */
+  keepMs?: number;
+}
+
 export interface ScheduleOptions extends JobOptions {
   /** False for a job that need not run each time. Metrics and `claviger once check` leave it out. */
   watched?: boolean;
@@ -125,6 +130,7 @@ export interface Job {
    * Otherwise it rejects with the task's error, `AttemptsExhaustedError`, or an error of locks and records.
    *
    * A job of `onceAt` or `oncePer` outlasts an outage for an hour or until its next time, unless a timeout is set.
+   * Such a job also tries for an hour to record its success, and any other for a minute.
    */
   run(task: (attempt: Attempt) => unknown): Promise<Outcome>;
   /** Deletes the record of the run, and returns whether there was one. Rejects while an attempt is running. */
@@ -231,7 +237,7 @@ export interface Client extends AsyncDisposable {
   /** Describes a pool of up to 256 items. While it is in use, all callers must name the same items. */
   pool(name: string, items: readonly string[]): Pool;
   /** Describes a job that succeeds once for a key, such as a version. */
-  once(name: string, key: string, options?: JobOptions): Job;
+  once(name: string, key: string, options?: KeyedJobOptions): Job;
   /** Like `once`, with the current period as the key. */
   oncePer(name: string, period: Period, options?: PeriodOptions): Job;
   /**

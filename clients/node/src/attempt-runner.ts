@@ -1,20 +1,21 @@
 import { hostname } from 'node:os';
 import type { Attempt, Outcome, StoredRecord } from './api';
-import { ignore, sleep } from './cancellation';
+import { ignore } from './cancellation';
 import * as check from './check';
 import { steady } from './clock';
 import type { ClientContext } from './context';
-import { AttemptsExhaustedError, LockBusyError, LockLostError, RejectedError } from './errors';
+import { AttemptsExhaustedError, LockBusyError, RejectedError } from './errors';
 import type { Grant } from './grant';
 import { LeaseHandle, failureOf, take } from './lease';
 import type { LockSpec } from './lock-spec';
 import { quote, warnOnce } from './messages';
+import { StartNote } from './notes';
 import type { Occurrence } from './occurrences';
 import { resultOf } from './results';
-import { type RunRecord, decode, encode, recordKey } from './runs';
+import { PADDING, type RunRecord, decode, encode, isPeriodic, keepMsOf, recordKey } from './runs';
 import { RecordStore } from './store';
+import { writeSuccess } from './success';
 import { JobSummary } from './summary';
-import { RECORDING_MS, STEP_MS } from './times';
 
 export type Task = (attempt: Attempt) => unknown;
 
@@ -23,11 +24,11 @@ export interface JobPlan {
   readonly maxAttempts: number;
   readonly watched: boolean;
   readonly occurrence: Occurrence | undefined;
+  readonly keepMs?: number;
 }
 
 /** Runs and records one caller's attempt of a job (O1 to O4). No signal ends a write, so none can hide a success. */
 export class AttemptRunner {
-  readonly #store: RecordStore;
   readonly #recordKey: string;
   /** Whether the task was called. Until then, `run` may be retried. */
   hasBegun = false;
@@ -39,18 +40,27 @@ export class AttemptRunner {
     private readonly spec: LockSpec,
     private readonly plan: JobPlan,
   ) {
-    this.#store = new RecordStore(context.transport, 'endings');
     this.#recordKey = recordKey(spec.name, plan.key);
   }
 
-  /** @param limitMs the time until the next scheduled run. */
-  async run(task: Task, limitMs: number): Promise<Outcome> {
+  /** Whether the job is periodic, and its caller has set no timeout (O21). */
+  get outlastsOutages(): boolean {
+    const isLimited = this.spec.timeoutMs < Infinity || this.context.transport.ownLimitMs !== undefined;
+    return this.plan.occurrence !== undefined && !isLimited;
+  }
+
+  /**
+   * @param limitMs the time until the next scheduled run.
+   * @param gaveUp is called if the lock stays taken. It must not reject.
+   */
+  async run(task: Task, limitMs: number, gaveUp?: () => Promise<unknown>): Promise<Outcome> {
     let grant;
     try {
       grant = await take(this.context, { ...this.spec, timeoutMs: Math.min(this.spec.timeoutMs, limitMs) });
     } catch (failure) {
+      if (!(failure instanceof LockBusyError)) throw failure;
       // The holder may be a later run (O8).
-      const [last] = failure instanceof LockBusyError && limitMs < Infinity ? await this.#read() : [];
+      const [[last]] = await Promise.all([limitMs < Infinity ? this.#read() : [], gaveUp?.()]);
       if (last?.state === 'succeeded') return this.#outcome(false, last);
       throw failure;
     }
@@ -62,28 +72,29 @@ export class AttemptRunner {
   }
 
   async #runLocked(grant: Grant, task: Task): Promise<Outcome> {
-    const { plan, spec } = this;
-    const summary = plan.occurrence && new JobSummary(this.context.transport, grant, plan.occurrence);
+    const { context, plan, spec } = this;
+    const note = new StartNote(context, spec.name, spec.cancel);
+    const summary = plan.occurrence && new JobSummary(context.transport, grant, plan.occurrence, note);
     const found = await this.#read();
     const [last, previous] = this.#replaced.get(found[0]?.token) ?? found;
     if (last?.state === 'succeeded') {
       await summary?.begin({ ...last, ...plan });
       return this.#outcome(false, last);
     }
-    const run = this.#attemptAfter(last, grant);
+    const run = { ...this.#attemptAfter(last, grant), keepMs: isPeriodic(previous) ? undefined : plan.keepMs };
     this.#replaced.set(grant.token, [last, previous]);
     try {
-      await this.#write(grant, encode(run));
+      await this.#write(grant, encode({ ...run, keepMs: undefined }) + PADDING);
       await summary?.begin(run);
       grant.check();
       spec.cancel?.check();
     } catch (failure) {
       // A job that cannot start uses no attempt (O3).
-      await this.#write(grant, previous?.text).then(() => summary?.update(), ignore);
+      await this.#write(grant, previous?.text, keepMsOf(previous)).then(() => summary?.update(), ignore);
       throw failure;
     }
     this.hasBegun = true;
-    return this.context.running.run(grant, 'job', () => this.#attempt(grant, run, summary, task));
+    return context.running.run(grant, 'job', () => this.#attempt(grant, run, summary, task));
   }
 
   async #attempt(grant: Grant, run: RunRecord, summary: JobSummary | undefined, task: Task): Promise<Outcome> {
@@ -105,11 +116,10 @@ export class AttemptRunner {
       await grant.catchUp();
       const [failed, error] = [ended('failed'), failureOf(grant, failure)];
       // The next caller treats a missing report like a failure.
-      await this.#write(grant, encode(failed)).then(() => summary?.update(failed), ignore);
+      await this.#write(grant, encode(failed), run.keepMs).then(() => summary?.update(failed), ignore);
       throw error;
     }
-    const succeeded = { ...ended('succeeded'), result: resultOf(grant.name, value) };
-    await this.#writeWithRetries(grant, encode(succeeded));
+    const succeeded = await this.#writeSuccess(grant, { ...ended('succeeded'), result: resultOf(grant.name, value) });
     await summary?.update(succeeded);
     return this.#outcome(true, succeeded);
   }
@@ -148,22 +158,27 @@ export class AttemptRunner {
     );
   }
 
-  /** The server decides whether the lock is still held: a lease outlasts a restart, even if its holder cannot know. */
-  async #writeWithRetries(guard: Grant, value: string): Promise<void> {
-    for (const deadline = steady() + RECORDING_MS; ; await sleep(STEP_MS)) {
-      try {
-        await this.#store.put(this.#recordKey, value, { guard }, this.plan.occurrence?.retentionMs);
-        return;
-      } catch (failure) {
-        if (failure instanceof LockLostError || steady() >= deadline) throw failure;
-      }
-    }
+  #writeSuccess(grant: Grant, succeeded: RunRecord): Promise<RunRecord> {
+    const { transport, closing } = this.context;
+    return writeSuccess(succeeded, {
+      name: grant.name,
+      key: this.plan.key,
+      health: transport.health,
+      put: (run, limitMs) => this.#put(grant, encode(run), run.keepMs, limitMs),
+      outlastsOutages: () => this.outlastsOutages && !closing.isCancelled && !this.spec.cancel?.isCancelled,
+    });
   }
 
-  async #write(guard: Grant, value: string | undefined): Promise<void> {
+  async #write(guard: Grant, value: string | undefined, keepMs?: number): Promise<void> {
     if (guard.heldMs() === 0) guard.check();
-    if (value === undefined) await this.#store.delete(this.#recordKey, { guard });
-    else await this.#store.put(this.#recordKey, value, { guard }, this.plan.occurrence?.retentionMs);
+    if (value === undefined)
+      await new RecordStore(this.context.transport, 'endings').delete(this.#recordKey, { guard });
+    else await this.#put(guard, value, keepMs);
+  }
+
+  #put(guard: Grant, value: string, keepMs: number | undefined, limitMs?: number): Promise<bigint> {
+    const store = new RecordStore(this.context.transport, 'endings', undefined, limitMs);
+    return store.put(this.#recordKey, value, { guard }, keepMs ?? this.plan.occurrence?.retentionMs);
   }
 }
 

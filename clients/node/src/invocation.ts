@@ -8,6 +8,7 @@ import { LockLostError, UnavailableError } from './errors';
 import { isAwaitedBy } from './held-locks';
 import type { LockSpec } from './lock-spec';
 import { quote, warn } from './messages';
+import { StartNote, lacksRole } from './notes';
 import { type Occurrence, PERIODS, untilNextMs } from './occurrences';
 import { checkRetentionMs } from './retention';
 import { FORMAT, fieldsOfOccurrence, form, startKey, summaryKey } from './runs';
@@ -46,7 +47,7 @@ export class JobInvocation {
 
   async #runWithRetries(task: Task): Promise<Outcome> {
     const { transport } = this.context;
-    const { name, timeoutMs } = this.spec;
+    const { name } = this.spec;
     const { key, occurrence, watched } = this.plan;
     const runner = new AttemptRunner(this.context, { ...this.spec, cancel: this.#cancel }, this.plan);
     if (!occurrence) return runner.run(task, Infinity);
@@ -54,18 +55,18 @@ export class JobInvocation {
     const next = steady() + untilNextMs(occurrence, startedMs);
     const waitEnd = PERIODS.includes(occurrence.schedule) ? Infinity : next;
     let isRecorded = !watched;
+    const gaveUp = async (): Promise<boolean> => isRecorded || this.#recordStart(occurrence, startedMs, true);
     let firstFailure;
     for (;;) {
       isRecorded ||= await this.#recordStart(occurrence, startedMs);
       try {
-        return await runner.run(task, Math.max(1, Math.ceil(waitEnd - steady())));
+        return await runner.run(task, Math.max(1, Math.ceil(waitEnd - steady())), gaveUp);
       } catch (failure) {
-        const { health, ownLimitMs } = transport;
+        const { health } = transport;
         const isOutage =
           failure instanceof LockLostError || (failure instanceof UnavailableError && !health.isPermanent);
-        const isLimited = timeoutMs < Infinity || ownLimitMs !== undefined;
         const leftMs = Math.min(next, (health.downSince ?? firstFailure ?? steady()) + OUTAGE_MS) - steady();
-        if (runner.hasBegun || !isOutage || isLimited || leftMs <= STEP_MS) throw failure;
+        if (runner.hasBegun || !isOutage || !runner.outlastsOutages || leftMs <= STEP_MS) throw failure;
         if (firstFailure === undefined) {
           const seconds = Math.round(leftMs / 1000);
           warn(
@@ -79,18 +80,23 @@ export class JobInvocation {
     }
   }
 
-  /** Makes a job without a summary known to the check, before anything can fail. Returns false if no server was reached. */
-  async #recordStart(own: Occurrence, startedMs: number): Promise<boolean> {
+  /**
+   * Makes a job without a summary known to the check, before anything can fail. Returns false if that is still to be done.
+   * With only the role `lock`, the run does it, or a note if the caller has given up its wait (O19).
+   */
+  async #recordStart(own: Occurrence, startedMs: number, hasGivenUp = false): Promise<boolean> {
     const { name } = this.spec;
     const store = new RecordStore(this.context.transport, 'requests', this.#cancel, STEP_MS);
     const start = { format: FORMAT, key: own.key, ...fieldsOfOccurrence(own), host: hostname(), started_ms: startedMs };
+    const [value, ttlMs] = [form(start), checkRetentionMs(own.due)];
     try {
-      if (!(await store.get(summaryKey(name))))
-        await store.put(startKey(name), form(start), { version: 0n }, checkRetentionMs(own.due));
+      if (!(await store.get(summaryKey(name)))) await store.put(startKey(name), value, { version: 0n }, ttlMs);
       return true;
     } catch (failure) {
-      // Another host was first, or the identity may write only under the lock. The record of the run follows anyway (O12).
-      return !(failure instanceof UnavailableError);
+      if (hasGivenUp && lacksRole(failure))
+        await new StartNote(this.context, name, this.#cancel).writeIfAbsent(value, ttlMs);
+      // No failure keeps the job from running (O12). A conflict shows that another host was first.
+      return !(failure instanceof UnavailableError || lacksRole(failure));
     }
   }
 }

@@ -1,8 +1,8 @@
 // Describes jobs that succeed once, however many hosts start them.
-import type { Client, Job, ScheduleOptions } from './api';
+import type { Client, Job, KeyedJobOptions, ScheduleOptions } from './api';
 import type { JobPlan } from './attempt-runner';
 import * as check from './check';
-import { DAY_MS } from './clock';
+import { DAY_MS, MAX_DURATION_MS } from './clock';
 import type { ClientContext } from './context';
 import { ConflictError, RejectedError } from './errors';
 import { JobInvocation } from './invocation';
@@ -37,7 +37,7 @@ export function createJobs(context: ClientContext): Pick<Client, 'once' | 'onceP
   return {
     once(name, key, options = {}) {
       check.text('key', key, check.MAX_KEY_LENGTH);
-      const job = createJob(context, name, options, [], () => key);
+      const job = createJob(context, name, options, ['keepMs'], () => key);
       const mistake = MISTAKES.find(([pattern]) => pattern.test(key));
       if (mistake) warnOnce(`the key ${quote(key)} of the job ${quote(name)} ${mistake[1]}`);
       return job;
@@ -71,7 +71,7 @@ export function createJobs(context: ClientContext): Pick<Client, 'once' | 'onceP
 function createJob(
   context: ClientContext,
   name: string,
-  options: ScheduleOptions,
+  options: KeyedJobOptions & ScheduleOptions,
   known: string[],
   current: () => string | Occurrence,
 ): Job {
@@ -82,13 +82,14 @@ function createJob(
     options.toleranceMs === undefined
       ? undefined
       : check.millis('toleranceMs', options.toleranceMs, 1, MAX_TOLERANCE_DAYS * DAY_MS);
+  const keepMs = options.keepMs === undefined ? undefined : check.millis('keepMs', options.keepMs, 1, MAX_DURATION_MS);
   function plan(): JobPlan {
     const own = current();
     return {
       maxAttempts,
       watched,
       ...(typeof own === 'string'
-        ? { key: own, occurrence: undefined }
+        ? { key: own, occurrence: undefined, keepMs }
         : { key: own.key, occurrence: withTolerance(own, toleranceMs) }),
     };
   }

@@ -13,9 +13,13 @@ export function resultOf(job: string, value: unknown): Buffer | undefined {
     return check.data('it', isData ? value : JSON.stringify(value, plain), MAX_RESULT_BYTES);
   } catch (failure) {
     const reason = types.isNativeError(failure) ? failure.message.split('\n', 1)[0] : 'its toJSON has failed';
-    warnOnce(`the job ${quote(job)} has succeeded, but its result is not kept: ${reason}`);
+    warnOfDroppedResult(job, reason);
     return undefined;
   }
+}
+
+export function warnOfDroppedResult(job: string, reason = ''): void {
+  warnOnce(`the job ${quote(job)} has succeeded, but its result is not kept: ${reason}`);
 }
 
 /** JSON would turn a Map into {}, and would store the private fields of a driver's result. */

@@ -1,6 +1,7 @@
 // The record of a job's run. Java, Python and `claviger run --once` read and write the same keys and fields.
 import type { StoredRecord } from './api';
 import * as check from './check';
+import { MAX_DURATION_MS } from './clock';
 import { quote } from './messages';
 import type { Occurrence } from './occurrences';
 import { serialOf } from './response';
@@ -8,6 +9,8 @@ import { segment } from './store';
 
 const PREFIX = '.claviger/once/';
 export const FORMAT = '1';
+/** Ends the record of a running attempt, to reserve the room for its success without a result (O28). */
+export const PADDING = `&padding=${'_'.repeat(70)}`;
 const STATES = ['running', 'succeeded', 'failed', 'abandoned'];
 /** Any client can write these records, so each field has a limit where it is read. */
 const MAX_TEXT_LENGTH = 255;
@@ -28,6 +31,7 @@ export interface RunRecord {
   readonly maxAttempts?: number;
   readonly deadlineMs?: number;
   readonly watched?: boolean;
+  readonly keepMs?: number;
   readonly occurrence?: Occurrence;
 }
 
@@ -69,6 +73,16 @@ export function timeOf(text = ''): number {
   return /^-?\d+$/.test(text) && Math.abs(Number(text)) <= MAX_TIME ? Number(text) : NaN;
 }
 
+export function isPeriodic(record: StoredRecord | undefined): boolean {
+  return new URLSearchParams(record?.text).has('schedule');
+}
+
+/** Returns how long the record of an ended attempt is kept, if its caller has limited that (O29). */
+export function keepMsOf(record: StoredRecord | undefined): number | undefined {
+  const keepMs = timeOf(readFields(record?.text).keep_ms);
+  return keepMs > 0 ? Math.min(keepMs, MAX_DURATION_MS) : undefined;
+}
+
 /** Returns undefined if the record is damaged or comes from a newer version. */
 export function decode(record: StoredRecord): RunRecord | undefined {
   const fields = new URLSearchParams(record.text);
@@ -103,7 +117,9 @@ export function encode({ occurrence, ...run }: RunRecord): string {
     result: run.result?.toString('base64').replaceAll('+', '-').replaceAll('/', '_'),
     max_attempts: run.maxAttempts,
     deadline_ms: run.deadlineMs,
-    watched: run.watched ? undefined : 'false',
+    // Older checks would take an expiring record with a date as its key for a periodic run.
+    watched: run.watched && !run.keepMs ? undefined : 'false',
+    keep_ms: run.keepMs,
     ...(occurrence && fieldsOfOccurrence(occurrence)),
   });
 }

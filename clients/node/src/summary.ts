@@ -2,6 +2,7 @@
 import { LockLostError } from './errors';
 import type { Grant } from './grant';
 import { quote, warn } from './messages';
+import type { StartNote } from './notes';
 import { type Occurrence, contradict, describe } from './occurrences';
 import { checkRetentionMs, isFarAhead } from './retention';
 import { FORMAT, type RunRecord, cut, encode, form, readFields, startKey, summaryKey, timeOf } from './runs';
@@ -27,6 +28,7 @@ export class JobSummary {
     transport: Transport,
     private readonly guard: Grant,
     private readonly own: Occurrence,
+    private readonly note: StartNote,
   ) {
     this.#store = new RecordStore(transport, 'endings', undefined, SUMMARY_MS);
     this.#key = summaryKey(guard.name);
@@ -47,8 +49,12 @@ export class JobSummary {
             ` ${quote(describe(last))}. Give all hosts the same schedule and time zone, or the job may run twice`,
         );
       }
-      if (run.watched) this.#before = before;
-      else if (record) for (const key of [startKey(guard.name), this.#key]) await this.#store.delete(key, { guard });
+      if (run.watched) {
+        this.#before = before;
+      } else if (record) {
+        for (const key of [startKey(guard.name), this.#key]) await this.#store.delete(key, { guard });
+        await this.note.delete();
+      }
       if (!(run.state === 'succeeded' && last?.hasSucceeded && last.due === own.due)) await this.update(run);
     } catch (failure) {
       this.#failed(failure, run);

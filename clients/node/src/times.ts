@@ -58,9 +58,11 @@ export function renewalTimeoutMs(ttlMs: number): number {
 
 // Jobs
 
-/** A scheduled start outlasts an outage for this long, or until its next time. */
+/** A scheduled start outlasts an outage for this long, or until its next time. The write of its success gets as long. */
 export const OUTAGE_MS = HOUR_MS;
-/** The write of a success is tried for this long, for example on a full disk. Without it, the job would run again. */
+/** Every success is tried for this long, for example on a full disk. A result without room is dropped afterwards. */
 export const RECORDING_MS = 60_000;
 /** The limit of a call that only serves the check (O12). */
 export const SUMMARY_MS = 10_000;
+/** The wait for the lock of a job's notes. */
+export const NOTES_WAIT_MS = 5000;

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PACKAGE, aborted, server, test } from './servers.mjs';
+import { jobStepsFor } from './job-steps.mjs';
+import { PACKAGE, aborted, serveWithRoles, server as shared, test } from './servers.mjs';
 
 const OPTIONS = { ttl: 'ttlMs', timeout: 'timeoutMs', at_least: 'atLeastMs' };
 
-function stepsFor(name, proxy, proxied, direct) {
+function stepsFor(server, name, proxy, proxied, direct) {
   const [requests, leases, told] = [{}, {}, new Set()];
   let lastToken = 0n;
   return {
@@ -59,13 +60,20 @@ function stepsFor(name, proxy, proxied, direct) {
 
 for (const scenario of readFileSync(`${PACKAGE}/../scenarios.txt`, 'utf8').trim().split('\n\n').slice(1)) {
   const [title, ...lines] = scenario.split('\n');
-  test(title, async ({ client, name, open, faultProxy }) => {
-    const proxy = await faultProxy();
-    const steps = stepsFor(name, proxy, open(proxy.url), client);
+  test(title, async ({ t, name, open, faultProxy }) => {
+    const server = scenario.includes('role=') ? await serveWithRoles(t) : shared;
+    const proxy = await faultProxy(server);
+    const [proxied, direct] = [proxy, server].map(({ url }) => open(url, { password: server.password }));
+    const steps = {
+      ...stepsFor(server, name, proxy, proxied, direct),
+      ...jobStepsFor(server, name, proxy, direct, open),
+    };
     const perform = async ([verb, ...words]) =>
       verb.endsWith('Error') ? assert.rejects(perform(words), { name: verb }) : steps[verb](...words);
-    for (const line of [...lines, 'proxy heal', 'end']) {
-      await perform(line.trim().split(' ')).catch(cause => Promise.reject(new Error(line, { cause })));
+    for (const line of [...lines, 'proxy heal', 'endHosts', 'end']) {
+      const [, callers = 'node', step] = /^\s*(?:\[(.*)\] )?(.*)/.exec(line);
+      if (!callers.split(' ').includes('node')) continue;
+      await perform(step.split(' ')).catch(cause => Promise.reject(new Error(line, { cause })));
     }
   });
 }

@@ -1,9 +1,9 @@
 // Starts real servers, proxies and programs on free ports of loopback.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
-import { randomInt, randomUUID } from 'node:crypto';
+import { createHash, randomInt, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { tmpdir } from 'node:os';
 import { createInterface } from 'node:readline';
@@ -114,11 +114,15 @@ export async function serve(...options) {
       return started;
     },
     kill: () => child.kill('SIGKILL') && child.ended,
-    command: (verb, ...words) => command(...verb.split(' '), '--url', `claviger://127.0.0.1:${nativePort}`, ...words),
+    command: (verb, ...words) =>
+      run(PROGRAM, [...verb.split(' '), '--url', `claviger://127.0.0.1:${nativePort}`, ...words], {
+        env: { CLAVIGER_PASSWORD: started.password },
+      }),
     async admin(path, query, method = 'GET') {
       const request = http.request(`${started.url}/api/v1/${path}?${new URLSearchParams(query)}`, {
         method,
         agent: false,
+        auth: started.password && `:${started.password}`,
       });
       return json((await once(request.end(), 'response'))[0]);
     },
@@ -128,6 +132,17 @@ export async function serve(...options) {
       started.admin('unlock', { name, token: (await started.state(name)).holders[0].token }, 'POST'),
   };
   return started.start();
+}
+
+/** Starts a server for one test, with the identities `admin` and `lock`. Each has its name as its role and its password. */
+export async function serveWithRoles(t) {
+  const file = `${folder()}/access.yaml`;
+  const identity = role =>
+    `${role}:\n  passwords: ['sha256:${createHash('sha256').update(role).digest('hex')}']\n  allow: {'*': [${role}]}\n`;
+  writeFileSync(file, identity('admin') + identity('lock'));
+  const started = Object.assign(await serve('--access-file', file), { password: 'admin' });
+  t.after(started.kill);
+  return started;
 }
 
 const driver = start('java', [
@@ -158,8 +173,8 @@ export function test(title, body, timeout = 3 * LIMIT) {
     }
 
     /** The testkit's fault proxy. `proxy('delay', 'TO_CLIENT', 500)` calls its method. */
-    async function faultProxy() {
-      const port = await drive('open', server.port);
+    async function faultProxy(target = server) {
+      const port = await drive('open', target.port);
       t.after(() => drive('close', port));
       return Object.assign((method, ...words) => drive(method, port, ...words), { url: `http://127.0.0.1:${port}` });
     }
@@ -168,7 +183,7 @@ export function test(title, body, timeout = 3 * LIMIT) {
     async function gateway(handle) {
       const listener = http.createServer(async (request, response) => {
         try {
-          const { status, body, headers } = await handle(request, () => forward(request), response);
+          const { status, body, headers } = await handle(request, sent => forward(request, sent), response);
           response.writeHead(status, headers).end(body);
         } catch {
           response.writeHead(502).end();
@@ -183,11 +198,10 @@ export function test(title, body, timeout = 3 * LIMIT) {
   });
 }
 
-async function forward(request) {
+/** `body` is for a request that has been read. */
+async function forward(request, body) {
   const { method, headers, url } = request;
-  const [answer] = await once(
-    request.pipe(http.request(server.url + url, { method, headers, agent: false })),
-    'response',
-  );
+  const call = http.request(server.url + url, { method, headers, agent: false });
+  const [answer] = await once(body === undefined ? request.pipe(call) : call.end(body), 'response');
   return { status: answer.statusCode, body: await buffer(answer), headers: { etag: answer.headers.etag ?? '' } };
 }
