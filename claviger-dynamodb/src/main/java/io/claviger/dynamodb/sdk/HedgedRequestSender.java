@@ -1,5 +1,6 @@
 package io.claviger.dynamodb.sdk;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
 import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
@@ -54,7 +55,7 @@ public final class HedgedRequestSender {
     /**
      * Makes a call, and returns at once. The future never fails.
      *
-     * @param request sends one copy with the given timeout. Its future must not fail, and is cancelled when the call ends
+     * @param request sends one copy with the given timeout. Its future is cancelled when the call ends
      */
     public CompletableFuture<DynamoOutcome> call(
             long timeoutNanos, LongFunction<CompletableFuture<DynamoOutcome>> request) {
@@ -103,9 +104,29 @@ public final class HedgedRequestSender {
         }
 
         private void send(RequestCopy copy) {
-            CompletableFuture<DynamoOutcome> response = request.apply(leftNanos());
+            CompletableFuture<DynamoOutcome> response = start();
             copy.ended().thenRun(() -> response.cancel(false));
-            response.thenAccept(outcome -> onResponse(copy, outcome));
+            response.whenComplete((outcome, thrown) -> {
+                if (!copy.ended().isDone()) {
+                    onResponse(copy, thrown == null ? outcome : broken(thrown));
+                }
+            });
+        }
+
+        private CompletableFuture<DynamoOutcome> start() {
+            try {
+                return request.apply(leftNanos());
+            } catch (RuntimeException | Error thrown) {
+                return CompletableFuture.failedFuture(thrown);
+            }
+        }
+
+        /** Returns the outcome of a fault in this client or its SDK. Without one, the call would never end. */
+        private static DynamoOutcome broken(Throwable thrown) {
+            return new DynamoOutcome.Failed(
+                    WriteEffect.PERHAPS_DONE,
+                    FailureCause.PERMANENT,
+                    "this client has failed: " + UserCallbacks.cause(thrown));
         }
 
         private long leftNanos() {

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -43,11 +44,20 @@ public final class SdkExceptionClassifier {
 
     /** Whether an earlier attempt may have taken effect: the SDK has sent the request before, and DynamoDB has not refused it. */
     static boolean mayBeRepeated(Throwable failure) {
-        Integer attempts = failure instanceof SdkException known ? known.numAttempts() : null;
+        Integer attempts = failure instanceof SdkException known ? attempts(known) : null;
         long refused = Arrays.stream(failure.getSuppressed())
                 .filter(attempt -> SdkErrorKind.of(attempt) == SdkErrorKind.REFUSED_ATTEMPT)
                 .count();
         return attempts != null && attempts - 1 > refused;
+    }
+
+    /** An older SDK, such as 2.29, does not count the attempts. It only attaches a note of each earlier one. */
+    private static @Nullable Integer attempts(SdkException failure) {
+        try {
+            return failure.numAttempts();
+        } catch (NoSuchMethodError olderSdk) {
+            return 1 + failure.getSuppressed().length;
+        }
     }
 
     public static DynamoOutcome.Failed classify(Throwable wrapped, String table) {

@@ -46,6 +46,22 @@ class HedgedRequestSenderTest {
     }
 
     @Test
+    void K4_anErrorWhileARequestIsSentOrReadEndsItsCall_withAnUnknownEffect() {
+        CompletableFuture<DynamoOutcome> read = call();
+        sent.get(0).completeExceptionally(new NoSuchMethodError("of the SDK"));
+        CompletableFuture<DynamoOutcome> unsent =
+                hedging.call(Duration.ofSeconds(10).toNanos(), timeout -> {
+                    throw new NoSuchMethodError("of the SDK");
+                });
+        assertThat(List.of(read, unsent))
+                .allSatisfy(call -> assertThat(call.getNow(DONE))
+                        .isInstanceOfSatisfying(DynamoOutcome.Failed.class, failed -> {
+                            assertThat(failed.effect()).isEqualTo(WriteEffect.PERHAPS_DONE);
+                            assertThat(failed.message()).contains("NoSuchMethodError: of the SDK");
+                        }));
+    }
+
+    @Test
     void aSlowAnswerCounts_evenIfItsCopyHasFailed() {
         CompletableFuture<DynamoOutcome> call = callTwice();
         sent.get(1).complete(THROTTLED);
