@@ -233,3 +233,19 @@ tests:
             exp_annotations:
               summary: 7 overdue or failed jobs have no alert of their own
               description: The metrics have room for 1,000 jobs. `claviger once check` lists all. Retire those that no longer run.
+
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_records_nearly_full{job="claviger", instance="lock-1", limit="heap"}', values: "0 1x9 0"}
+      - {series: 'claviger_records_nearly_full{job="claviger", instance="lock-2", limit="heap"}', values: "0 1x9 0"}
+      - {series: 'claviger_records_nearly_full{job="claviger", instance="lock-1", limit="count"}', values: "0x11"}
+    alert_rule_test:
+      - {alertname: ClavigerRecordsNearlyFull, eval_time: 5m}
+      - alertname: ClavigerRecordsNearlyFull
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: claviger, limit: heap}
+            exp_annotations:
+              summary: "The records are near their limit: heap"
+              description: At the limit, new records and runs of jobs are refused. `claviger status` names the remedy.
+      - {alertname: ClavigerRecordsNearlyFull, eval_time: 11m}

@@ -66,6 +66,14 @@ groups:
           summary: "{{ $labels.instance }}: {{ $labels.resource }} full"
           description: New requests are refused. Holders can renew and release. `claviger status` names the remedy.
 
+      - alert: ClavigerRecordsNearlyFull
+        expr: max by (job, limit) (claviger_records_nearly_full) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The records are near their limit: {{ $labels.limit }}"
+          description: At the limit, new records and runs of jobs are refused. `claviger status` names the remedy.
+
       - alert: ClavigerDiskFull
         expr: claviger_node_disk_full > 0
         labels: {severity: critical}

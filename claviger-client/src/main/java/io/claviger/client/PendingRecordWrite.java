@@ -53,15 +53,14 @@ final class PendingRecordWrite<T> implements PendingRequest.ReplyHandler {
     public void onResponse(Event event, SendTime sent) {
         if (event instanceof Event.Rejected rejected) {
             result.completeExceptionally(
-                    rejected.denial().isEmpty()
-                            ? toException(rejected.reason())
-                            : EngineErrorTranslator.denied(rejected));
+                    rejected.denial().isEmpty() ? toException(rejected) : EngineErrorTranslator.denied(rejected));
         } else {
             result.complete(reader.apply(event));
         }
     }
 
-    private ClavigerException toException(Rejection reason) {
+    private ClavigerException toException(Event.Rejected rejected) {
+        Rejection reason = rejected.reason();
         if (reason == Rejection.UNKNOWN_SESSION) {
             // The session may have applied an earlier copy, and its replies have ended with it.
             return new IndeterminateException(
@@ -71,7 +70,8 @@ final class PendingRecordWrite<T> implements PendingRequest.ReplyHandler {
             return guard.get().refused(key);
         }
         return Reasons.attach(
-                new RejectedException("'" + key + "' was refused: " + EngineErrorTranslator.describe(reason)), reason);
+                new RejectedException("'" + key + "' was refused: " + EngineErrorTranslator.describe(rejected)),
+                reason);
     }
 
     @Override

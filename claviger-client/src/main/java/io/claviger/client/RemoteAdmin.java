@@ -333,6 +333,14 @@ public final class RemoteAdmin implements AutoCloseable {
         return ((Response.Status) query(Request.ReadStatus::new)).warnings();
     }
 
+    /**
+     * Returns a warning for each limit of records that is nearly or fully used, with its remedy. A database and a server
+     * before 0.4.0 report none.
+     */
+    public List<String> recordWarnings() {
+        return ((Response.Status) query(Request.ReadStatus::new)).recordWarnings();
+    }
+
     /** Returns the state of the server. */
     public ServerStatus status() {
         Response.ServerState state = ((Response.Status) query(Request.ReadStatus::new)).state();

@@ -9,6 +9,7 @@ import io.claviger.engine.Rejection;
 import io.claviger.internal.AccessDenialReason;
 import io.claviger.internal.Reasons;
 import io.claviger.spi.AcquireRequest;
+import io.claviger.wire.RecordLimit;
 import java.util.Locale;
 
 /** Translates the rejections of the engine into exceptions and messages. */
@@ -46,7 +47,10 @@ public final class EngineErrorTranslator {
 
     /** Returns a message for a rejection. */
     public static String describe(Event.Rejected rejection) {
-        return rejection.denial().isEmpty() ? describe(rejection.reason()) : rejection.denial();
+        if (!rejection.denial().isEmpty()) {
+            return rejection.denial();
+        }
+        return rejection.detail().isEmpty() ? describe(rejection.reason()) : rejection.detail();
     }
 
     private static String describe(AcquireRequest request, Rejection reason) {
@@ -69,7 +73,7 @@ public final class EngineErrorTranslator {
                 "the client has " + EngineLimits.MAX_CLAIMS_PER_SESSION + " grants and waiters, which is the limit";
             case TOO_MANY_RECORDS ->
                 "there are " + EngineLimits.MAX_RECORDS + " records, or they take " + EngineLimits.MAX_RECORD_BYTES
-                        + " bytes or a quarter of the server's memory, which is the limit; delete some";
+                        + " bytes or a quarter of the server's memory, which is the limit. " + RecordLimit.REMEDY;
             case TOO_MANY_SESSIONS -> "the server has as many sessions as it allows; try again later";
             case INVALID_RECORD_KEY ->
                 "invalid record key: it has 1 to 1,024 characters, and in PostgreSQL at most 2,048 bytes of UTF-8";

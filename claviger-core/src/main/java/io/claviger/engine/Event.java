@@ -136,21 +136,28 @@ public sealed interface Event {
      *
      * @param denial why the client's identity may not do this, as a sentence for people; empty for every other cause.
      *     Only a server sets it, never the engine
+     * @param detail the limit that was reached and the remedy, for people; empty if the reason says all that is known.
+     *     Only a server sets it. Unlike a denial, it does not change how a client treats the rejection
      */
-    record Rejected(long session, Rejection reason, String denial) implements Reply {
+    record Rejected(long session, Rejection reason, String denial, String detail) implements Reply {
         /** Creates a rejection that does not depend on the client's identity. */
         public Rejected(long session, Rejection reason) {
-            this(session, reason, "");
+            this(session, reason, "", "");
         }
 
         /** Returns the rejection for an identity that lacks a role. */
         public static Rejected notAllowed(long session, String denial) {
-            return new Rejected(session, Rejection.INVALID_NAME, denial);
+            return new Rejected(session, Rejection.INVALID_NAME, denial, "");
         }
 
         /** Returns the rejection for an identity that has reached one of its limits. */
         public static Rejected atLimit(long session, String denial) {
-            return new Rejected(session, Rejection.TOO_MANY_CLAIMS, denial);
+            return new Rejected(session, Rejection.TOO_MANY_CLAIMS, denial, "");
+        }
+
+        /** Returns this rejection with a detail. */
+        public Rejected withDetail(String text) {
+            return new Rejected(session, reason, denial, text);
         }
 
         /** Returns whether the client's identity lacks a role. */

@@ -63,7 +63,10 @@ public final class EventCodec {
     public static void write(Event event, ByteWriter out) {
         write(event, null, out);
         // Only a connection gives each event a length, so a snapshot cannot have an optional field.
-        if (event instanceof Rejected rejected && !rejected.denial().isEmpty()) {
+        if (event instanceof Rejected rejected && !rejected.detail().isEmpty()) {
+            out.writeText(rejected.denial());
+            out.writeText(rejected.detail());
+        } else if (event instanceof Rejected rejected && !rejected.denial().isEmpty()) {
             out.writeText(rejected.denial());
         }
     }
@@ -79,7 +82,7 @@ public final class EventCodec {
     public static Event read(int type, long session, ByteReader in) {
         Event event = read(type, session, null, in);
         return event instanceof Rejected rejected && in.remaining() > 0
-                ? new Rejected(session, rejected.reason(), in.readText())
+                ? new Rejected(session, rejected.reason(), in.readText(), in.remaining() > 0 ? in.readText() : "")
                 : event;
     }
 

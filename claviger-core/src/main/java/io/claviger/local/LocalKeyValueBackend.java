@@ -18,6 +18,7 @@ import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.PutRequest;
 import io.claviger.spi.WriteGuard;
 import io.claviger.watch.ChangeEventTranslator;
+import io.claviger.wire.RecordLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -41,19 +42,30 @@ final class LocalKeyValueBackend implements KeyValueBackend {
     public CompletableFuture<Optional<Entry>> put(PutRequest request) {
         return LocalBackend.completed(() -> {
             Optional<Duration> timeToLive = request.options().timeToLive();
-            Event.Reply reply = backend.submit(new Command.PutRecord(
+            Command.PutRecord command = new Command.PutRecord(
                     backend.origin(),
                     request.key(),
                     Bytes.copyOf(request.value().asBytes()),
                     timeToLive.map(Duration::toNanos).orElse(0L),
                     expected(request.expectedVersion()),
-                    guard(request.guard())));
+                    guard(request.guard()));
+            Event.Reply reply = backend.submit(command);
             if (reply instanceof Event.RecordPut put) {
                 return Optional.of(new Entry(request.key(), request.value(), put.version(), timeToLive));
             }
-            throwIfRejected(reply, request.key(), request.guard());
+            throwIfRejected(withLimit(reply, command), request.key(), request.guard());
             return Optional.empty();
         });
+    }
+
+    /** Names the limit that has refused a write. The remedy names no command, since none reaches this process. */
+    private Event.Reply withLimit(Event.Reply reply, Command.PutRecord command) {
+        if (reply instanceof Event.Rejected rejected && rejected.reason() == Rejection.TOO_MANY_RECORDS) {
+            return rejected.withDetail(space.query(machine -> RecordLimit.exceededBy(command, machine.holdings()))
+                    .map(limit -> limit.reached() + "; delete some, or let new ones expire")
+                    .orElse(""));
+        }
+        return reply;
     }
 
     @Override
@@ -109,8 +121,7 @@ final class LocalKeyValueBackend implements KeyValueBackend {
                 throw guard.orElseThrow().refused(key);
             }
             throw Reasons.attach(
-                    new RejectedException(
-                            "'" + key + "' was refused: " + EngineErrorTranslator.describe(rejected.reason())),
+                    new RejectedException("'" + key + "' was refused: " + EngineErrorTranslator.describe(rejected)),
                     rejected.reason());
         } else if (!(reply instanceof Event.VersionMismatch)) {
             throw new IllegalStateException("no reply to a write: " + reply.getClass());

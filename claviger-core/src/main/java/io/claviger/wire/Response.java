@@ -123,11 +123,14 @@ public sealed interface Response {
      *
      * @param commit the {@linkplain Version#commit() commit} of the server; empty if it is not known
      * @param warnings the weaknesses of its settings, each with its remedy
+     * @param recordWarnings the {@linkplain RecordLimit#warning() warnings} of limits of records. They are not among
+     *     the others, which {@code claviger doctor} counts as faults
      */
-    record Status(long sequence, ServerState state, String commit, List<String> warnings) implements Response {
+    record Status(long sequence, ServerState state, String commit, List<String> warnings, List<String> recordWarnings)
+            implements Response {
         /** Creates a response without warnings. */
         public Status(long sequence, ServerState state, String commit) {
-            this(sequence, state, commit, List.of());
+            this(sequence, state, commit, List.of(), List.of());
         }
 
         /** Creates the response of a server whose commit is not known. */

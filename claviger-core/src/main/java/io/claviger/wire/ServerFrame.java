@@ -128,10 +128,13 @@ public record ServerFrame(long applied, List<Response> responses) {
         } else if (response instanceof Status status) {
             out.writeByte(STATUS);
             write(status.state(), out);
-            if (!status.commit().isEmpty() || !status.warnings().isEmpty()) {
+            if (!status.commit().isEmpty()
+                    || !status.warnings().isEmpty()
+                    || !status.recordWarnings().isEmpty()) {
                 out.writeText(""); // Clients read a denial here.
                 out.writeText(status.commit());
                 out.writeAll(status.warnings(), out::writeText);
+                out.writeAll(status.recordWarnings(), out::writeText);
             }
         } else if (response instanceof Nodes nodes) {
             out.writeByte(NODES);
@@ -280,6 +283,7 @@ public record ServerFrame(long applied, List<Response> responses) {
                             sequence,
                             status.state(),
                             part.readText(),
+                            part.remaining() == 0 ? List.of() : part.readAll(part::readText),
                             part.remaining() == 0 ? List.of() : part.readAll(part::readText));
                 }
                 responses.add(denial.isEmpty() ? queryResponse : new Response.Denied(queryResponse, denial));

@@ -39,9 +39,24 @@ class DenialFramesTest {
         Response.Status withCommit = new Response.Status(1, state, "0a1b2c3d");
 
         assertThat(read(withCommit)).containsExactly(withCommit);
-        Response.Status warning = new Response.Status(1, state, "", List.of("weak"));
+        Response.Status warning = new Response.Status(1, state, "", List.of("weak"), List.of());
         assertThat(read(warning)).containsExactly(warning);
         assertThat(body(withCommit)).startsWith(body(new Response.Denied(new Response.Status(1, state), "")));
+    }
+
+    @Test
+    void releasedClientsReadADetailAsNoDenial_andAWarningOfRecordsAsNoFault() {
+        Event.Rejected full = new Event.Rejected(0, Rejection.TOO_MANY_RECORDS);
+        assertAppended(told(full), told(full.withDetail("the limit")));
+        assertThat(body(told(full.withDetail("the limit")))[body(told(full)).length])
+                .as("the length of the denial")
+                .isZero();
+
+        Response.ServerState state = new Response.ServerState("1", 0, "", 0, 0, 0, 0, 0, 0, List.of(), 0, 0, List.of());
+        Response.Status near = new Response.Status(1, state, "0a1b", List.of(), List.of("nearly full"));
+        byte[] without = body(new Response.Status(1, state, "0a1b"));
+        assertThat(read(near)).containsExactly(near);
+        assertThat(body(near)).startsWith(Arrays.copyOf(without, without.length - 1));
     }
 
     @Test

@@ -53,6 +53,7 @@ public final class ClavigerServer implements AutoCloseable {
     private final ConnectionSecurityGuard guard;
     private final EventLoopGroup loops;
     private final ClientFacingService service;
+    private final RecordLimitLogger recordLimits = new RecordLimitLogger();
     private volatile @Nullable HistoryFlushTask historyTask;
     private final AtomicBoolean closing = new AtomicBoolean();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
@@ -146,6 +147,7 @@ public final class ClavigerServer implements AutoCloseable {
         }
         try {
             server.service.open();
+            server.recordLimits.start(server.service, ProtocolListeners.recordLimits(guard)::read);
             if (config.console()) {
                 server.startHistory(history, config);
             }
@@ -234,6 +236,7 @@ public final class ClavigerServer implements AutoCloseable {
     @Override
     public void close() {
         if (closing.compareAndSet(false, true)) {
+            recordLimits.close();
             HistoryFlushTask task = historyTask;
             if (task != null) {
                 task.sendLastEvents();

@@ -1,6 +1,7 @@
 package io.claviger.server;
 
 import io.claviger.ServerAddress;
+import io.claviger.engine.LockMachine;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.ClusterNode;
 import io.claviger.server.cluster.port.Member;
@@ -247,6 +248,15 @@ final class ClusterNodeService implements ClientFacingService, ClusterNode.RoleL
     @Override
     public synchronized HistoryReplicator.ClusterPeers nodes() {
         return Objects.requireNonNull(node);
+    }
+
+    @Override
+    public void peek(Consumer<LockMachine> reader) {
+        ClusterNode member;
+        synchronized (this) {
+            member = Objects.requireNonNull(node);
+        }
+        member.peek(reader);
     }
 
     @Override

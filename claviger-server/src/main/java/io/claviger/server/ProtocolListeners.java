@@ -1,5 +1,6 @@
 package io.claviger.server;
 
+import io.claviger.engine.LockMachine;
 import io.claviger.internal.Reasons;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.access.AccessRules;
@@ -9,6 +10,7 @@ import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.admin.SessionLabelFormat;
 import io.claviger.server.cluster.relay.RoutingClientPort;
 import io.claviger.server.gate.AuthorizationGate;
+import io.claviger.server.gate.RecordLimitReader;
 import io.claviger.server.grpc.GrpcFront;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.http.HttpFront;
@@ -110,6 +112,7 @@ final class ProtocolListeners implements ClientFacingService {
                 cluster,
                 sequencer::isDiskFull,
                 gate::isShareFull,
+                recordLimits(guard)::read,
                 guard.memory(),
                 guard.node().flatMap(NodeSecurityGuard::warning).stream().toList());
         this.nativeSessions = new NativeSessionRegistry(
@@ -178,6 +181,17 @@ final class ProtocolListeners implements ClientFacingService {
     @Override
     public Optional<Path> socketFile() {
         return Optional.ofNullable(socket).map(UnixSocketServer::file);
+    }
+
+    @Override
+    public void peek(Consumer<LockMachine> reader) {
+        sequencer.peek(reader);
+    }
+
+    /** Returns a reader of the limits of records, with those of the current access file. */
+    static RecordLimitReader recordLimits(ConnectionSecurityGuard guard) {
+        return new RecordLimitReader(
+                () -> guard.access().map(file -> file.rules().identities()).orElse(List.of()));
     }
 
     @Override

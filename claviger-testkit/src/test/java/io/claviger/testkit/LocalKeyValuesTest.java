@@ -57,9 +57,8 @@ class LocalKeyValuesTest {
             }
             assertThatThrownBy(() -> store.put("beyond", LARGEST))
                     .isInstanceOf(RejectedException.class)
-                    .hasMessageContaining("'beyond'")
-                    .hasMessageContaining("" + EngineLimits.MAX_RECORD_BYTES)
-                    .hasMessageContaining("delete some");
+                    .hasMessage("'beyond' was refused: the records have reached their limit of 256 MiB;"
+                            + " delete some, or let new ones expire");
             store.delete("000000");
             assertThat(store.put("beyond", LARGEST).version()).isPositive();
             assertThat(StreamSupport.stream(store.entries("").spliterator(), false))

@@ -102,7 +102,12 @@ final class AdminJson {
         return json;
     }
 
-    static JsonObject status(String server, ServerStatus status, Optional<String> commit, List<String> full) {
+    static JsonObject status(
+            String server,
+            ServerStatus status,
+            Optional<String> commit,
+            List<String> full,
+            List<String> recordWarnings) {
         JsonObject json = new JsonObject();
         json.addProperty("server", server);
         json.addProperty("version", status.version());
@@ -129,13 +134,24 @@ final class AdminJson {
         JsonArray resources = new JsonArray();
         full.forEach(resources::add);
         json.add("full", resources);
+        JsonArray warnings = new JsonArray();
+        recordWarnings.forEach(warnings::add);
+        json.add("record_warnings", warnings);
         return json;
     }
 
     /** Returns the status of a database. It lacks the fields that describe the process of a server. */
     static JsonObject databaseStatus(String database, String schema, ServerStatus status, boolean paused) {
-        JsonObject json = status(database, status, Optional.empty(), List.of());
-        List.of("commit", "fronts", "last_index", "last_token", "heap_used_bytes", "heap_max_bytes", "full")
+        JsonObject json = status(database, status, Optional.empty(), List.of(), List.of());
+        List.of(
+                        "commit",
+                        "fronts",
+                        "last_index",
+                        "last_token",
+                        "heap_used_bytes",
+                        "heap_max_bytes",
+                        "full",
+                        "record_warnings")
                 .forEach(json::remove);
         json.addProperty("schema", schema);
         json.addProperty("paused", paused);

@@ -41,12 +41,14 @@ public final class StatusCommand extends AdminCommand {
                 return 0;
             }
             List<String> full = admin.fullResources();
+            List<String> warnings = admin.recordWarnings();
             Optional<String> commit = admin.commit();
             if (format.json) {
-                JsonPrinter.print(out(), AdminJson.status(admin.server().toString(), status, commit, full));
+                JsonPrinter.print(out(), AdminJson.status(admin.server().toString(), status, commit, full, warnings));
             } else {
                 line("server", admin.server().toString());
                 full.forEach(resource -> line("problem", ResourceShortage.messageOf(resource)));
+                warnings.forEach(warning -> line("warning", warning));
                 print(status, commit);
             }
             return 0;

@@ -22,6 +22,7 @@ import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Reasons;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.ProtocolTexts;
+import io.claviger.wire.ResourceShortage;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.HashSet;
@@ -85,6 +86,7 @@ final class ConnectivityCheck {
     private void checkNodes(RemoteConfig config) {
         try (RemoteAdmin admin = config.connectAdmin()) {
             admin.warnings().forEach(findings::fault);
+            checkRecords(admin);
             admin.nodes().stream()
                     .filter(node -> !ProtocolTexts.isFaultless(node.state()))
                     .forEach(node ->
@@ -93,6 +95,15 @@ final class ConnectivityCheck {
             // There are no nodes, or the client's identity may not list them.
         } catch (ClavigerException failed) {
             findings.fault(String.valueOf(failed.getMessage()));
+        }
+    }
+
+    private void checkRecords(RemoteAdmin admin) {
+        List<String> warnings = admin.recordWarnings();
+        warnings.forEach(findings::warning);
+        // An older server reports only that they are full.
+        if (warnings.isEmpty() && admin.fullResources().contains(ResourceShortage.RECORDS.word())) {
+            findings.warning(ResourceShortage.RECORDS.message());
         }
     }
 

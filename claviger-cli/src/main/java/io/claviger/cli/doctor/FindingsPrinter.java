@@ -11,6 +11,7 @@ import java.util.Set;
 final class FindingsPrinter {
     private static final String OK = "ok     ";
     private static final String FAULT = "FAULT  ";
+    private static final String WARNING = "warn   ";
     private static final String SKIPPED = "skip   ";
     private static final String INDENT = " ".repeat(FAULT.length());
 
@@ -26,6 +27,11 @@ final class FindingsPrinter {
 
     void ok(String text) {
         print(OK, text);
+    }
+
+    /** Prints a finding that does not change the exit status. */
+    void warning(String text) {
+        print(WARNING, text);
     }
 
     void skipped(String text) {

@@ -17,6 +17,7 @@ import io.claviger.server.gate.Operation;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.wire.HistoryEvent;
+import io.claviger.wire.RecordLimit;
 import io.claviger.wire.ResourceShortage;
 import io.claviger.wire.Response;
 import java.time.Duration;
@@ -483,6 +484,7 @@ public final class AdminConsoleService {
         return sequencer
                 .query(EngineCounts::of)
                 .thenCombineAsync(shortages(), (state, full) -> prometheus().update(state, full), executor)
+                .thenCombine(sequencer.query(server::nearLimits), PrometheusExporter::update)
                 .thenCombineAsync(jobs, (page, scanned) -> page.text(jobMetrics.get(), contentType), executor);
     }
 
@@ -514,6 +516,20 @@ public final class AdminConsoleService {
     /** Returns the resources that are full. Writes nothing, so it completes while the disk is full or slow. */
     public CompletionStage<List<ResourceShortage>> shortages() {
         return sequencer.query(server::shortages);
+    }
+
+    /** Returns the warnings of limits of records. Those of other identities need the role to see the server. */
+    public CompletionStage<Object> recordWarnings(Caller caller) {
+        return sequencer
+                .query(server::nearLimits)
+                .thenApply(near -> new Views.RecordWarnings(
+                        System.currentTimeMillis(),
+                        near.stream()
+                                .filter(limit -> limit.identity().isEmpty()
+                                        || limit.identity().equals(caller.name())
+                                        || caller.maySeeServer())
+                                .map(RecordLimit::warning)
+                                .toList()));
     }
 
     /** Completes if the server can confirm a change now. */

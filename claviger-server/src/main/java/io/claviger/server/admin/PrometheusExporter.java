@@ -5,6 +5,7 @@ import io.claviger.metrics.JobGaugeSelector;
 import io.claviger.metrics.JobMetric;
 import io.claviger.server.metrics.PrometheusLockMeters;
 import io.claviger.server.net.Front;
+import io.claviger.wire.RecordLimit;
 import io.claviger.wire.ResourceShortage;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MultiGauge;
@@ -36,6 +37,7 @@ public final class PrometheusExporter {
     private final MultiGauge differing;
     private volatile EngineCounts state = new EngineCounts(0, 0, 0, 0, 0);
     private volatile List<ResourceShortage> full = List.of();
+    private volatile List<RecordLimit> nearLimits = List.of();
     private volatile Optional<JobMetricsCache.JobStats> jobs = Optional.empty();
 
     /** The gauges of the engine at one moment. */
@@ -63,6 +65,12 @@ public final class PrometheusExporter {
             Gauge.builder("claviger.full", this, exporter -> exporter.full.contains(resource) ? 1 : 0)
                     .description("1 while new requests are refused because the resource is full")
                     .tag("resource", resource.word())
+                    .register(registry);
+        }
+        for (RecordLimit.Kind kind : RecordLimit.Kind.values()) {
+            Gauge.builder("claviger.records.nearly.full", this, exporter -> exporter.isNear(kind) ? 1 : 0)
+                    .description("1 while the records use " + RecordLimit.WARNING_PERCENT + " % of the limit or more")
+                    .tag("limit", kind.word())
                     .register(registry);
         }
         for (JobMetric metric : JobMetric.values()) {
@@ -119,6 +127,15 @@ public final class PrometheusExporter {
         full = fullNow;
         state = now;
         return this;
+    }
+
+    PrometheusExporter update(List<RecordLimit> nearNow) {
+        nearLimits = nearNow;
+        return this;
+    }
+
+    private boolean isNear(RecordLimit.Kind kind) {
+        return nearLimits.stream().anyMatch(limit -> limit.kind() == kind);
     }
 
     /** Returns the page in the format with this content type. The jobs are empty if their state is unknown. */

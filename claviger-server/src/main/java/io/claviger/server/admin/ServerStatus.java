@@ -4,9 +4,11 @@ import io.claviger.engine.LockMachine;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.net.Front;
+import io.claviger.wire.RecordLimit;
 import io.claviger.wire.ResourceShortage;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -20,6 +22,7 @@ import java.util.stream.Stream;
  * @param cluster handles requests about the cluster
  * @param diskFull returns whether the disk is full
  * @param shareFull returns whether an identity has recently exceeded its share
+ * @param recordLimits returns the limits of records, the fullest first
  * @param memory the division of the heap
  * @param warnings the weaknesses of the settings, each with its remedy
  */
@@ -32,6 +35,7 @@ public record ServerStatus(
         ClusterControl cluster,
         BooleanSupplier diskFull,
         BooleanSupplier shareFull,
+        Function<LockMachine, List<RecordLimit>> recordLimits,
         MemoryPlan memory,
         List<String> warnings) {
     /** Describes a server without a disk. */
@@ -51,8 +55,14 @@ public record ServerStatus(
                 cluster,
                 () -> false,
                 () -> false,
+                machine -> RecordLimit.of(machine.holdings()),
                 MemoryPlan.OF_PROCESS,
                 List.of());
+    }
+
+    /** Returns the limits of records of which the server warns. Must be called on the engine's thread. */
+    public List<RecordLimit> nearLimits(LockMachine machine) {
+        return recordLimits.apply(machine).stream().filter(RecordLimit::isNear).toList();
     }
 
     /** Returns the resources that are full. Must be called on the engine's thread. */

@@ -63,6 +63,8 @@ final class Views {
         }
     }
 
+    record RecordWarnings(long timeMillis, List<String> warnings) {}
+
     /** The numbers of holders and sessions are null, and there are no rates, unless the caller may see everything. */
     record Overview(
             long timeMillis,

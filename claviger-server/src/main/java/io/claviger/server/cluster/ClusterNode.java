@@ -1,6 +1,7 @@
 package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
+import io.claviger.engine.LockMachine;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.port.Member;
@@ -347,6 +348,11 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
         } catch (IOException noLeader) {
             return CompletableFuture.failedFuture(noLeader);
         }
+    }
+
+    /** Does the same as {@link ReplicatedEngineState#peek}. */
+    public void peek(Consumer<LockMachine> reader) {
+        state.peek(reader);
     }
 
     /** Returns what this node knows about the nodes of its cluster, also without a leader. */

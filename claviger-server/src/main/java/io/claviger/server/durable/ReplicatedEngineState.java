@@ -98,6 +98,16 @@ public final class ReplicatedEngineState extends ReplayedState implements Replic
         }
     }
 
+    /** Lets a reader see the state, if there is one, on the thread that has it. <b>Blocks</b> during a snapshot. */
+    public synchronized void peek(Consumer<LockMachine> reader) {
+        ReplicatedSequencer sequencer = leading;
+        if (sequencer == null) {
+            Optional.ofNullable(machine()).ifPresent(reader);
+        } else {
+            sequencer.peek(reader);
+        }
+    }
+
     /** Returns whether the log has had a complete initial state. Never blocks. */
     public boolean hasInitialState() {
         return hasHadState;

@@ -150,6 +150,16 @@ public final class ReplicatedSequencer implements CommandSequencer {
         return CompletableFuture.supplyAsync(() -> reader.apply(machine), loop).join();
     }
 
+    @Override
+    public void peek(Consumer<LockMachine> reader) {
+        run(() -> {
+            // After this server has resigned, another thread uses the state.
+            if (!closed) {
+                reader.accept(machine);
+            }
+        });
+    }
+
     void diskFull(boolean full) {
         run(() -> diskFull = full);
     }
@@ -371,7 +381,7 @@ public final class ReplicatedSequencer implements CommandSequencer {
             }
             List<Event> events = apply(nowNanos, command);
             memoryGuard.warnIfOutOfMemory(events.get(0), machine);
-            item.reply().complete((Event.Reply) events.get(0));
+            item.reply().complete(MemoryLimitGuard.withLimit((Event.Reply) events.get(0), command, machine));
             for (int i = 1; i < events.size(); i++) {
                 observers.notifyObserver((Event.Notice) events.get(i));
             }

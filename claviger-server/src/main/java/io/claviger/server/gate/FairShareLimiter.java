@@ -9,6 +9,7 @@ import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.FairShareReserve;
 import io.claviger.server.sequencer.CommandMemoryEstimator;
+import io.claviger.wire.RecordLimit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -97,13 +98,27 @@ final class FairShareLimiter {
         RecordUsage more = pending.plus(growth);
         RecordUsage free = room.minus(more);
         long freeBytes = holdings.freeBytes() - holdings.bytesWithoutSession() - more.bytes();
-        Predicate<RecordUsage> fits = own -> FairShareReserve.isLeft(own.count() / divisor, free.count())
-                && FairShareReserve.isLeft(own.bytes() / divisor, free.bytes())
-                && FairShareReserve.isLeft((own.bytes() + inSessions) / divisor, freeBytes);
-        return fits.test(holdings.records().plus(more))
-                        || fits.test(usage(caller).records(key, holdings).plus(more))
-                ? null
-                : message(caller, "memory for records", "Delete some, or raise the heap with -Xmx");
+        Predicate<RecordUsage> fitsCount = own -> FairShareReserve.isLeft(own.count() / divisor, free.count());
+        Predicate<RecordUsage> fitsBytes = own -> FairShareReserve.isLeft(own.bytes() / divisor, free.bytes());
+        Predicate<RecordUsage> fits = fitsCount
+                .and(fitsBytes)
+                .and(own -> FairShareReserve.isLeft((own.bytes() + inSessions) / divisor, freeBytes));
+        if (fits.test(holdings.records().plus(more))) {
+            return null;
+        }
+        RecordUsage used = usage(caller).records(key, holdings).plus(more);
+        if (fits.test(used)) {
+            return null;
+        }
+        if (fitsCount.and(fitsBytes).test(used)) {
+            return message(
+                    caller, "memory for records, locks and sessions", "Delete some, or raise the heap with -Xmx");
+        }
+        RecordLimit limit = fitsCount.test(used) ? RecordLimit.ofBytes(holdings) : RecordLimit.ofCount(holdings);
+        return message(
+                caller,
+                "memory for records, whose limit is " + limit.amount(),
+                limit.kind().remedy());
     }
 
     private static @Nullable String checkSession(

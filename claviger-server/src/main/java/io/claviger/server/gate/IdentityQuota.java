@@ -9,6 +9,7 @@ import io.claviger.once.Once;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
+import io.claviger.wire.RecordLimit;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -81,7 +82,8 @@ final class IdentityQuota {
                 } else if (command instanceof Command.PutRecord put) {
                     long more = ClientHoldingsView.recordBytes(put) - holdings.recordBytes(put.key());
                     if (more > 0 && !isReport(put, holdings) && !hasRoom(identity, more, holdings)) {
-                        return denial(caller, "record-bytes", limits.recordBytes(), "Delete a record");
+                        return reached(caller, "record-bytes", limits.recordBytes())
+                                + RecordLimit.Kind.IDENTITY.remedy();
                     }
                     bytes = Math.max(0, more);
                 } else if (command instanceof Command.Release end
@@ -162,7 +164,10 @@ final class IdentityQuota {
     }
 
     private static String denial(Caller caller, String field, long limit, String remedy) {
-        return caller.name() + " has reached its limit (" + field + ": " + limit + "). " + remedy
-                + ", or raise the limit in the access file";
+        return reached(caller, field, limit) + remedy + ", or raise the limit in the access file";
+    }
+
+    private static String reached(Caller caller, String field, long limit) {
+        return caller.name() + " has reached its limit (" + field + ": " + limit + "). ";
     }
 }

@@ -54,6 +54,11 @@ public final class MeasuredSequencer implements CommandSequencer {
     }
 
     @Override
+    public void peek(Consumer<LockMachine> reader) {
+        sequencer.peek(reader);
+    }
+
+    @Override
     public boolean isDiskFull() {
         return sequencer.isDiskFull();
     }

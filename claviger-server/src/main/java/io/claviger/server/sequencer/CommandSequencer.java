@@ -84,6 +84,12 @@ public interface CommandSequencer extends AutoCloseable {
         return Optional.empty();
     }
 
+    /**
+     * Lets a reader see the state on the engine's thread, as it is. Unlike a query, this applies no command and needs no
+     * quorum, so the state may be outdated. Does nothing if there is no state.
+     */
+    default void peek(Consumer<LockMachine> reader) {}
+
     /** Stops the notices of a session. Does not end the session. */
     void unsubscribe(long session);
 

@@ -114,6 +114,11 @@ public final class InMemorySequencer implements CommandSequencer {
     }
 
     @Override
+    public void peek(Consumer<LockMachine> reader) {
+        onThread(() -> reader.accept(machine));
+    }
+
+    @Override
     public void subscribe(long session, Consumer<Event.Notice> observer) {
         onThread(() -> observers.add(session, observer));
     }
@@ -225,7 +230,7 @@ public final class InMemorySequencer implements CommandSequencer {
             scheduleDrain();
         }
         memoryGuard.warnIfOutOfMemory(events.get(0), machine);
-        return (Event.Reply) events.get(0);
+        return MemoryLimitGuard.withLimit((Event.Reply) events.get(0), command, machine);
     }
 
     private void scheduleDrain() {

@@ -1,10 +1,13 @@
 package io.claviger.server.sequencer;
 
+import io.claviger.backend.EngineErrorTranslator;
+import io.claviger.engine.ClientHoldingsView;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Rejection;
 import io.claviger.server.limits.LogRateLimiter;
+import io.claviger.wire.RecordLimit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +35,24 @@ public final class MemoryLimitGuard {
         Event.Reply rejection = new Event.Rejected(session, Rejection.NO_MEMORY);
         warnIfOutOfMemory(rejection, machine);
         return rejection;
+    }
+
+    /**
+     * Returns the reply to an applied command. If the engine has refused a write for lack of room, the reply gets the
+     * limit as its detail. The engine cannot name it, because its replies are stored.
+     */
+    public static Event.Reply withLimit(Event.Reply reply, Command command, LockMachine machine) {
+        if (!(reply instanceof Event.Rejected rejected
+                && rejected.reason() == Rejection.TOO_MANY_RECORDS
+                && command instanceof Command.PutRecord put)) {
+            return reply;
+        }
+        ClientHoldingsView holdings = machine.holdings();
+        // A retry gets its stored reply, although there may be room now.
+        boolean lacksMemory = ClientHoldingsView.recordBytes(put) > holdings.freeBytes();
+        return rejected.withDetail(RecordLimit.exceededBy(put, holdings)
+                .map(limit -> limit.reached() + ". " + limit.kind().remedy())
+                .orElse(lacksMemory ? EngineErrorTranslator.describe(Rejection.NO_MEMORY) : ""));
     }
 
     /** Logs a warning if the reply is a rejection for lack of memory, at most every 10 s. */

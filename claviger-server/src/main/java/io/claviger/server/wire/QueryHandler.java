@@ -13,6 +13,7 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.net.Front;
 import io.claviger.wire.HistoryEvent;
+import io.claviger.wire.RecordLimit;
 import io.claviger.wire.Request;
 import io.claviger.wire.ResourceShortage;
 import io.claviger.wire.Response;
@@ -75,7 +76,11 @@ record QueryHandler(ServerStatus server, Caller caller, long session, boolean sh
             return history(read);
         }
         return new Response.Status(
-                query.sequence(), state(machine), Version.commit().orElse(""), server.warnings());
+                query.sequence(),
+                state(machine),
+                Version.commit().orElse(""),
+                server.warnings(),
+                server.nearLimits(machine).stream().map(RecordLimit::warning).toList());
     }
 
     private Response verify(LockMachine machine, Request.Verify verify) {

@@ -56,6 +56,13 @@ function Lost() {
 
 const Full = () => html`<div class="banner" role="alert"><span>${state.full} Holders can still renew and release.</span></div>`;
 
+function RecordWarning() {
+  const [fullest, ...others] = state.warnings;
+  return html`<div class="banner warning" role="status"><span>
+    ${fullest.split('`').map((part, i) => i % 2 ? html`<code>${part}</code>` : part)}
+    ${others.length > 0 && html`${' '}<code>claviger status</code> lists ${others.length} more.`}</span></div>`;
+}
+
 const Refused = () => html`<div class="center"><h1>The server refused the request</h1><p class="dim">${shown(state.problem)}</p>
   <a class="more" href="#/">Overview</a></div>`;
 
@@ -90,6 +97,7 @@ function App() {
   const {data, denied, dialog, lost, outage, problem, route} = state;
   const view = views[route.view];
   return html`<${Header} />${lost ? html`<${Lost} />` : state.full && !state.signIn && html`<${Full} />`}
+    ${data && !lost && !state.signIn && state.warnings.length > 0 && html`<${RecordWarning} />`}
     <main>${state.signIn ? html`<${SignIn} />` : outage ? html`<${Outage} outage=${outage} />`
       : denied ? html`<${Denied} />` : problem ? html`<${Refused} />` : data && view.content()}</main>
     ${data && html`<${Footer} command=${view.command()} />`}${dialog && html`<${Release} />`}`;

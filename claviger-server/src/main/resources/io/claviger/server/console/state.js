@@ -21,6 +21,7 @@ export const state = {
   rates: [],                     // the seconds of the charts
   server: null,
   full: '',                      // what the server says about its full disk or memory; empty if it has room
+  warnings: [],                  // the limits of records that are nearly reached, the fullest first
   paused: false,
   unseen: 0,                     // rows that came while the list stood still
   dialog: null,                  // the grant that is about to be released
@@ -163,11 +164,13 @@ export async function ask(path, options = {}) {
 const shortage = () => fetch('health/serving', {signal: AbortSignal.timeout(PATIENCE), cache: 'no-store'})
   .then(response => response.json()).then(health => health.full ? health.message : '', () => state.full);
 
+const recordWarnings = () => ask('record-warnings').then(answer => answer.warnings, () => state.warnings);
+
 /** Takes the caller's current roles. If they have changed, the page keeps nothing that the previous ones allowed. */
 function become(me) {
   const roles = caller => JSON.stringify([caller?.name, caller?.allow]);
   if (roles(me) !== roles(state.me)) {
-    Object.assign(state, {data: null, extra: {}, dialog: null, denied: '', server: null, rates: []});
+    Object.assign(state, {data: null, extra: {}, dialog: null, denied: '', server: null, rates: [], warnings: []});
   }
   state.me = me;
 }
@@ -203,13 +206,14 @@ async function fetchView(asked) {
   const denial = state.denied || view.denial?.();
   if (denial) return deny(denial);
   if (view.extra) fetchExtra(view.extra, state.extra);
-  const [answer, server, full] = await Promise.all([
+  const [answer, server, full, warnings] = await Promise.all([
     ask(view.path(asked)),
     me.reads_all ? state.server ?? ask('server?rates_after=' + Number.MAX_SAFE_INTEGER) : null,
     shortage(),
+    recordWarnings(),
   ]);
   if (asked !== state.route) return;
-  state.full = full;
+  Object.assign(state, {full, warnings});
   accept(answer, server);
 }
 

@@ -67,6 +67,7 @@ record RouteRow(String route, int status, Set<String> allowed, String query, Str
                 row("GET /node/ready", 200, PUBLIC, ""),
                 row("HEAD /node/ready", 200, PUBLIC, ""),
                 row("GET /api/v1/identity", 200, IDENTITIES, ""),
+                row("GET /api/v1/record-warnings", 200, IDENTITIES, ""),
                 row("GET /api/v1/server", 200, READ_ALL, ""),
                 row("GET /api/v1/sessions", 200, READ_ALL, ""),
                 row("GET /api/v1/overview", 200, IDENTITIES, ""),

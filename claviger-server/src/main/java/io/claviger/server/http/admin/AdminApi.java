@@ -183,6 +183,7 @@ public final class AdminApi implements HttpApi {
                         "records",
                         scanHandler(context ->
                                 console.records(caller(context), text(context, "q"), text(context, "after")))),
+                get("record-warnings", queryHandler(context -> console.recordWarnings(caller(context)))),
                 get(
                         "events",
                         context -> respond(

@@ -180,7 +180,7 @@ final class OutcomeResponseWriter {
                         "the lock in Claviger-Fence is not held with this token. " + ProtocolTexts.NOTHING_CHANGED);
             case NO_STORAGE -> ApiErrorCode.DISK_FULL.response(EngineErrorTranslator.describe(reason));
             case NO_MEMORY, TOO_MANY_RECORDS ->
-                ApiErrorCode.MEMORY_FULL.response(EngineErrorTranslator.describe(reason));
+                ApiErrorCode.MEMORY_FULL.response(EngineErrorTranslator.describe(rejected));
             case TOO_MANY_SESSIONS, TOO_MANY_CLAIMS ->
                 ApiErrorCode.OVERLOADED.response(EngineErrorTranslator.describe(reason));
             case TOO_MANY_WAITERS -> ApiErrorCode.OVERLOADED.response("the queue of the lock is full. Try again later");
