@@ -73,7 +73,9 @@ final class JobListingWindow {
     }
 
     private JobListingWindow fill() {
-        complete = new JobStatusScanner(records, scope, this::add).read(prefix).isComplete();
+        complete = new JobStatusScanner(records, scope, job -> add(job.watchedStatus()))
+                .read(prefix)
+                .isComplete();
         return this;
     }
 

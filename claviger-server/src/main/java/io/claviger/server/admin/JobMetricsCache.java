@@ -30,7 +30,8 @@ final class JobMetricsCache {
             JobGaugeSelector gauges = new JobGaugeSelector();
             JobStatusScanner.Scope scope =
                     hasWaiters ? JobStatusScanner.Scope.WATCHED_WITH_STAND_BYS : JobStatusScanner.Scope.WATCHED;
-            JobStatusScanner scan = new JobStatusScanner(records, scope, gauges::add).read("");
+            JobStatusScanner scan =
+                    new JobStatusScanner(records, scope, job -> gauges.add(job.watchedStatus())).read("");
             gauges.addUnknown(scan.omitted());
             return new JobStats(
                     gauges.select(),

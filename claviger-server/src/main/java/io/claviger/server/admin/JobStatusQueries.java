@@ -2,6 +2,7 @@ package io.claviger.server.admin;
 
 import io.claviger.engine.RecordView;
 import io.claviger.once.JobStatus;
+import io.claviger.once.JobStatusEvaluator;
 import io.claviger.once.Occurrence;
 import io.claviger.server.access.Caller;
 import java.time.Instant;
@@ -46,11 +47,13 @@ public final class JobStatusQueries {
             @Nullable Long lastSuccessMillis,
             @Nullable Long mutedUntilMillis,
             @Nullable Double toleranceSeconds,
+            @Nullable Double configuredToleranceSeconds,
+            boolean watched,
             @Nullable String failure,
             @Nullable IdleStarts idleStarts,
             JobPageSearch.Run lastRun,
             List<JobPageSearch.Run> runs) {
-        static Job of(JobStatus job, List<JobPageSearch.Run> runs) {
+        static Job of(JobStatus job, boolean watched, List<JobPageSearch.Run> runs) {
             return new Job(
                     job.name(),
                     job.state().word(),
@@ -63,6 +66,11 @@ public final class JobStatusQueries {
                     job.occurrence()
                             .map(own -> own.tolerance().toMillis() / 1e3)
                             .orElse(null),
+                    job.occurrence()
+                            .flatMap(ConfiguredTolerance::of)
+                            .map(time -> time.toMillis() / 1e3)
+                            .orElse(null),
+                    watched,
                     job.failure()
                             .or(() -> job.failedStart().flatMap(JobStatus.Start::failure))
                             .orElse(null),
@@ -161,26 +169,32 @@ public final class JobStatusQueries {
 
         void addIfTroubled(String name) {
             status(name, JobStatusScanner.Scope.WATCHED, record -> {})
+                    .map(JobStatusEvaluator::watchedStatus)
                     .filter(JobStatus::needsAttention)
-                    .ifPresent(job -> jobs.add(Job.of(job, List.of())));
+                    .ifPresent(job -> jobs.add(Job.of(job, true, List.of())));
         }
 
         Optional<JobStatus> addWithRuns(String name, int maxLength) {
             RecentJobRuns runs = new RecentJobRuns(name);
-            Optional<JobStatus> status = status(name, JobStatusScanner.Scope.ALL, runs::add);
-            status.ifPresent(job -> jobs.add(Job.of(job, fitting(runs.of(job, records.engine()), maxLength))));
-            return status;
+            return status(name, JobStatusScanner.Scope.ALL, runs::add).map(found -> {
+                JobStatus job = found.watchedStatus();
+                jobs.add(Job.of(job, found.isWatched(), fitting(runs.of(job, records.engine()), maxLength)));
+                return job;
+            });
         }
 
-        private Optional<JobStatus> status(String name, JobStatusScanner.Scope scope, Consumer<RecordView> runs) {
-            List<JobStatus> found = new ArrayList<>();
+        private Optional<JobStatusEvaluator> status(
+                String name, JobStatusScanner.Scope scope, Consumer<RecordView> runs) {
+            List<JobStatusEvaluator> found = new ArrayList<>();
             JobStatusScanner scan = new JobStatusScanner(records, scope, found::add);
             records.visitJob(name, record -> {
                 scan.add(record);
                 runs.accept(record);
             });
             complete &= scan.finish().isComplete();
-            return found.stream().filter(job -> job.name().equals(name)).findFirst();
+            return found.stream()
+                    .filter(job -> job.watchedStatus().name().equals(name))
+                    .findFirst();
         }
 
         private List<JobPageSearch.Run> fitting(List<JobPageSearch.Run> runs, int maxLength) {

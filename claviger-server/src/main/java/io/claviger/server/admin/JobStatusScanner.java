@@ -8,7 +8,6 @@ import io.claviger.kv.Entry;
 import io.claviger.once.JobRecordGrouper;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRunRecord;
-import io.claviger.once.JobStatus;
 import io.claviger.once.JobStatusEvaluator;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,7 +41,7 @@ final class JobStatusScanner {
 
     private final RecordScanner records;
     private final Scope scope;
-    private final Consumer<JobStatus> found;
+    private final Consumer<JobStatusEvaluator> found;
     private final JobRecordGrouper survey;
     private final List<JobStatusEvaluator> unresolved = new ArrayList<>();
     private long unresolvedBytes;
@@ -52,7 +51,7 @@ final class JobStatusScanner {
     private int omitted;
     private Optional<String> lastOmitted = Optional.empty();
 
-    JobStatusScanner(RecordScanner records, Scope scope, Consumer<JobStatus> found) {
+    JobStatusScanner(RecordScanner records, Scope scope, Consumer<JobStatusEvaluator> found) {
         this.records = records;
         this.scope = scope;
         this.found = found;
@@ -129,7 +128,7 @@ final class JobStatusScanner {
 
     private void report(JobStatusEvaluator job) {
         if (isReported(job)) {
-            found.accept(job.watchedStatus());
+            found.accept(job);
         }
     }
 

@@ -2,7 +2,7 @@
 import {Command, Example, Name, Nothing, Pager, Table, Top, parameter, url} from './parts.js';
 import {html} from './preact.js';
 import {now, state, toLock} from './state.js';
-import {command, count, many, quote, shown, span, stamp, whole} from './text.js';
+import {age, command, count, exact, many, option, quote, shown, span, whole} from './text.js';
 
 const SHOWN_TROUBLED = 5;
 const PERIODS = ['hour', 'day', 'week', 'month'];
@@ -15,7 +15,8 @@ const isMuted = job => job.muted_until_millis != null;
 const alarm = job => isMuted(job) ? 'dim' : style(job.state);
 
 /** Any client can write a record, also with a time that no calendar has. */
-const when = millis => new Date(millis).toJSON() ? stamp(millis, now()).replace(/^(\d\d:\d\d):00$/, '$1') : '';
+const exactly = millis => new Date(millis).toJSON() ? exact(millis) : '';
+const when = millis => exactly(millis) && html`<time title=${exact(millis)}>${age(millis, now())}</time>`;
 
 const length = run => run.state === 'running' ? Math.max(0, now() - run.started_millis) : (run.duration_seconds ?? 0) * 1000;
 const took = run => run.state === 'running' ? whole(length(run)) : run.duration_seconds == null ? '' : span(length(run));
@@ -31,8 +32,8 @@ function condition({state: word, last_run: run, overdue_since_millis: since}) {
 const lastSuccess = job => job.last_success_millis == null ? 'never' : when(job.last_success_millis);
 
 function due(job) {
-  if (job.state === 'overdue') return 'was due ' + when(job.overdue_since_millis);
-  return job.expected_millis == null ? '' : (PERIODS.includes(job.schedule) ? 'by ' : 'next ') + when(job.expected_millis);
+  if (job.state === 'overdue') return ['was due ', when(job.overdue_since_millis)];
+  return job.expected_millis == null ? '' : [job.expected_millis <= now() ? 'was due ' : PERIODS.includes(job.schedule) ? 'due ' : 'next ', when(job.expected_millis)];
 }
 
 // ---------- Bars: the height is the duration, and both colour and shape show the outcome
@@ -44,7 +45,7 @@ function Bars({runs}) {
   const counts = Object.entries(BARS).map(([name, words]) => [runs.filter(run => kind(run) === name).length, words]);
   const label = counts.filter(([n]) => n).map(pair => pair.join(' ')).join(', ');
   return html`<span class="bars" role="img" aria-label=${label}>${runs.map(run => html`<i class=${'bar ' + kind(run)}
-    style=${{'--h': length(run) / maxLength}} title=${[when(run.started_millis), outcome(run), took(run)].filter(Boolean).join(', ')} />`)}</span>`;
+    style=${{'--h': length(run) / maxLength}} title=${[exactly(run.started_millis), outcome(run), took(run)].filter(Boolean).join(', ')} />`)}</span>`;
 }
 
 const Legend = () => html`<p class="legend">${Object.entries(BARS).map(([name, words]) => html`<span><i class=${'bar ' + name} />${words}</span>`)}
@@ -81,7 +82,7 @@ export const jobs = {
     }
     return html`${top}<${Table} name="jobs" columns=${[[''], ['', 176], ['w1', 291], ['w2', 88], ['w2', 128], ['w2', 120], ['w1', 168]]}
         head=${[['', 'Job'], ['', 'State'], ['w1', 'Last 30 runs'], ['num w2', 'Duration'], ['w2', 'Schedule'], ['w2', 'Last success'],
-          ['w1', 'Due (UTC)']]}>
+          ['w1', 'Due']]}>
       <tbody>${data.jobs.map(job => html`<${JobRow} key=${job.name} job=${job} />`)}</tbody><//>
       <${Pager} found=${data.found} /><${Legend} />`;
   },
@@ -97,13 +98,14 @@ const RunRow = ({run}) => html`<tr>
   <td class=${run.attempts > 1 ? 'num w1 wait' : 'num w1'}>${run.attempts > 0 && count(run.attempts)}</td><td class="num">${took(run)}</td></tr>`;
 
 function Facts({job}) {
+  const tolerance = job.tolerance_seconds || job.configured_tolerance_seconds;
   const facts = [
     ['Schedule', job.schedule && job.schedule.split('; ').map(line => html`<div class="one" title=${line}><code>${shown(line)}</code></div>`)],
     ['Time zone', job.zone && shown(job.zone)],
-    ['Tolerance', job.tolerance_seconds > 0 && span(job.tolerance_seconds * 1000)],
-    ['Last success (UTC)', lastSuccess(job)],
-    ['Due (UTC)', due(job)],
-    ['Muted until (UTC)', isMuted(job) && when(job.muted_until_millis)],
+    ['Tolerance', tolerance > 0 && span(tolerance * 1000)],
+    ['Last success', lastSuccess(job)],
+    ['Due', due(job)],
+    ['Mute ends', isMuted(job) && when(job.muted_until_millis)],
   ];
   return html`<dl class="facts">${facts.map(([term, value]) => value && html`<dt>${term}</dt><dd class="one">${value}</dd>`)}</dl>`;
 }
@@ -113,7 +115,7 @@ function StatusLine({job}) {
   return html`<p class="why"><span class=${alarm(job)}>This job ${job.state === 'failed' ? 'has' : 'is'} ${condition(job)}.</span>
     ${isMuted(job) && ' It is muted, so it raises no alert.'}
     ${failure && html`${' '}${shown(failure[0].toUpperCase() + failure.slice(1))}.`}
-    ${idle && html`${' '}${many(idle.count, 'start')} did nothing, the last at ${when(idle.last_millis)} UTC on ${shown(idle.host)}.
+    ${idle && html`${' '}${many(idle.count, 'start')} did nothing, the last ${when(idle.last_millis)} on ${shown(idle.host)}.
       ${' '}Does its scheduler have another schedule or zone?`}</p>`;
 }
 
@@ -123,15 +125,19 @@ const isWord = text => !/^-|\0|\n$/.test(text);
 /** Spring's schedules have six fields, and other libraries record none. */
 const isCliSchedule = schedule => PERIODS.includes(schedule) || schedule.split('; ').every(line => /^(@\w+|\S+( \S+){4})$/.test(line));
 
-/** Returns a sentence, and a command that repeats the job. The record does not have the job's own command. */
-function rerunCommand({name, schedule, zone, last_run: run}) {
+/**
+ * Returns a sentence, and a command that repeats the job. The record does not have the job's own command.
+ * A repetition records when the next run is overdue, so "claviger run" serves only if it can record the same.
+ */
+function rerunCommand({name, schedule, zone, watched, configured_tolerance_seconds: tolerance, last_run: run}) {
   if (![name, schedule ?? '', zone ?? '', run.key].every(isWord)) return [];
-  if (schedule != null && !isCliSchedule(schedule)) {
+  if (schedule != null && !(watched && tolerance != null && isCliSchedule(schedule))) {
     return run.attempts ? ['Let its program repeat the last run:', `claviger once forget${url()} ${quote(name)} ${quote(run.key)}`] : [];
   }
   const once = schedule == null ? `--once ${quote(run.key)}` : `--once-per ${quote(schedule)}`;
+  const late = tolerance ? ` --tolerance ${option(Math.round(tolerance * 1000))}` : '';
   return ['Repeat it, with its own COMMAND:',
-    `${zone ? `TZ=${quote(zone)} ` : ''}claviger run${url()} --again ${once} ${quote(name)} -- COMMAND`];
+    `${zone ? `TZ=${quote(zone)} ` : ''}claviger run${url()} --again ${once}${late} ${quote(name)} -- COMMAND`];
 }
 
 function Commands({job}) {
@@ -155,7 +161,7 @@ export const job = {
     if (!found) return html`${top}<p class="why">No run is recorded under this name.</p>`;
     return html`${top}<${StatusLine} job=${found} />
       <div class="split"><div><${Table} columns=${[[''], ['w1', '24%'], ['', 112], ['w1', '18%'], ['w1', 88], ['', 88]]}
-          head=${[['', 'Started (UTC)'], ['w1', 'Key'], ['', 'State'], ['w1', 'Host'], ['num w1', 'Attempts'], ['num', 'Duration']]}>
+          head=${[['', 'Started'], ['w1', 'Key'], ['', 'State'], ['w1', 'Host'], ['num w1', 'Attempts'], ['num', 'Duration']]}>
         <tbody>${found.runs.map(run => html`<${RunRow} run=${run} />`)}</tbody><//></div>
       <aside class="runs"><${Bars} runs=${found.runs} /><${Legend} /><${Facts} job=${found} />
         <a class="more" href=${toLock(name)}>The lock and its history</a><${Commands} job=${found} /></aside></div>`;
@@ -171,7 +177,7 @@ export function TroubledJobs() {
   const hidden = overdue + failed - SHOWN_TROUBLED;
   const title = [overdue && many(overdue, 'job is', 'jobs are') + ' overdue', failed && many(failed, 'job has', 'jobs have') + ' failed'];
   return html`<section class="troubled"><h1 class="lead">${title.filter(Boolean).join(', and ')}</h1>
-    <${Table} columns=${[[''], ['', 176], ['w1', 176]]} head=${[['', 'Job'], ['', 'State'], ['w1', 'Due (UTC)']]}>
+    <${Table} columns=${[[''], ['', 176], ['w1', 176]]} head=${[['', 'Job'], ['', 'State'], ['w1', 'Due']]}>
       <tbody>${response.jobs.slice(0, SHOWN_TROUBLED).map(each => html`<tr key=${each.name} data-row><td><${JobLink} name=${each.name} /></td>
         <td class="bad">${condition(each)}</td><td class="dim w1">${due(each)}</td></tr>`)}</tbody><//>
     ${hidden > 0 && html`<a class="more" href="#/jobs">${many(hidden, 'more job')}</a>`}</section>`;

@@ -34,6 +34,23 @@ export function stamp(time, now) {
   return `${new Date(time).toLocaleDateString('en-GB', {...day, timeZone: 'UTC'})} ${clock(time).slice(0, 5)}`;
 }
 
+/** A time as its distance from now, such as "6 days ago" or "in 20 h". */
+export function age(time, now) {
+  const ms = Math.abs(time - now);
+  const length = ms < MINUTE ? `${Math.floor(ms / SECOND)} s` : ms < HOUR ? `${Math.floor(ms / MINUTE)} min`
+    : ms < 2 * DAY ? `${Math.floor(ms / HOUR)} h` : `${count(Math.floor(ms / DAY))} days`;
+  return (time > now ? `in ${length}` : `${length} ago`).replaceAll(' ', SPACE);
+}
+
+/** The date and the time in UTC. */
+export const exact = time => new Date(time).toISOString().replace(/T(.{8}).*/, ' $1 UTC');
+
+/** A length of time as the value of an option, such as 90m. */
+export function option(ms) {
+  const [unit, length] = Object.entries({d: DAY, h: HOUR, m: MINUTE, s: SECOND, ms: 1}).find(([, each]) => ms % each === 0);
+  return ms / length + unit;
+}
+
 // Invisible characters are shown by their number, so that no name can look like another one.
 const HIDDEN = /([\u0000-\u001f\u007f-\u009f\u00ad\u061c\u180e\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff])/;
 const code = character => 'U+' + character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');

@@ -7,17 +7,32 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.ColorScheme;
 import io.claviger.LockClient;
+import io.claviger.cli.Main;
+import io.claviger.engine.Command;
+import io.claviger.fixtures.Program;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
+import io.claviger.once.CalendarPeriod;
 import io.claviger.once.JobRuns;
 import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
+import io.claviger.server.sequencer.InMemorySequencer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Shows jobs with a month of runs. */
 class ConsoleJobsE2eTest extends BrowserTest {
@@ -78,6 +93,12 @@ class ConsoleJobsE2eTest extends BrowserTest {
         Locator bars = rows.nth(2).locator(".gauge .bar");
         assertThat(bars.nth(3).boundingBox().height).isGreaterThan(bars.nth(0).boundingBox().height);
         assertShows(rows.nth(0), "0 " + today.atOffset(ZoneOffset.UTC).getHour() + " * * *");
+        assertThat(rows.nth(0).locator("td").nth(5)).hasText(Pattern.compile("3[789]\\sh\\sago"));
+        assertThat(rows.nth(1).locator("td").nth(5)).hasText("2 days ago");
+        Locator due = rows.nth(1).locator("td").nth(6);
+        assertThat(due).hasText(Pattern.compile("next in\\s[89]\\sh"));
+        assertThat(due.locator("time"))
+                .hasAttribute("title", day(-1).toString().replace("T", " ").replace("Z", " UTC"));
         shootAll("jobs-states");
         visit("job/invoice");
         assertShows(main(), "3 attempts failed; the last one on web1, with status 1.");
@@ -130,6 +151,101 @@ class ConsoleJobsE2eTest extends BrowserTest {
         assertShows(page.locator("aside .cmd").nth(1), "--for 0");
         visit("jobs");
         assertShows(main(), "1 muted");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            Europe/Berlin | day       |                  |
+            Europe/Berlin | day       | 90m              | 90m
+            Asia/Kolkata  | hour      | 1500ms           | 1500ms
+            Europe/Berlin | month     | 48h              | 2d
+            CET-1         | month     |                  |
+            UTC           | 0 3 * * * | 5m               |
+            UTC           | 0 3 * * * | 2h               | 2h
+            UTC           | * * * * * |                  |
+            """)
+    void O15_theAdvisedRepetitionKeepsTheDueTime(
+            String zone, String schedule, @Nullable String tolerance, @Nullable String advised) {
+        JobRuns runs = JobRuns.of(client("cron", "web1"));
+        String start = "TZ=" + zone + " claviger run --url " + server.url() + " --again --once-per '" + schedule + "'"
+                + (tolerance == null ? "" : " --tolerance " + tolerance) + " report -- true";
+        shell(start);
+
+        visit("job/report");
+        String advice = page.locator("aside .cmd code").first().textContent();
+        assertThat(advice).contains(" --again ");
+        assertThat(Pattern.compile("--tolerance (\\S+)")
+                        .matcher(advice)
+                        .results()
+                        .map(found -> found.group(1)))
+                .containsExactlyElementsOf(Stream.ofNullable(advised).toList());
+
+        // The next period may begin meanwhile. Then the job starts in that one.
+        Occurrence before;
+        Occurrence after;
+        while (true) {
+            before = occurrence(runs);
+            assertThat(shell(advice.replace("COMMAND", "echo repeated"))).contains("repeated");
+            after = occurrence(runs);
+            if (after.key().equals(before.key())) {
+                break;
+            }
+            shell(start);
+        }
+        assertThat(after).isEqualTo(before);
+    }
+
+    @Test
+    void O15_theAdvisedRepetitionLeavesAJobUnwatched() throws Exception {
+        LockClient client = client("shop", "web1");
+        Once once = client.oncePer("cleanup", CalendarPeriod.DAY).unwatched();
+        once.run(attempt -> {});
+
+        visit("job/cleanup");
+        Locator advice = page.locator("aside .cmd code").first();
+        assertShows(advice, "claviger once forget");
+        shell(advice.textContent());
+        AtomicBoolean repeated = new AtomicBoolean();
+        once.run(attempt -> repeated.set(true));
+
+        assertThat(repeated).isTrue();
+        assertThat(JobRuns.of(client).check(Instant.now())).isEmpty();
+    }
+
+    @Test
+    void recordsNearTheirLimitShowAWarning_untilSomeAreDeleted() {
+        server.close();
+        server = TestServer.builder().http().sequencer(InMemorySequencer::new).start();
+        server.submit(new Command.LimitMemory(100_000, Long.MAX_VALUE));
+        LockClient client = client("shop", "web1");
+        history(client, "archive", 95, "sss");
+        client.keyValues().put("large", Value.bytes(new byte[85_000]));
+
+        visit("jobs");
+        Locator warning = page.locator(".banner");
+        assertShows(warning, "% of their limit of 100,000 bytes");
+        assertShows(warning, "claviger once forget --prefix P --older-than 90d");
+        shootAll("records-nearly-full");
+        client.keyValues().delete("large");
+        assertThat(warning).hasCount(0);
+    }
+
+    private static Occurrence occurrence(JobRuns runs) {
+        return runs.check("report", Instant.now()).orElseThrow().occurrence().orElseThrow();
+    }
+
+    /** Runs a line in a shell that has the command claviger, and returns its output. */
+    private static String shell(String line) {
+        List<String> command = new ArrayList<>(
+                List.of("bash", "-c", "java=(\"$@\"); claviger() { \"${java[@]}\" \"$@\"; }; " + line, "bash"));
+        command.addAll(Program.javaCommand(
+                "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"), Main.class.getName()));
+        Program.Result result = Program.of(command)
+                .withoutVariables("CLAVIGER_.*")
+                .environment(Map.of("HOME", "/none"))
+                .run();
+        assertThat(result.status()).as("%s: %s", line, result.err()).isZero();
+        return result.out();
     }
 
     private void shootAll(String name) {
