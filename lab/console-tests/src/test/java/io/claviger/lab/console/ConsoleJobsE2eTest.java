@@ -105,6 +105,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
         assertShows(page.locator("aside .cmd").first(), "--again --once-per '0 ");
         shootAll("jobs-failed");
         visit("jobs");
+        assertShows(rows.nth(0), "backup");
 
         rows.nth(0).locator("td").nth(1).click();
         assertShows(main(), "This job is overdue");
