@@ -32,10 +32,18 @@ final class RecordLimitLogger implements AutoCloseable {
 
     void start(ClientFacingService service, Function<LockMachine, List<RecordLimit>> limits) {
         var unused = thread.scheduleWithFixedDelay(
-                () -> service.peek(machine -> observe(limits.apply(machine))),
-                INTERVAL_SECONDS,
-                INTERVAL_SECONDS,
-                TimeUnit.SECONDS);
+                () -> poll(service, limits), INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** An exception would end the polling in silence. */
+    private void poll(ClientFacingService service, Function<LockMachine, List<RecordLimit>> limits) {
+        try {
+            service.peek(machine -> observe(limits.apply(machine)));
+        } catch (RuntimeException failed) {
+            if (!thread.isShutdown()) {
+                log.warn("The limits of records could not be checked: {}", failed.toString());
+            }
+        }
     }
 
     synchronized void observe(List<RecordLimit> limits) {
