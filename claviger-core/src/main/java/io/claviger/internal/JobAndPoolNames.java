@@ -82,16 +82,6 @@ public final class JobAndPoolNames {
                         .orElse(parts.name()));
     }
 
-    /** Returns whether a record is a start or a note, which a job writes without its lock if its identity may. */
-    public static boolean isStartOrNote(String recordKey) {
-        return jobOfRecord(recordKey)
-                .filter(job -> recordKey.equals(onceStart(job))
-                        || recordKey.equals(onceStartNote(job))
-                        || recordKey.equals(onceMute(job))
-                        || recordKey.equals(onceKeyedStart(job)))
-                .isPresent();
-    }
-
     /** Returns the name and the key of the job that a record belongs to; empty for any other record. */
     public static Optional<ParsedName> ofOnceRecord(String recordKey) {
         return recordKey.startsWith(ONCE_PREFIX)

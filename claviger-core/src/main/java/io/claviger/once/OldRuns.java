@@ -68,8 +68,9 @@ public final class OldRuns {
      * @return the number of deleted runs
      */
     public int forget(IntConsumer progress) {
-        delete(failedStarts, deleted -> {});
-        return delete(runs, progress);
+        int deleted = delete(runs, progress);
+        delete(failedStarts, starts -> {});
+        return deleted;
     }
 
     private int delete(List<StoredRecord> records, IntConsumer progress) {

@@ -7,6 +7,7 @@ import io.claviger.engine.RecordWriteGuard;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Caller;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -101,15 +102,26 @@ final class CommandPermissionChecker {
      * its roles, so it tries to write without a guard first (O19).
      */
     static boolean isExpectedOfJob(Caller caller, Command command) {
-        String key = "";
         if (command instanceof Command.PutRecord put && put.guard().isEmpty()) {
-            key = put.key();
-        } else if (command instanceof Command.DeleteRecord delete
-                && delete.guard().isEmpty()) {
-            key = delete.key();
+            return jobToLock(caller, put.key())
+                    .filter(job -> List.of(
+                                    JobAndPoolNames.onceStart(job),
+                                    JobAndPoolNames.onceMute(job),
+                                    JobAndPoolNames.onceKeyedStart(job))
+                            .contains(put.key()))
+                    .isPresent();
         }
-        return JobAndPoolNames.isStartOrNote(key)
-                && caller.may(AccessRole.LOCK, JobAndPoolNames.jobOfRecord(key).orElseThrow());
+        return command instanceof Command.DeleteRecord delete
+                && delete.guard().isEmpty()
+                && delete.expected() == Command.ANY_VERSION
+                && jobToLock(caller, delete.key())
+                        .filter(job -> List.of(JobAndPoolNames.onceMute(job), JobAndPoolNames.onceStartNote(job))
+                                .contains(delete.key()))
+                        .isPresent();
+    }
+
+    private static Optional<String> jobToLock(Caller caller, String recordKey) {
+        return JobAndPoolNames.jobOfRecord(recordKey).filter(job -> caller.may(AccessRole.LOCK, job));
     }
 
     /** Returns whether a record belongs to the job or the pool whose lock guards the write. */
