@@ -9,7 +9,7 @@ import type { Grant } from './grant';
 import { LeaseHandle, failureOf, take } from './lease';
 import type { LockSpec } from './lock-spec';
 import { quote, warnOnce } from './messages';
-import { StartNote } from './notes';
+import { StartNote, isOfPeriodicJob } from './notes';
 import type { Occurrence } from './occurrences';
 import { resultOf } from './results';
 import { PADDING, type RunRecord, decode, encode, isPeriodic, keepMsOf, recordKey } from './runs';
@@ -81,7 +81,7 @@ export class AttemptRunner {
       await summary?.begin({ ...last, ...plan });
       return this.#outcome(false, last);
     }
-    const run = { ...this.#attemptAfter(last, grant), keepMs: isPeriodic(previous) ? undefined : plan.keepMs };
+    const run = { ...this.#attemptAfter(last, grant), keepMs: await this.#keepMsAfter(previous) };
     this.#replaced.set(grant.token, [last, previous]);
     try {
       await this.#write(grant, encode({ ...run, keepMs: undefined }) + PADDING);
@@ -122,6 +122,14 @@ export class AttemptRunner {
     const succeeded = await this.#writeSuccess(grant, { ...ended('succeeded'), result: resultOf(grant.name, value) });
     await summary?.update(succeeded);
     return this.#outcome(true, succeeded);
+  }
+
+  /** If its run expired early, a periodic job would run again. */
+  async #keepMsAfter(previous: StoredRecord | undefined): Promise<number | undefined> {
+    const { context, plan, spec } = this;
+    if (plan.keepMs === undefined || isPeriodic(previous)) return undefined;
+    const store = new RecordStore(context.transport, 'endings', spec.cancel);
+    return (await isOfPeriodicJob(store, spec.name, plan.key)) ? undefined : plan.keepMs;
   }
 
   #attemptAfter(last: RunRecord | undefined, { name, token }: Grant): RunRecord {

@@ -4,12 +4,22 @@ import { type Cancellation, ignore } from './cancellation';
 import type { ClientContext } from './context';
 import { RejectedError } from './errors';
 import { Grant } from './grant';
-import { startKey } from './runs';
+import { startKey, summaryKey } from './runs';
 import { RecordStore } from './store';
 import { DEFAULT_TTL_MS, NOTES_WAIT_MS, STEP_MS } from './times';
 
 export function lacksRole(failure: unknown): boolean {
   return failure instanceof RejectedError && failure.code === 'not_allowed';
+}
+
+/** Returns whether a key may be that of a period or a scheduled time of this job. These begin with a year. */
+export async function isOfPeriodicJob(store: RecordStore, job: string, key: string): Promise<boolean> {
+  const records = /^\d{4}-/.test(key) ? [summaryKey(job), startKey(job), startKey(lockOf(job))] : [];
+  return (await Promise.all(records.map(each => store.get(each)))).some(Boolean);
+}
+
+function lockOf(job: string): string {
+  return `${job}/.item/check`;
 }
 
 /** Its calls are bounded, and never reject (O12). */
@@ -23,7 +33,7 @@ export class StartNote {
     job: string,
     private readonly cancel: Cancellation | undefined,
   ) {
-    this.#lock = `${job}/.item/check`;
+    this.#lock = lockOf(job);
     this.#key = startKey(this.#lock);
     this.#store = new RecordStore(context.transport, 'endings', cancel, STEP_MS);
   }

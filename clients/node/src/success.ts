@@ -23,7 +23,7 @@ export interface SuccessTarget {
 /** Returns the stored run, which lacks a result that had no room. */
 export async function writeSuccess(run: RunRecord, target: SuccessTarget): Promise<RunRecord> {
   const [ended, { result }] = [steady(), run];
-  let [isLate, hasWarned] = [false, false];
+  let [isLate, hasWarned, maybeApplied] = [false, false, false];
   for (;;) {
     try {
       // A long try would delay a shutdown that begins during it.
@@ -31,6 +31,9 @@ export async function writeSuccess(run: RunRecord, target: SuccessTarget): Promi
       if (result && !run.result) warnOfDroppedResult(target.name, 'it is too large for the room left on the server');
       return run;
     } catch (failure) {
+      // The last try does not know the earlier ones (K4).
+      maybeApplied ||= failure instanceof ClavigerError && failure.maybeApplied;
+      if (failure instanceof ClavigerError) Object.assign(failure, { maybeApplied });
       if (failure instanceof LockLostError) throw failure;
       const code = failure instanceof ClavigerError ? failure.code : '';
       isLate = steady() - ended >= RECORDING_MS;

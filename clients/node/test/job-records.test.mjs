@@ -76,6 +76,17 @@ test('O28 other calls and other refusals keep the minute', async ({ t, open, gat
   await fails(daily(client, `${name}/late`), 'disk_full');
 });
 
+test('K4 a later refusal does not deny an unanswered write of a success', async ({ t, open, gateway, name }) => {
+  shorten(t, { STEP_MS: 20, RECONNECT_MS: 20 });
+  const refusals = await refusing(gateway, 'unavailable');
+  const call = open(refusals.url)
+    .once(name, 'k')
+    .run(() => {});
+  await refusals.retried();
+  refusals.code = 'not_holding';
+  await assert.rejects(call, { code: 'not_holding', maybeApplied: true });
+});
+
 test('O28 a shutdown and a signal end the longer tries', async ({ t, open, gateway, name }) => {
   shorten(t, { RECORDING_MS: 0, STEP_MS: 20 });
   for (const end of ['close', 'signal']) {
@@ -138,6 +149,9 @@ test('O29 a periodic job takes no time to keep, and its run gets none', async ({
   const job = daily(client, name);
   await assert.rejects(job.run(fail), SyntaxError);
   await client.once(name, job.key, { keepMs: 1 }).run(() => {});
+  assert.doesNotMatch((await client.records.get(`.claviger/once/${name}/${job.key}`)).text, /keep_ms|watched/);
+  await job.forget();
+  await client.once(name, job.key, { keepMs: DAY }).run(() => {});
   assert.doesNotMatch((await client.records.get(`.claviger/once/${name}/${job.key}`)).text, /keep_ms|watched/);
   assert.throws(() => daily(client, name, { keepMs: DAY }), /not an option/);
   assert.throws(() => client.oncePer(name, 'day', { keepMs: DAY }), /not an option/);

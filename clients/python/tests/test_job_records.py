@@ -214,9 +214,20 @@ def test_O29_the_run_of_a_periodic_job_does_not_get_the_time(client, server):
     job = periodic(client)
     with pytest.raises(ZeroDivisionError):
         job.run(lambda _: 1 / 0)
-    assert client.once("job", job.key, keep=60).run(lambda _: None)
+    assert client.once("job", job.key, keep=timedelta(minutes=1)).run(lambda _: None)
     server.advance(60)
     assert not job.run(pytest.fail)
+    assert job.forget() and client.once("job", job.key, keep=timedelta(minutes=1)).run(lambda _: None)
+    server.advance(60)
+    assert not job.run(pytest.fail)
+
+
+def test_K4_a_later_refusal_does_not_deny_an_unanswered_write_of_a_success(client, refusals, threads):
+    refusals.failure = claviger.UnavailableError("no response", maybe_applied=True)
+    call = threads.submit(client.once("job", "k").run, lambda _: None)
+    refusals.wait_for_more(call)
+    refusals.failure = claviger.LockLostError("the guard is not held")
+    assert call.exception(LIMIT).maybe_applied
 
 
 def test_O29_a_rollback_restores_the_time_of_an_ended_attempt(client, server, monkeypatch):
@@ -236,8 +247,8 @@ def test_O29_a_wrong_time_is_refused_and_a_likely_mistake_warns(client):
             client.once("job", "k", keep=wrong)
     with pytest.raises(TypeError, match="keep"):
         client.once_per("job", "hour", keep=DAY)
-    with pytest.warns(UserWarning, match=r"after 30 seconds.*timedelta\(days=30\)"):
-        client.once("job", "k", keep=30)
+    with pytest.warns(UserWarning, match=r"after 90 seconds.*timedelta\(days=90\)"):
+        client.once("job", "k", keep=90)
 
 
 def test_O29_a_pickle_keeps_the_time_and_an_older_one_has_none(client):

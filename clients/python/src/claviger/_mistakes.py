@@ -50,7 +50,7 @@ def check_key(name: str, key: str) -> None:
 
 
 def check_keep(name: str, keep: object) -> None:
-    if isinstance(keep, (int, float)) and keep < 60:
+    if isinstance(keep, (int, float)) and keep < 3600:
         warn(
             f"the job {name!r} can run again after {keep:g} seconds, which is the unit of keep."
             f" For days, pass keep=timedelta(days={keep:g})"

@@ -7,6 +7,7 @@ host skip its run, so a job's notes have a lock of their own.
 from __future__ import annotations
 
 import contextlib
+import re
 from collections.abc import Iterator
 
 from . import _runs
@@ -39,6 +40,12 @@ def delete_start(context: ProcessContext, job: str) -> None:
         if lacks_role(failure):
             with contextlib.suppress(ClavigerError), _locked(context, job) as guard:
                 store.delete(key, None, guard)
+
+
+def is_of_periodic_job(store: RecordStore, job: str, key: str) -> bool:
+    """Returns whether a key may be that of a period or a scheduled time of this job. These begin with a year."""
+    records = _runs.summary_key(job), _runs.start_key(job), _runs.start_key(_lock_name(job))
+    return bool(re.match(r"[0-9]{4}-", key)) and any(store.get(each) is not None for each in records)
 
 
 def _lock_name(job: str) -> str:

@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 from typing import NoReturn
 
-from . import _arguments, _cancellation, _native, _records, _runs, _task_queues
+from . import _arguments, _cancellation, _native, _notes, _records, _runs, _task_queues
 from ._clock import steady
 from ._errors import (
     AttemptsExhaustedError,
@@ -366,7 +366,8 @@ class _AttemptRunner:
         with self._mutex:
             if self._is_finished:
                 raise closed()
-            record = RecordStore(self.context.transport).get(self._record_key)
+            store = RecordStore(self.context.transport)
+            record = store.get(self._record_key)
             record = self._without_own_attempt(record)
             last = None if record is None else RunRecord.of(record)
             if last is not None and last.state == "succeeded":
@@ -380,6 +381,8 @@ class _AttemptRunner:
                 )
             number = 1 if last is None else last.attempts + 1
             self._previous = record
+            if self._keep_ms and (_runs.is_periodic(record) or _notes.is_of_periodic_job(store, self._name, self._key)):
+                self._keep_ms = None  # If its run expired early, a periodic job would run again.
             now = int(1000 * self._now())
             deadline = None if self._at_most is None else now + int(1000 * self._at_most)
             run = RunRecord("running", number, socket.gethostname(), self._lease.token, now, deadline_ms=deadline)
@@ -423,9 +426,8 @@ class _AttemptRunner:
     def _ended(self, state: str, result: bytes | None) -> RunRecord:
         assert self._run is not None
         duration_ms = int(1000 * ((self._succeeded_at or steady()) - self._began))
-        keep_ms = None if _runs.is_periodic(self._previous) else self._keep_ms
         return dataclasses.replace(
-            self._run, state=state, duration_ms=duration_ms, result=result, deadline_ms=None, keep_ms=keep_ms
+            self._run, state=state, duration_ms=duration_ms, result=result, deadline_ms=None, keep_ms=self._keep_ms
         )
 
     def _retention_of(self, ended: RunRecord) -> float | None:

@@ -31,10 +31,17 @@ class SuccessWriter:
 
     def __init__(self, claim: Claim, invocation: JobInvocation, ended_at: float) -> None:
         self._claim, self._invocation, self._ended_at = claim, invocation, ended_at
-        self._has_warned = False
+        self._has_warned = self._may_be_written = False
 
     def write(self, run: RunRecord, put: Callable[[RunRecord, float], None]) -> RunRecord:
         """Calls `put` with the timeout of each try. Returns the stored run, which lacks a result that had no room."""
+        try:
+            return self._write_with_retries(run, put)
+        except ClavigerError as failure:
+            failure.maybe_applied |= self._may_be_written  # The last try does not know the earlier ones (K4).
+            raise
+
+    def _write_with_retries(self, run: RunRecord, put: Callable[[RunRecord, float], None]) -> RunRecord:
         claim, timeout = self._claim, math.inf
         while True:
             if claim.context.is_closed and claim.validity.remaining() == 0:
@@ -47,6 +54,7 @@ class SuccessWriter:
             except LockLostError:
                 raise
             except ClavigerError as failure:
+                self._may_be_written |= failure.maybe_applied
                 is_late = steady() - self._ended_at >= _RECORDING_TIME
                 if is_late and run.result is not None and _code(failure) in _STORE_FULL:
                     run = dataclasses.replace(run, result=None)

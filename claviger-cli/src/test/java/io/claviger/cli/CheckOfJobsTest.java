@@ -95,6 +95,8 @@ class CheckOfJobsTest {
                 .contains("needs --prefix");
         assertThat(claviger(2, "once", "forget", "--prefix", "invoice/", "--older-than", "90", "--yes"))
                 .contains("unit");
+        assertThat(claviger(2, "once", "forget", "--prefix", "invoice/", "--older-than", "6M", "--yes"))
+                .contains("months");
         assertThat(claviger(2, "once", "forget", "--prefix", "i", "--older-than", "90d", "x"))
                 .contains("NAME");
         assertThat(claviger(2, "once", "forget", "--prefix", "invoice/", "--older-than", "90d"))
@@ -111,6 +113,8 @@ class CheckOfJobsTest {
                 .contains("needs --once");
         assertThat(claviger(2, "run", "--keep", "90", "--once", "k", "job", "--", "true"))
                 .contains("unit");
+        assertThat(claviger(2, "run", "--keep", "3M", "--once", "k", "job", "--", "true"))
+                .contains("minutes or months");
         assertThat(claviger(2, "run", "--keep", "0", "--once", "k", "job", "--", "true"))
                 .contains("for ever");
         InProcessCli.start(
@@ -169,7 +173,7 @@ class CheckOfJobsTest {
 
             assertThatThrownBy(() -> team.keyValues().put(JobAndPoolNames.onceMute("job"), Value.text("x")))
                     .isInstanceOf(RejectedException.class);
-            assertThatThrownBy(() -> team.keyValues().delete(JobAndPoolNames.onceRecord("job", "k")))
+            assertThatThrownBy(() -> team.keyValues().delete(JobAndPoolNames.onceKeyedStart("job")))
                     .isInstanceOf(RejectedException.class);
             assertThat(ops.history("", 0, 100).events())
                     .extracting(HistoryEvent::kind)

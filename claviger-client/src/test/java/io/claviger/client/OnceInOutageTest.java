@@ -3,6 +3,7 @@ package io.claviger.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.IndeterminateException;
 import io.claviger.LockOptions;
 import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
@@ -196,7 +197,7 @@ class OnceInOutageTest extends VirtualFixture {
     }
 
     @ParameterizedTest
-    @CsvSource({"false, false, 60", "true, true, 60"})
+    @CsvSource({"false, false, 60", "true, true, 15"})
     void O28_theTriesEndAtTheLimitOfTheCaller_whichAnInterruptShortens(
             boolean outlasts, boolean interrupts, int limit) {
         Once job = outlasts ? job(Duration.ofDays(30)).outlastingOutages() : job(Duration.ofDays(30));
@@ -235,6 +236,19 @@ class OnceInOutageTest extends VirtualFixture {
 
         assertThat(call).isDone();
         assertThatThrownBy(call::get).hasCauseInstanceOf(RejectedException.class);
+    }
+
+    @Test
+    void K4_aSuccessWhoseResponseWasLostIsNotReportedAsUnwritten() {
+        Once job = job(Duration.ofDays(30));
+        FutureTask<?> call = succeedAfter(job, () -> a.lose(false, true), null);
+        a.refuse(true);
+        a.cut();
+        passQuietly(70);
+        passUntilDone(call);
+
+        assertThat(run(job).state()).isEqualTo(JobRun.State.SUCCEEDED);
+        assertThatThrownBy(call::get).hasCauseInstanceOf(IndeterminateException.class);
     }
 
     @Test

@@ -61,6 +61,20 @@ public final class Durations {
         return new Durations(text).read(bareUnit);
     }
 
+    /**
+     * Parses how long data is kept, which is usually days or months. Data would be lost if {@code 90} counted seconds, or
+     * {@code 6M} minutes, so both are refused.
+     *
+     * @throws IllegalArgumentException if the text is not such a duration
+     */
+    public static Duration parseRetention(String text) {
+        if (StrayCharacters.remove(text).matches(".*\\d\\s*M")) {
+            throw new IllegalArgumentException(
+                    StrayCharacters.quoted(text) + " could mean minutes or months. Write days, such as 90d");
+        }
+        return parse(text, null);
+    }
+
     /** Returns whether a word is a unit of time, such as {@code m}, {@code min} or {@code Minutes}. */
     public static boolean isUnit(String word) {
         return unit(word.toLowerCase(Locale.ROOT)) != null;

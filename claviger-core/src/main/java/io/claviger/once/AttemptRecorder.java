@@ -15,6 +15,7 @@ import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -42,7 +43,9 @@ record AttemptRecorder(JobSettings settings, AtomicReference<@Nullable Unstarted
         KeyValueStore guarded = client.keyValues().ifHolding(lease);
         Function<JobRunRecord, JobSummaryWriter> summaries = first ->
                 new JobSummaryWriter(client, guarded, first, settings.clock().instant(), settings::warn);
-        return guarded.getAsync(JobAndPoolNames.onceRecord(lease.name(), key)).thenCompose(read -> {
+        CompletableFuture<Optional<Duration>> keep = keepOf(guarded, lease.name(), key);
+        CompletableFuture<Optional<Entry>> reading = guarded.getAsync(JobAndPoolNames.onceRecord(lease.name(), key));
+        return keep.thenCompose(known -> reading).thenCompose(read -> {
             Optional<Entry> stored = read.flatMap(this::withoutUnstarted);
             Optional<JobRun> previous = stored.map(AttemptRecorder::parseRun);
             boolean succeeded = previous.filter(run -> run.state() == JobRun.State.SUCCEEDED)
@@ -82,7 +85,9 @@ record AttemptRecorder(JobSettings settings, AtomicReference<@Nullable Unstarted
                         Attempt.RecordingContext records = new Attempt.RecordingContext(
                                 guarded,
                                 retention,
-                                keepAfter(stored),
+                                keep.join()
+                                        .filter(time -> stored.map(JobRunRecord::hasKeyOfCaller)
+                                                .orElse(true)),
                                 stored,
                                 summary,
                                 notStarted,
@@ -99,10 +104,21 @@ record AttemptRecorder(JobSettings settings, AtomicReference<@Nullable Unstarted
         });
     }
 
-    /** A caller that names the key of a periodic run must not make that run expire early. */
-    private Optional<Duration> keepAfter(Optional<Entry> previous) {
-        return settings.keep()
-                .filter(time -> previous.map(JobRunRecord::hasKeyOfCaller).orElse(true));
+    /**
+     * Returns the time to keep, unless the key may be that of a periodic job. If its run expired early, that job would
+     * run again. The keys of periods and scheduled times begin with a year.
+     */
+    private CompletableFuture<Optional<Duration>> keepOf(KeyValueStore store, String name, String key) {
+        CompletableFuture<Boolean> isPeriodic = CompletableFuture.completedFuture(false);
+        if (settings.keep().isPresent() && key.matches("\\d{4}-.*")) {
+            for (String record : List.of(
+                    JobAndPoolNames.onceSummary(name),
+                    JobAndPoolNames.onceStart(name),
+                    JobAndPoolNames.onceStartNote(name))) {
+                isPeriodic = isPeriodic.thenCombine(store.existsAsync(record), Boolean::logicalOr);
+            }
+        }
+        return isPeriodic.thenApply(periodic -> settings.keep().filter(time -> !periodic));
     }
 
     /** An outage may have kept this caller from undoing its attempt. Only this caller knows that it has not begun. */

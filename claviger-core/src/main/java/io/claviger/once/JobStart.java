@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -34,9 +35,15 @@ public final class JobStart {
      * @param outlastsOutages whether a scheduler has started the job, and the caller has set no limit
      * @param isManual whether a person has started it, who wants to know why it does nothing
      * @param skips whether a taken lock ends the start, whatever the record says
+     * @param isShuttingDown whether the caller has been told to end
      * @param onIdle gets the reason why the start does nothing, if that is worth a message (O20)
      */
-    public record Caller(boolean outlastsOutages, boolean isManual, boolean skips, Consumer<String> onIdle) {}
+    public record Caller(
+            boolean outlastsOutages,
+            boolean isManual,
+            boolean skips,
+            BooleanSupplier isShuttingDown,
+            Consumer<String> onIdle) {}
 
     /** The next request of a start in an outage. */
     public record Retry(Duration backoff, boolean isFirst) {}
@@ -50,7 +57,6 @@ public final class JobStart {
     private final OutageRetryPolicy outage;
     private final AtomicBoolean hasRetried = new AtomicBoolean();
     private volatile @Nullable ConnectedJob connected;
-    private volatile boolean isShutDown;
 
     private JobStart(Optional<Occurrence> occurrence, Instant time, TimeSource clock, Caller caller) {
         this.caller = caller;
@@ -136,14 +142,12 @@ public final class JobStart {
                 : Optional.empty();
     }
 
-    /** Reports that the caller has been told to end. That shortens the {@link #recordingTime}. */
-    public void onShutdown() {
-        isShutDown = true;
-    }
-
-    /** Returns how long the write of a success is tried, from the end of the work (O28). */
+    /** Returns how long the write of a success is tried after the end of the work, even beyond the lease (O28). */
     public Duration recordingTime() {
-        return caller.outlastsOutages() && !isShutDown ? MAX_OUTAGE : Attempt.RECORDING_TIME;
+        if (caller.isShuttingDown().getAsBoolean()) {
+            return Duration.ZERO;
+        }
+        return caller.outlastsOutages() ? MAX_OUTAGE : Attempt.RECORDING_TIME;
     }
 
     /** Returns whether the reason why this start does nothing was worth a message. */

@@ -252,7 +252,7 @@ public final class Once {
     /**
      * Returns this job as one whose run expires this long after its end (SPEC O29), for a job with many keys, such as one
      * for each invoice. <b>An expired key can run again.</b> By default, the run stays for ever. An attempt that has not
-     * reported its end does not expire.
+     * reported its end does not expire, and neither does a run with the name and a key of a periodic job.
      *
      * @throws IllegalArgumentException unless the time is from 1 ms to {@link PutOptions#MAX_TIME_TO_LIVE}
      * @throws IllegalStateException if the job is periodic
@@ -321,9 +321,9 @@ public final class Once {
      * @throws E the exception of the task
      */
     public <E extends Exception> boolean run(Task<E> task) throws InterruptedException, E {
-        return withCurrentKey().perform(done -> false, (attempt, start) -> {
+        return withCurrentKey().perform(done -> false, (attempt, interrupted) -> {
             runOrFail(attempt, task);
-            awaitRecord(attempt.succeeded(), start);
+            awaitRecord(attempt.succeeded(), interrupted);
             return true;
         });
     }
@@ -342,13 +342,13 @@ public final class Once {
      */
     public <T, E extends Exception> Optional<T> call(ValueCodec<T> codec, Call<T, E> task)
             throws InterruptedException, E {
-        return withCurrentKey().perform(done -> done.result().map(codec::decode), (attempt, start) -> {
+        return withCurrentKey().perform(done -> done.result().map(codec::decode), (attempt, interrupted) -> {
             Optional<T> result = callOrFail(attempt, task);
             try {
                 result.map(codec::encode).ifPresent(attempt::succeeded);
             } finally {
                 // Waits for the write above. Without that write, it records the success alone: the work is done.
-                awaitRecord(attempt.succeeded(), start);
+                awaitRecord(attempt.succeeded(), interrupted);
             }
             return result;
         });
@@ -426,22 +426,24 @@ public final class Once {
 
     /** The work of an attempt, including the report of its end. */
     private interface AttemptBody<R, E extends Exception> {
-        R perform(Attempt attempt, JobStart start) throws E;
+        R perform(Attempt attempt, AtomicBoolean interrupted) throws E;
     }
 
     private <R, E extends Exception> R perform(Function<JobRun, R> ifDone, AttemptBody<R, E> work)
             throws InterruptedException, E {
+        AtomicBoolean interrupted = new AtomicBoolean();
         JobStart start = JobStart.of(
                 this,
                 new JobStart.Caller(
                         settings().retriesOutages(),
                         false,
                         false,
+                        interrupted::get,
                         why -> settings().warn("a call does nothing: the job " + why)));
         AtomicBoolean hasBegun = new AtomicBoolean();
         while (true) {
             try {
-                return tryOnce(start, ifDone, (attempt, same) -> {
+                return tryOnce(start, interrupted, ifDone, (attempt, same) -> {
                     hasBegun.set(true);
                     return work.perform(attempt, same);
                 });
@@ -452,7 +454,8 @@ public final class Once {
         }
     }
 
-    private <R, E extends Exception> R tryOnce(JobStart start, Function<JobRun, R> ifDone, AttemptBody<R, E> work)
+    private <R, E extends Exception> R tryOnce(
+            JobStart start, AtomicBoolean interrupted, Function<JobRun, R> ifDone, AttemptBody<R, E> work)
             throws InterruptedException, E {
         CompletableFuture<Void> known = start.begin();
         Optional<Duration> limit = waitLimit();
@@ -465,7 +468,7 @@ public final class Once {
             Turn turn = UserCallbacks.join(start.onGrant(lease));
             if (turn instanceof Attempt attempt) {
                 try (lease) {
-                    return work.perform(attempt, start);
+                    return work.perform(attempt, interrupted);
                 }
             }
             return ifDone.apply(((Done) turn).run());
@@ -494,13 +497,13 @@ public final class Once {
     }
 
     /** An interrupt does not end the wait, because the job would run again. It only shortens the retries. */
-    private static void awaitRecord(CompletableFuture<Void> success, JobStart start) {
+    private static void awaitRecord(CompletableFuture<Void> success, AtomicBoolean interrupted) {
         try {
             UserCallbacks.get(success);
         } catch (ExecutionException failed) {
             throw UserCallbacks.thrown(failed);
         } catch (InterruptedException shutdown) {
-            start.onShutdown();
+            interrupted.set(true);
             Thread.currentThread().interrupt();
             UserCallbacks.join(success);
         }

@@ -1,6 +1,7 @@
 package io.claviger.once;
 
 import io.claviger.ClavigerException;
+import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.NotHoldingException;
@@ -42,12 +43,13 @@ final class SuccessWriter {
     private final boolean hasEndedInTime;
     private JobRunRecord record;
     private Optional<String> whyResultIsDropped = Optional.empty();
+    private Optional<Throwable> unanswered = Optional.empty();
     private boolean hasWarned;
 
     /**
      * Creates a writer at the end of the work.
      *
-     * @param limit returns how long it may try in all
+     * @param limit returns how long it may try in all. While the lease is valid, it tries for a minute in any case
      */
     SuccessWriter(
             LockClient client,
@@ -99,6 +101,9 @@ final class SuccessWriter {
             return;
         }
         Throwable cause = UserCallbacks.cause(failure);
+        if (cause instanceof IndeterminateException && unanswered.isEmpty()) {
+            unanswered = Optional.of(cause);
+        }
         Duration elapsed = Duration.ofNanos(time.nanoTime() - startNanos);
         boolean isLate = elapsed.compareTo(Attempt.RECORDING_TIME) >= 0;
         if (cause instanceof NotHoldingException && !byToken && hasOutlastedLease()) {
@@ -108,7 +113,8 @@ final class SuccessWriter {
             record = record.withoutResult();
             write();
         } else if (elapsed.compareTo(limitAfter(cause)) >= 0) {
-            written.completeExceptionally(cause);
+            // The last failure would say that nothing was written, although an earlier try may have succeeded (K4).
+            written.completeExceptionally(unanswered.orElse(cause));
         } else {
             time.schedule(() -> UserCallbacks.run(client.backend().executor(), this::write), RETRY_INTERVAL.toNanos());
             if (isLate) {
@@ -121,11 +127,11 @@ final class SuccessWriter {
         if (!(cause instanceof ClavigerException) || cause instanceof NotHoldingException || !hasEndedInTime) {
             return Duration.ZERO;
         }
-        if (OutageRetryPolicy.isTransient(cause) || lacksRoom(cause) || Reasons.has(cause, Rejection.NO_STORAGE)) {
-            return limit.get();
-        }
         // Any other refusal may be for ever, such as that of a closed client.
-        return lease.isValid() ? Attempt.RECORDING_TIME : Duration.ZERO;
+        boolean mayPass =
+                OutageRetryPolicy.isTransient(cause) || lacksRoom(cause) || Reasons.has(cause, Rejection.NO_STORAGE);
+        return Occurrence.max(
+                mayPass ? limit.get() : Duration.ZERO, lease.isValid() ? Attempt.RECORDING_TIME : Duration.ZERO);
     }
 
     /** Returns whether a smaller value may fit. The record of the attempt has the room for a success without a result. */

@@ -53,8 +53,10 @@ class ClavigerAutoConfiguration {
 
     @Bean
     static LockedPostProcessor clavigerLockedPostProcessor(
-            ObjectProvider<LockClient> client, ConfigurableListableBeanFactory beans) {
-        return new LockedPostProcessor(client, beans);
+            ObjectProvider<LockClient> client,
+            ConfigurableListableBeanFactory beans,
+            ConfigurableApplicationContext context) {
+        return new LockedPostProcessor(client, beans, context::isClosed);
     }
 
     @Bean

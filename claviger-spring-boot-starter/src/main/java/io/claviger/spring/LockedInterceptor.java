@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -27,16 +28,21 @@ final class LockedInterceptor implements MethodInterceptor {
 
     private final Function<MethodInvocation, LockedMethod> methods;
     private final Supplier<LockClient> client;
+    private final BooleanSupplier isShuttingDown;
 
-    LockedInterceptor(Function<MethodInvocation, LockedMethod> methods, Supplier<LockClient> client) {
+    LockedInterceptor(
+            Function<MethodInvocation, LockedMethod> methods,
+            Supplier<LockClient> client,
+            BooleanSupplier isShuttingDown) {
         this.methods = methods;
         this.client = client;
+        this.isShuttingDown = isShuttingDown;
     }
 
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
         ProxyMethodInvocation repeatable = (ProxyMethodInvocation) call;
-        MethodLockRequest requested = methods.apply(call).call(client.get(), call.getArguments());
+        MethodLockRequest requested = methods.apply(call).call(client.get(), call.getArguments(), isShuttingDown);
         Optional<StandByJob> scheduled = ScheduledTaskRun.attachedTo(repeatable).map(start -> start.standBy(requested));
         MethodLockRequest request = scheduled.map(StandByJob::request).orElse(requested);
         // A call can proceed only once, so each subscription needs a copy.

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -61,7 +62,7 @@ final class LockedMethod {
                     settings,
                     limit.isPresent(),
                     duration(settings.tolerance()),
-                    duration(settings.keep(), null),
+                    text(settings.keep()).map(Durations::parseRetention),
                     placeholders,
                     beans);
         } catch (IllegalArgumentException invalid) {
@@ -151,14 +152,12 @@ final class LockedMethod {
 
     private Optional<Duration> duration(String text) {
         // A number without a unit counts milliseconds, as everywhere in Spring.
-        return duration(text, ChronoUnit.MILLIS);
+        return text(text).map(value -> Durations.parseAnyLength(value, ChronoUnit.MILLIS));
     }
 
-    private Optional<Duration> duration(String text, @Nullable ChronoUnit bareUnit) {
-        String value = placeholders.apply(text);
-        return StrayCharacters.remove(value).isEmpty()
-                ? Optional.empty()
-                : Optional.of(Durations.parseAnyLength(value, bareUnit));
+    private Optional<String> text(String setting) {
+        return Optional.of(placeholders.apply(setting))
+                .filter(value -> !StrayCharacters.remove(value).isEmpty());
     }
 
     /** Returns the method for messages, such as {@code @Locked on Orders.pay}. */
@@ -183,7 +182,7 @@ final class LockedMethod {
         if (name.isConstant() && method.getParameterCount() <= (kind == ReturnTypeKind.SUSPENDING ? 1 : 0)) {
             @Nullable Object[] arguments = new Object[method.getParameterCount()];
             job.filter(RunOnceJobSettings::isExpected)
-                    .ifPresent(once -> call(client.get(), arguments)
+                    .ifPresent(once -> call(client.get(), arguments, () -> false)
                             .newJob()
                             .ifPresent(call -> call.start().declare()));
         }
@@ -207,7 +206,7 @@ final class LockedMethod {
      *
      * @throws IllegalArgumentException if an expression fails, or if the name or the key is not allowed
      */
-    MethodLockRequest call(LockClient client, @Nullable Object[] arguments) {
+    MethodLockRequest call(LockClient client, @Nullable Object[] arguments, BooleanSupplier isShuttingDown) {
         try {
             DistributedLock lock = lock(client, name.evaluate(arguments));
             return new MethodLockRequest(
@@ -215,7 +214,7 @@ final class LockedMethod {
                     client,
                     lock,
                     targetOf(client, lock),
-                    job.map(once -> once.calls(client, lock.name(), name.isConstant(), arguments)));
+                    job.map(once -> once.calls(client, lock.name(), name.isConstant(), arguments, isShuttingDown)));
         } catch (IllegalArgumentException failed) {
             throw new IllegalArgumentException(location() + ": " + failed.getMessage(), failed);
         }

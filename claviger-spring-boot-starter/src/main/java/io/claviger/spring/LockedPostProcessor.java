@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
@@ -39,11 +40,13 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
     /** Finds the transaction in which a run-once job runs. It comes after all other advisors. */
     private final Optional<Advisor> innermost;
 
-    LockedPostProcessor(ObjectProvider<LockClient> client, ConfigurableListableBeanFactory beans) {
+    LockedPostProcessor(
+            ObjectProvider<LockClient> client, ConfigurableListableBeanFactory beans, BooleanSupplier isShuttingDown) {
         this.client = client;
         this.beans = beans;
         this.advisor = new DefaultPointcutAdvisor(
-                new LockedMethodPointcut(method -> true), new LockedInterceptor(this::methodOf, client::getObject));
+                new LockedMethodPointcut(method -> true),
+                new LockedInterceptor(this::methodOf, client::getObject, isShuttingDown));
         this.innermost = LockedInterceptor.HAS_TRANSACTIONS
                 ? Optional.of(new DefaultPointcutAdvisor(
                         new LockedMethodPointcut(LockedMethod::isJob), new JobTransactionInterceptor(this::methodOf)))

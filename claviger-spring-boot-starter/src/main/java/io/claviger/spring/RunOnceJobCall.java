@@ -247,7 +247,7 @@ final class RunOnceJobCall {
      * other tasks must not wait for an hour. The write goes on in the background, with its share of the lease.
      */
     private CompletableFuture<Void> releasingThread(CompletableFuture<Void> recorded) {
-        if (start.recordingTime().equals(Attempt.RECORDING_TIME)) {
+        if (start.recordingTime().compareTo(Attempt.RECORDING_TIME) <= 0) {
             return recorded;
         }
         CompletableFuture<Void> awaited = recorded.copy();

@@ -11,6 +11,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -150,7 +151,12 @@ final class RunOnceJobSettings {
      * @param watched whether the job must run in each of its periods
      * @throws IllegalArgumentException if the key is not allowed
      */
-    RunOnceJobCall.Source calls(LockClient client, String name, boolean watched, @Nullable Object[] arguments) {
+    RunOnceJobCall.Source calls(
+            LockClient client,
+            String name,
+            boolean watched,
+            @Nullable Object[] arguments,
+            BooleanSupplier isShuttingDown) {
         Once counted = jobs.of(client, name, arguments)
                 .withAttempts(settings.attempts())
                 .withLog(RunOnceJobCall::log);
@@ -162,6 +168,7 @@ final class RunOnceJobSettings {
                     byScheduler && !hasMaxWait,
                     isManual,
                     settings.skip(),
+                    isShuttingDown,
                     why -> RunOnceJobCall.logIdle(why, isManual));
             return new RunOnceJobCall(job.withCurrentKey(), caller, result, client.backend());
         };

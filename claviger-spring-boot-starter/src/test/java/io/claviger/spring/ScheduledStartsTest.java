@@ -8,6 +8,7 @@ import io.claviger.IndeterminateException;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.engine.Command;
 import io.claviger.local.LocalBackend;
 import io.claviger.local.LocalLockSpace;
 import io.claviger.once.JobRun;
@@ -37,6 +38,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import reactor.core.publisher.Mono;
@@ -217,6 +219,27 @@ class ScheduledStartsTest {
         time.advance(Duration.ofSeconds(1));
         assertThat(scheduler.errors).isEmpty();
         assertThat(runs.last("nightly", 9)).extracting(JobRun::state).containsExactly(JobRun.State.SUCCEEDED);
+    }
+
+    @Test
+    void O28_aShutdownEndsTheTriesWithTheLease_andTheSchedulerLearnsOfIt() {
+        CompletableFuture<Thread> worker = new CompletableFuture<>();
+        beans.work = () -> {
+            outage = Optional.of(new UnavailableException("refused"));
+            worker.complete(Thread.currentThread());
+        };
+        beans.now = THREE;
+        scheduler.start("nightly");
+        new ThreadProgress(worker.join()).awaitStandstill(Duration.ofSeconds(60));
+        space.submit(new Command.Revoke("nightly", Optional.empty(), Command.Urgency.NOW));
+        context.addApplicationListener(event -> {
+            if (event instanceof ContextClosedEvent) {
+                time.advance(Duration.ofSeconds(1));
+                await().until(() -> !scheduler.errors.isEmpty());
+            }
+        });
+        context.close();
+        assertThat(scheduler.errors).singleElement().isInstanceOf(UnavailableException.class);
     }
 
     @Test

@@ -93,7 +93,9 @@ class ExpiringRunsTest {
         keyed("nightly", "2026-03-30", 0).keptFor(Duration.ofSeconds(1)).run(NOTHING);
         space.advance(Duration.ofSeconds(2));
         assertThat(daily("nightly", 0).run(NOTHING)).isFalse();
-        keyed("nightly", "2026-03-31", 1).keptFor(DAY).run(NOTHING);
+        keyed("nightly", "2026-03-31", 1).keptFor(Duration.ofSeconds(1)).run(NOTHING);
+        space.advance(Duration.ofSeconds(2));
+        assertThat(daily("nightly", 1).run(NOTHING)).isFalse();
         assertThat(runs.check(day(2))).extracting(JobStatus::state).containsExactly(JobStatus.State.OK);
     }
 

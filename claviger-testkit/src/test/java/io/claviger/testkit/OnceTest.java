@@ -197,7 +197,7 @@ class OnceTest {
         Once once = withWrites(put -> full, CompletableFuture.failedFuture(noSpace))
                 .once("job", "key")
                 .withLog((level, text) -> {});
-        Attempt attempt = (Attempt) JobStart.of(once, new JobStart.Caller(true, false, false, why -> {}))
+        Attempt attempt = (Attempt) JobStart.of(once, new JobStart.Caller(true, false, false, () -> false, why -> {}))
                 .onGrant(once.lock().tryAcquire().orElseThrow())
                 .join();
         full = true;

@@ -29,7 +29,7 @@ final class OldRunsForgetter {
             name = OLDER_THAN,
             label = "90d",
             description = "only those that ended longer ago",
-            converter = OptionConverters.UnitRequiredConverter.class)
+            converter = OptionConverters.RetentionConverter.class)
     private Optional<Duration> age = Optional.empty();
 
     @Option(name = "--yes", description = "do not ask before --prefix deletes")

@@ -40,11 +40,11 @@ public final class OptionConverters {
         }
     }
 
-    /** Converts a time that is usually days, so that a number without a unit would be misread as seconds. */
-    public static final class UnitRequiredConverter implements ITypeConverter<Duration> {
+    /** Converts how long data is kept; see {@link Durations#parseRetention}. */
+    public static final class RetentionConverter implements ITypeConverter<Duration> {
         @Override
         public Duration convert(String text) throws Exception {
-            return of(given -> Durations.parse(given, null)).convert(text);
+            return of(Durations::parseRetention).convert(text);
         }
     }
 

@@ -31,6 +31,8 @@ final class JobInvocation {
                         plan.period().isPresent() && !hasOwnLimit && !isManual,
                         isManual,
                         skips && !plan.isExtraRun(),
+                        // A signal ends the wait for the record instead.
+                        () -> false,
                         why -> reporter.accept(
                                 "not started: " + TerminalText.of(why) + ". To run it once more, add --again"
                                         + (isManual

@@ -61,7 +61,7 @@ final class RunOnceOptions {
                 name = KEEP,
                 label = "90d",
                 description = "forget the run of --once this long after its end",
-                converter = OptionConverters.UnitRequiredConverter.class)
+                converter = OptionConverters.RetentionConverter.class)
         Optional<Duration> keep = Optional.empty();
     }
 
