@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { UnavailableError } from 'claviger';
 
 const KEY = 'prices/tea';
 const PATIENCE_MS = 10_000;
@@ -6,7 +7,7 @@ const PATIENCE_MS = 10_000;
 /** Keeps the prices in memory. `change` fails unless the watch shows its write, so the judge sees a watch that is stuck. */
 export function followPrices(client) {
   let prices = new Map();
-  const watch = client.records.watch('prices/');
+  let watch = client.records.watch('prices/');
   async function follow() {
     for await (const change of watch) {
       if (change.type === 'snapshot') prices = new Map(change.records.map(each => [each.key, each]));
@@ -14,11 +15,14 @@ export function followPrices(client) {
       else prices.delete(change.key);
     }
   }
-  // An instance without prices ends, and is started again.
-  follow().catch(error => {
+  // An outage ends a watch only before its first snapshot. After any other error, the instance ends.
+  function failed(error) {
     console.error(`ERROR ${error}`);
-    process.exit(1);
-  });
+    if (!(error instanceof UnavailableError)) process.exit(1);
+    watch = client.records.watch('prices/');
+    follow().catch(failed);
+  }
+  follow().catch(failed);
   return {
     all: () => [...prices.values()],
     async change(cents) {
