@@ -30,7 +30,7 @@ public final class JobStart {
     public static final Duration MAX_OUTAGE = OutageRetryPolicy.MAX_OUTAGE;
 
     /**
-     * What differs between the callers.
+     * The settings in which the callers differ.
      *
      * @param outlastsOutages whether a scheduler has started the job, and the caller has set no limit
      * @param isManual whether a person has started it, who wants to know why it does nothing
