@@ -49,6 +49,7 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
     private static final int COMPARE_STATES = OPEN + 14;
     private static final int WATCH = OPEN + 15;
     private static final int UNWATCH = OPEN + 16;
+    private static final int DETACHED = OPEN + 17;
 
     /** Starts a frame. Returns its position, which is an argument of {@link #end}. */
     public static int begin(long number, long acknowledged, ByteWriter out) {
@@ -146,6 +147,9 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
             out.writeText(read.name());
             out.writeNumber(read.before());
             out.writeNumber(read.limit());
+        } else if (request instanceof Request.OfDetached detached) {
+            out.writeByte(DETACHED);
+            DetachedCodec.write(detached, out);
         } else {
             out.writeByte(READ_STATUS);
         }
@@ -200,6 +204,7 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
             case COMPARE_STATES -> new Request.CompareStates(sequence);
             case WATCH -> WatchCodec.readWatch(in);
             case UNWATCH -> new Request.Unwatch(in.readNumber());
+            case DETACHED -> DetachedCodec.readRequest(sequence, in);
             case REPORT_EXIT -> new ReportExit(in.readKey(), in.readInt());
             case READ_HISTORY -> new ReadHistory(sequence, in.readText(), in.readNumber(), readLimit(in));
             default -> throw new CorruptDataException("unknown request type " + type);

@@ -15,9 +15,12 @@ public final class NativeProtocol {
 
     /**
      * The level of the requests that this program supports. A server sends its level in its first frame, and the client then sends no
-     * newer requests. It rises with {@link LockMachine#LEVEL}, and with each new request of sessions.
+     * newer requests. It rises with {@link LockMachine#LEVEL}, and with each new request about locks or records.
      */
-    public static final int LEVEL = 2;
+    public static final int LEVEL = 3;
+
+    /** The highest level without {@link Request.OfDetached}. */
+    public static final int LEVEL_WITHOUT_DETACHED = 2;
 
     /** The highest level without {@link Request.Watch}. */
     public static final int LEVEL_WITHOUT_WATCHES = 1;
@@ -47,6 +50,9 @@ public final class NativeProtocol {
 
     /** The maximum number of locks, sessions, records or waiters in a response. */
     public static final int MAX_PAGE = 1_000;
+
+    /** The maximum wait of one {@link Request.AcquireDetached}: 30 s. */
+    public static final long MAX_WAIT_NANOS = 30_000_000_000L;
 
     private NativeProtocol() {}
 }

@@ -213,4 +213,47 @@ public sealed interface Request {
      * @param before the number of the oldest event of the previous page; 0 for the first page
      */
     record ReadHistory(long sequence, String name, long before, int limit) implements AdminQuery {}
+
+    /**
+     * A request about a detached lock, which has a lease but neither a connection nor a session of its client. It follows
+     * the rules of the HTTP API (H1 to H5), and may be repeated. The server responds with {@link Response.Detached}, or
+     * with the {@link Response.EngineEvent} of a rejection or a deadlock.
+     */
+    sealed interface OfDetached extends AdminQuery {
+        /** Returns the secret by which an identity names the lock. The client chooses a new one for each lock. */
+        OwnerKey id();
+    }
+
+    /**
+     * Requests a detached lock, keeps its position in the queue, or collects its grant. Only the wait may differ between
+     * the repetitions.
+     *
+     * @param minimumNanos the minimum hold time; 0 for none
+     * @param waitNanos how long the response may wait; with 0, a new request does not queue
+     */
+    record AcquireDetached(
+            long sequence,
+            OwnerKey id,
+            String name,
+            int permits,
+            int capacity,
+            long leaseNanos,
+            long minimumNanos,
+            String label,
+            String actor,
+            long waitNanos)
+            implements OfDetached {}
+
+    /** Reads the stage of a detached lock. */
+    record ReadDetached(long sequence, OwnerKey id) implements OfDetached {}
+
+    /** Lets the lease of a detached lock last at least this long from now. Never acquires. */
+    record RenewDetached(long sequence, OwnerKey id, long leaseNanos) implements OfDetached {}
+
+    /**
+     * Releases or withdraws a detached lock.
+     *
+     * @param unused whether no work was done under the grant, so that its minimum hold time does not count
+     */
+    record ReleaseDetached(long sequence, OwnerKey id, boolean unused) implements OfDetached {}
 }

@@ -78,6 +78,36 @@ public sealed interface Response {
         }
     }
 
+    /**
+     * The response to a {@link Request.OfDetached}.
+     *
+     * @param token the token of the grant; 0 unless the lock is held
+     * @param identity the identity among whose ids the server has looked; empty for the shared password, and without an
+     *     access file
+     */
+    record Detached(long sequence, Stage stage, long token, String identity) implements Response {
+        /** The order is a part of the protocol. */
+        public enum Stage {
+            HELD,
+            /** The request waits in the queue. */
+            QUEUED,
+            /** The next repetition of the request gets the lock. */
+            READY,
+            /** The lock is taken, and the request has not queued. */
+            BUSY,
+            /** The lock was released or withdrawn, now or within the last minute. */
+            RELEASED,
+            /** An administrator has revoked the grant. A release confirms that. */
+            REVOKED,
+            /** The server does not know the id: the lock has ended, or never existed. */
+            ABSENT,
+            /** The id is in use with other fields. */
+            CONFLICT,
+            /** The request has perhaps taken effect, and must be repeated. */
+            UNFINISHED
+        }
+    }
+
     /** The grants of a name without their keys, the oldest first. */
     record Holders(long sequence, List<LockView.ClaimView> grants) implements Response {}
 

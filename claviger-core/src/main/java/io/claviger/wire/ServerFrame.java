@@ -51,6 +51,7 @@ public record ServerFrame(long applied, List<Response> responses) {
     private static final int COMPARISON = OPENED + 12;
     private static final int CHANGES = OPENED + 13;
     private static final int WATCH_REFUSED = OPENED + 14;
+    private static final int DETACHED = OPENED + 15;
 
     /** Starts a frame. Returns its position, which is an argument of {@link #end}. */
     public static int begin(long applied, ByteWriter out) {
@@ -159,6 +160,9 @@ public record ServerFrame(long applied, List<Response> responses) {
             out.writeByte(HISTORY);
             out.writeAll(history.events(), event -> write(event, out));
             out.writeFlag(history.more());
+        } else if (response instanceof Response.Detached detached) {
+            out.writeByte(DETACHED);
+            DetachedCodec.write(detached, out);
         }
     }
 
@@ -275,6 +279,8 @@ public record ServerFrame(long applied, List<Response> responses) {
                 responses.add(WatchCodec.readChanges(part));
             } else if (type == WATCH_REFUSED) {
                 responses.add(WatchCodec.readRefused(part));
+            } else if (type == DETACHED) {
+                responses.add(DetachedCodec.readResponse(sequence, part));
             } else if (type >= OPENED && type <= COMPARISON) {
                 Response queryResponse = readQueryResponse(type, sequence, part);
                 String denial = type >= HOLDERS && part.remaining() > 0 ? part.readText() : "";

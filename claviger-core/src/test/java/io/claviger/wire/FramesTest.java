@@ -64,6 +64,10 @@ class FramesTest {
             new Request.ReportExit(KEY, 3),
             new Request.ReadHistory(8, "a", 9, 100),
             new Request.CompareStates(10),
+            new Request.AcquireDetached(11, KEY, "a", 2, 3, 4, 5, "me", "job", NativeProtocol.MAX_WAIT_NANOS),
+            new Request.ReadDetached(12, KEY),
+            new Request.RenewDetached(13, KEY, 1),
+            new Request.ReleaseDetached(14, KEY, true),
             new Request.ManageNodes(9, "b", "h:1"));
 
     private static final List<Response> RESPONSES = List.of(
@@ -78,6 +82,7 @@ class FramesTest {
             new Response.EngineEvent(8, new Event.Rejected(3, Rejection.CAPACITY_MISMATCH)),
             new Response.EngineEvent(9, new Event.Revoked("a", 2)),
             new Response.Holders(1, List.of(CLAIM)),
+            new Response.Detached(11, Response.Detached.Stage.HELD, 1L << 52, "ci"),
             new Response.Records(2, List.of(new RecordView("k", Bytes.copyOf(new byte[] {0, -1}), 5, 6)), true),
             new Response.Locks(
                     4,
@@ -184,6 +189,19 @@ class FramesTest {
             assertThatThrownBy(() -> ClientFrame.read(body(bytes(new Request.Apply(1, command))), 1, 1))
                     .isInstanceOf(CorruptDataException.class)
                     .hasMessageContaining("no client may send");
+        }
+    }
+
+    @Test
+    void aDetachedLockNeedsALease_andWaitsForALimitedTime() {
+        for (Request request : List.of(
+                new Request.AcquireDetached(1, KEY, "a", 1, 1, 0, 0, "", "", 0),
+                new Request.AcquireDetached(1, KEY, "a", 1, 1, 1, 0, "", "", -1),
+                new Request.AcquireDetached(1, KEY, "a", 1, 1, 1, 0, "", "", NativeProtocol.MAX_WAIT_NANOS + 1),
+                new Request.RenewDetached(1, KEY, 0))) {
+            assertThatThrownBy(() -> ClientFrame.read(body(bytes(request)), 0, 0))
+                    .isInstanceOf(CorruptDataException.class)
+                    .hasMessageMatching("a detached lock without a lease|a wait of .*");
         }
     }
 

@@ -21,6 +21,7 @@ import io.claviger.server.net.Front;
 import io.claviger.server.net.ListenerProtocol;
 import io.claviger.server.net.NettyTransport;
 import io.claviger.server.net.VirtualServerChannel;
+import io.claviger.server.requests.LockRequestService;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.NodeSecurityGuard;
 import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
@@ -70,6 +71,7 @@ final class ProtocolListeners implements ClientFacingService {
     private final ServerStatus status;
     private final SessionIdGenerator sessions = new SessionIdGenerator();
     private final StateMachineLoop machine;
+    private final LockRequestService lockRequests;
     private final NativeSessionRegistry nativeSessions;
     private final LdlmSessionRegistry ldlm;
     private final List<Front> open = new CopyOnWriteArrayList<>();
@@ -115,8 +117,15 @@ final class ProtocolListeners implements ClientFacingService {
                 recordLimits(guard)::read,
                 guard.memory(),
                 guard.node().flatMap(NodeSecurityGuard::warning).stream().toList());
+        this.lockRequests = new LockRequestService(gate, machine, guard.memory());
         this.nativeSessions = new NativeSessionRegistry(
-                gate, sessions::next, new BulkOwnerKeyGenerator()::next, machineLoop, machine::runAfterIo, status);
+                gate,
+                sessions::next,
+                new BulkOwnerKeyGenerator()::next,
+                machineLoop,
+                machine::runAfterIo,
+                status,
+                Optional.of(lockRequests));
         this.ldlm = new LdlmSessionRegistry(
                 gate, machine, sessions::next, new BulkOwnerKeyGenerator()::next, config.ldlm());
     }
@@ -141,7 +150,7 @@ final class ProtocolListeners implements ClientFacingService {
         watchTimer = gate.watches().start(machineLoop);
         // Open a required socket before the other fronts, so that no client connects if the start fails.
         boolean socketFirst = config.socket().filter(SocketConfig::required).isPresent();
-        HttpFront http = new HttpFront(config, guard, gate, machineLoop, ldlm, console());
+        HttpFront http = new HttpFront(config, guard, gate, machineLoop, ldlm, lockRequests, console());
         if (config.http().isOpen()) {
             http.prepare();
         }
@@ -208,6 +217,7 @@ final class ProtocolListeners implements ClientFacingService {
         Optional.ofNullable(watchTimer).ifPresent(timer -> timer.cancel(false));
         machineLoop.submit(gate.watches()::close).awaitUninterruptibly(stepMillis);
         open.forEach(front -> front.close(stepMillis));
+        lockRequests.close();
         if (config.cluster().isEmpty()) {
             // In a cluster, this would end the log, which the node needs after it has led.
             sequencer.close();

@@ -85,6 +85,7 @@ public final class HttpFront implements Front {
      *
      * @param machineLoop the engine's thread
      * @param ldlm the sessions of LDLM; each REST session is one of them
+     * @param requests serves the requests for locks, also for the native protocol
      * @param console the data of the console; empty if there is none
      */
     public HttpFront(
@@ -93,6 +94,7 @@ public final class HttpFront implements Front {
             AuthorizationGate gate,
             EventExecutor machineLoop,
             LdlmSessionRegistry ldlm,
+            LockRequestService requests,
             Optional<AdminConsoleService> console) {
         this.config = config;
         this.guard = guard;
@@ -100,7 +102,7 @@ public final class HttpFront implements Front {
         this.console = console;
         this.ldlm = ldlm;
         this.loop = new StateMachineLoop(machineLoop);
-        this.requests = new LockRequestService(gate, loop, guard.memory());
+        this.requests = requests;
         this.sessions = new LdlmRestSessionRegistry(loop, ldlm, config.ldlm().restSessionIdle());
     }
 

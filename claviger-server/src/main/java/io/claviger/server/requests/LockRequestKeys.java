@@ -2,6 +2,7 @@ package io.claviger.server.requests;
 
 import io.claviger.engine.AuxiliarySessionMarker;
 import io.claviger.engine.OwnerKey;
+import io.claviger.wire.DetachedSessionMarker;
 import java.nio.ByteBuffer;
 
 /**
@@ -16,10 +17,13 @@ import java.nio.ByteBuffer;
  * @param ticket the key of the grant while it moves from one session to the other
  */
 record LockRequestKeys(String owner, long holding, long waiting, OwnerKey grant, OwnerKey waiter, OwnerKey ticket) {
+    /** The start of the id of a detached lock. No id of the HTTP API has a colon. */
+    static final String DETACHED = "detached:";
 
     static LockRequestKeys of(String owner, String id) {
         ByteBuffer bits = new KeyDerivationDigest("request").add(owner).add(id).finish();
-        return new LockRequestKeys(owner, bits.getLong(), bits.getLong(), key(bits), key(bits), key(bits));
+        long holding = id.startsWith(DETACHED) ? DetachedSessionMarker.session(bits.getLong()) : bits.getLong();
+        return new LockRequestKeys(owner, holding, bits.getLong(), key(bits), key(bits), key(bits));
     }
 
     private static OwnerKey key(ByteBuffer bits) {

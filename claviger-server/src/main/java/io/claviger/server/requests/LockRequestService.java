@@ -51,6 +51,11 @@ public final class LockRequestService {
         this.loop = loop;
     }
 
+    /** Returns the id of the request for a detached lock of the native protocol. */
+    public static String idOfDetached(OwnerKey id) {
+        return LockRequestKeys.DETACHED + id.text();
+    }
+
     /** Makes or repeats a request, and waits while it is queued. */
     public CompletableFuture<ApiCallOutcome> put(
             Requester from, String id, LockRequestParameters parameters, CallWaitPolicy wait) {
@@ -71,6 +76,11 @@ public final class LockRequestService {
     /** Restarts the lease of a request that is held. */
     public CompletableFuture<ApiCallOutcome> renew(Requester from, String id) {
         return call(from, LockRequestKeys.of(from.owner(), id), LockRequestTranslator::renew);
+    }
+
+    /** Lets the lease of a request that is held last at least this long from now. */
+    public CompletableFuture<ApiCallOutcome> extend(Requester from, String id, long leaseNanos) {
+        return call(from, LockRequestKeys.of(from.owner(), id), translator -> translator.extend(leaseNanos));
     }
 
     /**

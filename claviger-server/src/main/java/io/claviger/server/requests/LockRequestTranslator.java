@@ -40,6 +40,9 @@ final class LockRequestTranslator {
     /** How many attempts a call makes if the request changes concurrently. */
     private static final int MAX_ATTEMPTS = 4;
 
+    /** Lets a renewal keep the length of the lease. */
+    private static final long SAME_LEASE = 0;
+
     private final EngineClient engine;
     private final LockRequestKeys keys;
     private final DeletedRequestCache deleted;
@@ -64,8 +67,17 @@ final class LockRequestTranslator {
 
     /** Restarts the lease. Never acquires (H4). */
     CompletionStage<ApiCallOutcome> renew() {
+        return ifHeld(claim -> renew(claim, SAME_LEASE));
+    }
+
+    /** Restarts the lease with another length, but never lets it end earlier. Never acquires (H4). */
+    CompletionStage<ApiCallOutcome> extend(long leaseNanos) {
+        return ifHeld(claim -> renew(claim, Math.max(leaseNanos, claim.view().leaseLeftNanos())));
+    }
+
+    private CompletionStage<ApiCallOutcome> ifHeld(Function<ClaimLookupResult, CompletionStage<ApiCallOutcome>> then) {
         return read(state -> switch (state.stage()) {
-            case HELD -> renew(state.claim());
+            case HELD -> then.apply(state.claim());
             case QUEUED, READY, READY_REVOKED, PARKED -> completedStage(Status.NOT_HELD);
             case NONE, REVOKED, ENDED -> completedStage(describe(state));
         });
@@ -159,8 +171,8 @@ final class LockRequestTranslator {
         };
     }
 
-    private CompletionStage<ApiCallOutcome> renew(ClaimLookupResult claim) {
-        return engine.submit(new Command.Renew(holding, keys.grant(), 0))
+    private CompletionStage<ApiCallOutcome> renew(ClaimLookupResult claim, long leaseNanos) {
+        return engine.submit(new Command.Renew(holding, keys.grant(), leaseNanos))
                 .thenApply(reply -> reply instanceof Event.Renewed renewed
                         ? held(claim.name(), renewed.token(), renewed.leaseNanos(), renewed.leaseNanos())
                         : failure(reply));
@@ -220,7 +232,7 @@ final class LockRequestTranslator {
                 return completedStage(Status.OTHER_PARAMETERS);
             }
             return switch (state.stage()) {
-                case HELD -> renew(state.claim());
+                case HELD -> renew(state.claim(), SAME_LEASE);
                 case REVOKED, ENDED -> completedStage(describe(state));
                 case NONE -> ifAllowed(state, () -> begin(state, observed.isBusy()));
                 case QUEUED -> ifAllowed(state, () -> keepPosition(state));

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -444,8 +445,11 @@ public final class NativeProtocolStream {
 
     private void query(Request query) {
         queryPending = true;
+        CompletionStage<? extends Response> response = query instanceof Request.OfDetached detached
+                ? sessions.serveDetached(detached, transport.caller(), transport.address())
+                : handler().query(query, session);
         CommandSequencer.deliver(
-                handler().query(query, session),
+                response,
                 result -> {
                     queryPending = false;
                     if (state == State.OPEN) {

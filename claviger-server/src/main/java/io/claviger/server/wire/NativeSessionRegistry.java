@@ -1,8 +1,10 @@
 package io.claviger.server.wire;
 
 import io.claviger.engine.OwnerKey;
+import io.claviger.server.access.Caller;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
+import io.claviger.server.requests.LockRequestService;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -10,6 +12,7 @@ import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,13 +33,14 @@ public final class NativeSessionRegistry {
     private final Executor loop;
     private final Executor afterIo;
     private final ServerStatus status;
+    private final Optional<NativeDetachedHandler> detached;
     private final LongObjectMap<NativeProtocolStream> bySession = new LongObjectHashMap<>();
     private final Set<NativeProtocolStream> streams = new HashSet<>();
 
-    /** Creates the sessions of a server whose thread has no sockets, so that it needs only one executor. */
+    /** Creates the sessions of a server whose thread has no sockets, so that it needs only one executor. It has no detached locks. */
     public NativeSessionRegistry(
             AuthorizationGate gate, LongSupplier ids, Supplier<OwnerKey> secrets, Executor loop, ServerStatus status) {
-        this(gate, ids, secrets, loop, loop, status);
+        this(gate, ids, secrets, loop, loop, status, Optional.empty());
     }
 
     /**
@@ -48,6 +52,7 @@ public final class NativeSessionRegistry {
      * @param loop runs a task on the confining thread, after the tasks that were submitted before
      * @param afterIo does the same, but lets the thread read its sockets first
      * @param status the information for administrators that the engine does not have
+     * @param lockRequests serves the detached locks
      */
     public NativeSessionRegistry(
             AuthorizationGate gate,
@@ -55,13 +60,15 @@ public final class NativeSessionRegistry {
             Supplier<OwnerKey> secrets,
             Executor loop,
             Executor afterIo,
-            ServerStatus status) {
+            ServerStatus status,
+            Optional<LockRequestService> lockRequests) {
         this.gate = gate;
         this.ids = ids;
         this.secrets = secrets;
         this.loop = loop;
         this.afterIo = afterIo;
         this.status = status;
+        this.detached = lockRequests.map(NativeDetachedHandler::new);
     }
 
     AuthorizationGate gate() {
@@ -87,6 +94,13 @@ public final class NativeSessionRegistry {
     /** Makes the nodes compare their states. The stage completes on the confining thread. */
     CompletionStage<Response.Comparison> requestFromCluster(Request.CompareStates request) {
         return status.cluster().compare(request).whenCompleteAsync((comparison, failure) -> {}, loop);
+    }
+
+    /** Serves a request about a detached lock. The stage completes on the confining thread. */
+    CompletionStage<Response> serveDetached(Request.OfDetached request, Caller caller, String address) {
+        return detached.orElseThrow()
+                .handle(request, caller, address)
+                .whenCompleteAsync((response, failure) -> {}, loop);
     }
 
     long nextId() {

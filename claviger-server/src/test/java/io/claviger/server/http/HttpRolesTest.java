@@ -12,6 +12,8 @@ import io.claviger.server.admin.SessionLabelFormat;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
+import io.claviger.server.limits.MemoryPlan;
+import io.claviger.server.requests.LockRequestService;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
 import io.claviger.server.sequencer.LeaderlessSequencer;
@@ -41,6 +43,7 @@ class HttpRolesTest {
                 gate,
                 loop.executor(),
                 new LdlmSessionRegistry(gate, loop, () -> 1, new BulkOwnerKeyGenerator()::next, LdlmConfig.DEFAULT),
+                new LockRequestService(gate, loop, MemoryPlan.OF_PROCESS),
                 Optional.of(new AdminConsoleService(gate, loop, status, SessionLabelFormat.PLAIN)));
         assertThat(RouteRow.all().stream().map(RouteRow::route).distinct())
                 .containsExactlyInAnyOrderElementsOf(front.routes());

@@ -6,6 +6,7 @@ import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.limits.Backlog;
+import io.claviger.server.requests.LockRequestService;
 import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.BulkOwnerKeyGenerator;
 import io.claviger.server.sequencer.CommandSequencer;
@@ -39,7 +40,9 @@ final class StandaloneHttpFront implements AutoCloseable {
                 new AtomicLong()::incrementAndGet,
                 new BulkOwnerKeyGenerator()::next,
                 LdlmConfig.DEFAULT.withKeepOnDisconnect(keepOnDisconnect));
-        front = new HttpFront(config, guard, ldlm.gate(), executor, ldlm, Optional.empty());
+        LockRequestService requests =
+                new LockRequestService(ldlm.gate(), new StateMachineLoop(executor), guard.memory());
+        front = new HttpFront(config, guard, ldlm.gate(), executor, ldlm, requests, Optional.empty());
         front.prepare();
     }
 

@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -61,7 +62,8 @@ class LongSearchesTest {
                 () -> new OwnerKey(2, 2),
                 sequencer::later,
                 afterOthers::add,
-                new ServerStatus("1", "volatile", 0, List.of(), new LockEventHistory(), ClusterControl.NONE));
+                new ServerStatus("1", "volatile", 0, List.of(), new LockEventHistory(), ClusterControl.NONE),
+                Optional.empty());
         Path file = Files.writeString(folder.resolve("access.yaml"), identity("team", "a/*=lock", "b/*=lock"));
         ReloadingAccessFile access = ReloadingAccessFile.open(file, false);
         Caller team = Caller.of(access, rules -> rules.byName("team")).orElseThrow();

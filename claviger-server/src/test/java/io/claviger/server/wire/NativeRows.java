@@ -26,9 +26,11 @@ import io.claviger.server.gate.PermissionTable.Row;
 import io.claviger.server.gate.PermissionTable.Scene;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
+import io.claviger.wire.Response.Detached.Stage;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,7 +54,7 @@ public final class NativeRows implements PermissionTable.Protocol {
 
     @Override
     public List<Row> rows() {
-        return Stream.of(sessions(), locks(), records(), watches(), administration())
+        return Stream.of(sessions(), locks(), detachedLocks(), records(), watches(), administration())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -94,6 +96,31 @@ public final class NativeRows implements PermissionTable.Protocol {
                     return Commands.adopt(ticket);
                 }),
                 question("FindHolders", LOCK_OR_READ, s -> new Request.FindHolders(1, s.name())));
+    }
+
+    private static List<Row> detachedLocks() {
+        return List.of(
+                detached("AcquireDetached", LOCK, Stage.HELD, (s, id) -> acquireDetached(s.freeName(), id)),
+                detached("AcquireDetached, taken", LOCK, Stage.BUSY, (s, id) -> acquireDetached(s.name(), id)),
+                detached("ReadDetached", ANYONE, Stage.ABSENT, (s, id) -> new Request.ReadDetached(1, id)),
+                detached("RenewDetached", ANYONE, Stage.ABSENT, (s, id) -> new Request.RenewDetached(1, id, 1)),
+                detached("ReleaseDetached", ANYONE, Stage.ABSENT, (s, id) -> new Request.ReleaseDetached(1, id, true)));
+    }
+
+    private static Request acquireDetached(String name, OwnerKey id) {
+        return new Request.AcquireDetached(1, id, name, 1, 1, Commands.LONG_NANOS, 0, "", "", 0);
+    }
+
+    private static Row detached(
+            String type, Allowed allowed, Stage expected, BiFunction<Scene, OwnerKey, Request> request) {
+        return new Row(type, allowed, scene -> {
+            Response response = send(scene, request.apply(scene, Commands.key()));
+            if (response instanceof Response.EngineEvent refusal) {
+                return hasWorked(refusal.event(), Void.class);
+            }
+            assertThat(((Response.Detached) response).stage()).isEqualTo(expected);
+            return true;
+        });
     }
 
     private static List<Row> records() {
