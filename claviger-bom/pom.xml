@@ -216,6 +216,7 @@
                 <exclude>io/claviger/once/CronTimetable.java</exclude>
                 <exclude>io/claviger/client/RemoteBackendProvider.java</exclude>
                 <exclude>io/claviger/client/CommandExit.java</exclude>
+                <exclude>io/claviger/client/DetachedLockClient.java</exclude>
                 <exclude>io/claviger/client/Connector.java</exclude>
                 <exclude>io/claviger/client/ConnectorClientFactory.java</exclude>
                 <exclude>io/claviger/postgresql/PostgresBackendProvider.java</exclude>

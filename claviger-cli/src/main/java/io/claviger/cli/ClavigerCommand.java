@@ -16,6 +16,8 @@ import io.claviger.cli.command.CommandHelp;
 import io.claviger.cli.command.ConnectionHelp;
 import io.claviger.cli.command.GroupCommand;
 import io.claviger.cli.doctor.DoctorCommand;
+import io.claviger.cli.handle.ReleaseCommand;
+import io.claviger.cli.handle.RenewCommand;
 import io.claviger.cli.kv.KvCommand;
 import io.claviger.cli.once.OnceCommand;
 import io.claviger.cli.options.ArgumentRules;
@@ -29,6 +31,7 @@ import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.options.UsageErrors;
 import io.claviger.cli.output.TerminalText;
+import io.claviger.cli.run.AcquireCommand;
 import io.claviger.cli.run.HoldCommand;
 import io.claviger.cli.run.RunCommand;
 import io.claviger.cli.schema.SchemaCommand;
@@ -81,6 +84,9 @@ final class ClavigerCommand extends GroupCommand {
                     List.of(
                             Map.entry("run", RunCommand.class),
                             Map.entry("hold", HoldCommand.class),
+                            Map.entry("acquire", AcquireCommand.class),
+                            Map.entry("renew", RenewCommand.class),
+                            Map.entry("release", ReleaseCommand.class),
                             Map.entry("once", OnceCommand.class),
                             Map.entry("kv", KvCommand.class))),
             new CommandCategory(

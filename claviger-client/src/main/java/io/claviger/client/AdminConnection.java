@@ -151,6 +151,11 @@ final class AdminConnection implements Connector.Listener {
         return server;
     }
 
+    /** Returns the {@linkplain io.claviger.wire.NativeProtocol#LEVEL level} of the server. */
+    int level() {
+        return ((Response.Accepted) accepted.join()).level();
+    }
+
     boolean respondsToPings() {
         return respondsToPings;
     }

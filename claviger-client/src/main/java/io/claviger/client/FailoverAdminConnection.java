@@ -11,6 +11,7 @@ import io.claviger.local.SystemTimeSource;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -81,6 +82,24 @@ final class FailoverAdminConnection {
                     throw failed.toUserException();
                 }
             }
+        }
+    }
+
+    /**
+     * Sends a request once, and leaves its retries to the caller.
+     *
+     * @param olderLevel the highest level of the servers that do not know the request. The next connection may lead to
+     *     another version, so each call checks it
+     * @return empty if the server is that old, and so has got nothing
+     */
+    Optional<Response> attempt(LongFunction<Request> requestFactory, long timeoutNanos, int olderLevel) {
+        try {
+            AdminConnection open = connection();
+            return open.level() <= olderLevel
+                    ? Optional.empty()
+                    : Optional.of(throwIfDenied(open.request(requestFactory, timeoutNanos, pingTimeoutNanos())));
+        } catch (ConnectionEndedException failed) {
+            throw failed.toUserException();
         }
     }
 

@@ -30,7 +30,7 @@ class PublicApiTest {
     void apiPackagesHaveOnlyInternalClassesThatCannotMove() throws IOException {
         String needPackagePrivateMembers =
                 "once.(JobStatusEvaluator|JobStart|JobStartRecorder|JobRecordGrouper|OutageRetryPolicy|JobRunRecord"
-                        + "|CronTimetable)|client.ConnectorClientFactory";
+                        + "|CronTimetable)|client.(ConnectorClientFactory|DetachedLockClient)";
         String namedElsewhere = ".*BackendProvider|postgresql.(HostAddressFactory|LibpqSslFactory)";
         String offeredByARelease = "client.(CommandExit|Connector)";
         assertThat(JavaApi.inPom(ROOT, "exclude"))

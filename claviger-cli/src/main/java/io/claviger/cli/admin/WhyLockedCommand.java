@@ -70,8 +70,8 @@ public final class WhyLockedCommand extends InspectLockCommand {
                     + TerminalText.of(lock.name()) + (holders.isEmpty() ? ". " + waiters(lock) : ":"));
             holders.stream()
                     .limit(MAX_LISTED)
-                    .forEach(holder -> lines.add(
-                            "  " + LockFormatter.who(lock, holder) + ", for " + LockFormatter.age(holder.age())));
+                    .forEach(holder -> lines.add("  " + LockFormatter.who(lock, holder) + ", for "
+                            + LockFormatter.age(holder.age()) + LockFormatter.timeLeft(holder)));
             if (holders.size() > MAX_LISTED) {
                 lines.add("  … and " + LockFormatter.number(holders.size() - MAX_LISTED) + " more");
             }
@@ -94,7 +94,10 @@ public final class WhyLockedCommand extends InspectLockCommand {
             return LockFormatter.kept(holder, lock.name()) + ".";
         }
         return LockFormatter.who(lock, holder) + " has held " + TerminalText.of(lock.name()) + " for "
-                + LockFormatter.age(holder.age()) + ".";
+                + LockFormatter.age(holder.age()) + "."
+                + LockFormatter.detachedLeaseLeft(holder)
+                        .map(left -> " Its lease ends in " + LockFormatter.age(left) + ".")
+                        .orElse("");
     }
 
     private static String waiters(Lock lock) {

@@ -56,8 +56,8 @@ final class DidYouMeanSuggester {
 
     private static final String COMMANDS = """
             run: exec do with flock
-            hold: acquire take
-            unlock: release free revoke break force-unlock kill
+            hold: take
+            unlock: free revoke break force-unlock kill
             ls: list locks ps
             show: info describe inspect
             why: who
@@ -115,6 +115,13 @@ final class DidYouMeanSuggester {
                 .orElse("");
     }
 
+    /** Returns the advice for an argument that a command does not take, to follow the error; empty if there is none. */
+    static String ofArgument(CommandSpec command) {
+        return command.name().equals("release")
+                ? didYouMean("unlock") + " To release the lock of claviger acquire, write --handle FILE"
+                : "";
+    }
+
     /** Explains why a command has no such option. */
     private static Optional<String> rule(CommandSpec command, String word) {
         return Optional.ofNullable(
@@ -128,7 +135,8 @@ final class DidYouMeanSuggester {
                         "The lock is released when the command ends. To revoke it: claviger unlock";
                     case "ls prefix", "list prefix", "get prefix", "get recurse" ->
                         "To list by prefix: claviger ls PREFIX, or claviger kv list PREFIX";
-                    case "hold skip" -> "After status 0, a script would go on without the lock. Use --no-wait";
+                    case "hold skip", "acquire skip" ->
+                        "After status 0, a script would go on without the lock. Use --no-wait";
                     default -> null;
                 });
     }

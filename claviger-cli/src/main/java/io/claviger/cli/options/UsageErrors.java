@@ -102,7 +102,7 @@ public final class UsageErrors {
             return unknownCommand(word, option, command, args);
         }
         if (option.isEmpty()) {
-            return "unexpected argument '" + word + "'";
+            return "unexpected argument '" + word + "'" + DidYouMeanSuggester.ofArgument(command);
         }
         String advice = DidYouMeanSuggester.ofOption(command, option);
         boolean mayBeArgument = !option.startsWith("--")

@@ -3,6 +3,7 @@ package io.claviger.cli.output;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
+import io.claviger.wire.DetachedSessionMarker;
 import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
 import io.claviger.wire.ProtocolTexts.ProcessLabel;
 import java.time.Duration;
@@ -81,7 +82,20 @@ public final class LockFormatter {
         return (only.parked() ? process(only) : shortForm(only.label()))
                 + (only.kept() ? " (ended, --at-least)" : "")
                 + share
+                + timeLeft(only)
                 + (only.revoked() ? REVOKED : "");
+    }
+
+    /** Returns the rest of the lease of a lock without a process. Other holders renew their leases all the time. */
+    public static Optional<Duration> detachedLeaseLeft(Claim holder) {
+        return holder.leaseLeft().filter(left -> !holder.kept() && DetachedSessionMarker.isMarked(holder.session()));
+    }
+
+    /** Returns the remark on a lock without a process; empty for any other. */
+    public static String timeLeft(Claim holder) {
+        return detachedLeaseLeft(holder)
+                .map(left -> " (" + age(left) + " left)")
+                .orElse("");
     }
 
     private static String shortForm(String label) {

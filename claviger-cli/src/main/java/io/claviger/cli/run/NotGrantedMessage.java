@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the message about locks that were not granted within the limit. It names the taken lock, its holder, and how
@@ -29,13 +30,13 @@ final class NotGrantedMessage {
      * Returns the message. <b>Blocks</b> for 5 s at most to find the holder. Without a response, the message names no
      * holder.
      *
-     * @param client the client whose request was not granted
+     * @param client the client whose request was not granted; null for a detached lock
      */
     static String line(
             LockSelection selection,
             ConnectionSettings connection,
             ConnectionSettings.ClientFactory clientFactory,
-            LockClient client) {
+            @Nullable LockClient client) {
         Duration limit = selection.waitLimit().orElse(Duration.ZERO);
         String taken = selection.waitsUntilNextRun()
                 ? "still taken at its next scheduled time"
@@ -52,7 +53,7 @@ final class NotGrantedMessage {
             LockSelection selection,
             ConnectionSettings connection,
             ConnectionSettings.ClientFactory clientFactory,
-            LockClient client) {
+            @Nullable LockClient client) {
         return holder(selection, connection, clientFactory, client)
                 .map(holder -> TerminalText.of(holder.name()) + " is taken: " + holder.words() + ". Waiting")
                 .orElseGet(() -> "waiting for " + selection.quoted());
@@ -65,7 +66,7 @@ final class NotGrantedMessage {
             LockSelection selection,
             ConnectionSettings connection,
             ConnectionSettings.ClientFactory clientFactory,
-            LockClient client) {
+            @Nullable LockClient client) {
         // A semaphore with holders may still have free permits. So with several semaphores, the holders do not show
         // which of them is taken.
         List<String> names = selection.isPlain() || selection.names().size() == 1 ? selection.names() : List.of();
@@ -73,8 +74,9 @@ final class NotGrantedMessage {
                 .flatMap(name -> clientFactory
                         .inspectLock(connection, name)
                         .map(NotGrantedMessage::describeHolders)
-                        .orElseGet(
-                                () -> describeHolders(client.holdersAsync(name).join()))
+                        .orElseGet(() -> client == null
+                                ? Optional.empty()
+                                : describeHolders(client.holdersAsync(name).join()))
                         .map(words -> new TakenLock(name, words))
                         .stream())
                 .findFirst());

@@ -1,5 +1,5 @@
 /**
- * {@code claviger run} and {@code claviger hold}: get a lock, keep it, and act when it is lost. Start with
+ * {@code claviger run}, {@code hold} and {@code acquire}: get a lock, keep it, and act when it is lost. Start with
  * {@link io.claviger.cli.run.RunCommand}.
  *
  * <p>Internal; may change in any release.

@@ -1,0 +1,4 @@
+@NullMarked
+package io.claviger.cli.handle;
+
+import org.jspecify.annotations.NullMarked;
