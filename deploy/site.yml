@@ -19,6 +19,7 @@ nav:
       - Troubleshooting: troubleshooting.md
   - Use:
       - Jobs: jobs.md
+      - Pipelines: pipelines.md
       - Java: java.md
       - Spring Boot: spring.md
       - Quarkus and Micronaut: quarkus-micronaut.md
