@@ -45,7 +45,7 @@ final class MultiLockAcquisition {
                 abort();
             }
             if (!next.isDone()) {
-                next.whenComplete((lease, failure) -> {
+                UserCallbacks.continueCall(result, next, (lease, failure) -> {
                     if (onResult(lease, failure)) {
                         acquireAll();
                     }

@@ -68,7 +68,7 @@ final class PoolItemAcquisition {
                 result.completeExceptionally(UserCallbacks.cause(failure));
             }
         });
-        request.whenComplete((permit, failure) -> {
+        UserCallbacks.continueCall(result, request, (permit, failure) -> {
             if (failure == null) {
                 permit.ifPresentOrElse(
                         this::onPermitGranted, () -> afterCheck(checked, () -> result.complete(Optional.empty())));

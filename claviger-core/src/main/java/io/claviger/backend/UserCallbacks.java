@@ -85,6 +85,18 @@ public final class UserCallbacks {
         source.whenComplete((value, failure) -> run(executor, () -> callback.accept(value, failure)));
     }
 
+    /** Runs the next step of a call in the thread that completes a future. If the step throws, the call fails. */
+    public static <T> void continueCall(
+            CompletableFuture<?> call, CompletableFuture<T> source, BiConsumer<T, @Nullable Throwable> step) {
+        source.whenComplete((value, failure) -> {
+            try {
+                step.accept(value, failure);
+            } catch (RuntimeException | Error fault) {
+                call.completeExceptionally(fault);
+            }
+        });
+    }
+
     /** Returns the exception that a future failed with. Its dependent stages get it wrapped. */
     public static Throwable cause(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;

@@ -1,5 +1,6 @@
 package io.claviger.local;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.spi.TimeSource;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -35,7 +36,9 @@ public final class SystemTimeSource implements TimeSource {
 
     @Override
     public Timer schedule(Runnable task, long delayNanos) {
-        Future<?> scheduled = timers.schedule(task, Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
+        // The executor would keep an exception in the future, which has no reader.
+        Future<?> scheduled =
+                timers.schedule(() -> UserCallbacks.runHere(task), Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
         return () -> scheduled.cancel(false);
     }
 }

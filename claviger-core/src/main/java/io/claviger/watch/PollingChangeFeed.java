@@ -165,9 +165,8 @@ public final class PollingChangeFeed<C> implements ChangeFeed<C> {
 
     private void poll(CompletableFuture<List<C>> events) {
         pollStartNanos = time.nanoTime();
-        var unused = CompletableFuture.completedFuture(query)
-                .thenCompose(Supplier::get)
-                .whenComplete((snapshot, failure) -> {
+        UserCallbacks.continueCall(
+                events, CompletableFuture.completedFuture(query).thenCompose(Supplier::get), (snapshot, failure) -> {
                     isCaughtUp = failure == null && isCurrent();
                     pollStartNanos = null;
                     if (failure == null) {
