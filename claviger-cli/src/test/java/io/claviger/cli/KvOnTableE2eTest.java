@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -111,8 +113,11 @@ class KvOnTableE2eTest {
         assertDone(kv("kv", "put", "night", "v"));
         InProcessCli refused = kv("run", "--no-wait", "night", "--", "true");
         assertThat(refused.status()).isEqualTo(123);
-        assertThat(refused.err()).contains("claviger kv delete 'night'").hasLineCount(1);
-        assertDone(kv("kv", "delete", "night"));
+        assertThat(refused.err()).hasLineCount(1);
+        Matcher advice = Pattern.compile(": claviger kv delete --url '(.*)' --if-version (\\d+) 'night'\n")
+                .matcher(refused.err());
+        assertThat(advice.find()).as(refused.err()).isTrue();
+        assertDone(kv("kv", "delete", "--url", advice.group(1), "--if-version", advice.group(2), "night"));
         assertDone(kv("run", "--no-wait", "night", "--", "true"));
     }
 }

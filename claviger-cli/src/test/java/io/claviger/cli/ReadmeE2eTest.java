@@ -48,8 +48,9 @@ class ReadmeE2eTest {
     void theCommandsForDynamoDbMakeTablesThatHoldLocks() throws Exception {
         environment.putAll(DynamoTestSettings.environment());
         run(commandOf("lynk"));
-        run("claviger run --url 'dynamodb:lynk-quickstart?layout=lynk' job -- true");
+        run("claviger run --url '" + find("`(dynamodb:lynk-quickstart.*?)`").get(0) + "' job -- true");
         run(commandOf("dynalock"));
+        run("claviger run --url '" + find("`(dynamodb:agents.*?)`").get(0) + "' job -- true");
         run("claviger run --url 'dynamodb:agents?layout=dynalock&partition=Agent' job -- true");
     }
 

@@ -233,7 +233,8 @@ class RunOnTableE2eTest {
                 here(DynamoTestSettings.url(table + "-foreign"), "hold", "n"),
                 125,
                 "claviger hold: the table '" + table
-                        + "-foreign' has the key pk (S), but locks in the layout native need " + "the key lockKey (S)");
+                        + "-foreign' has the key pk (S), but locks in the layout native need "
+                        + "the key lockKey (S). Create a table for the locks with: claviger table create NAME");
         var nowhere = here(
                 "dynamodb:" + table + "?endpoint=http://" + UnknownHost.NAME + "&region=eu-west-1",
                 "run",

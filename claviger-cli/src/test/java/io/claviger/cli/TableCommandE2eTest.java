@@ -85,13 +85,14 @@ class TableCommandE2eTest {
 
     @Test
     void create_ofAnotherLayout_isRefusedInALineThatNamesBoth() throws Exception {
+        String advice = ". Choose another name, or use the address dynamodb:" + table + "?layout=native\n";
         claviger("table", "create", table);
         assertRun(
                 1,
                 "",
                 "claviger table create: the table '" + table
                         + "' exists with the key lockKey (S), but the layout dynalock "
-                        + "needs the key id (S), name (sort key, S)\n",
+                        + "needs the key id (S), name (sort key, S)" + advice,
                 "table",
                 "create",
                 table,
@@ -102,7 +103,7 @@ class TableCommandE2eTest {
                 "",
                 "claviger table create: the table '" + table
                         + "' exists for the layout native, as its tags say, but the "
-                        + "layout asked for is lynk; all who use a table must agree on it\n",
+                        + "layout asked for is lynk; all who use a table must agree on it" + advice,
                 "table",
                 "create",
                 table,

@@ -13,6 +13,7 @@ import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.items.TableAddress;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
@@ -24,9 +25,11 @@ import io.claviger.dynamodb.sdk.SdkKeyValueTable;
 import io.claviger.dynamodb.sdk.SdkLockTable;
 import io.claviger.local.SystemTimeSource;
 import io.claviger.spi.SendTime;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
@@ -114,10 +117,18 @@ final class DynamoTableConnector {
 
     private static LockItemLayout layout(DynamoConfig config) {
         return switch (config.layout()) {
-            case NATIVE -> new NativeItemLayout(SystemTimeSource.INSTANCE);
-            case LYNK -> new LynkItemLayout(SystemTimeSource.INSTANCE, config.tokens());
-            case DYNALOCK -> new DynalockItemLayout(SystemTimeSource.INSTANCE, config.tokens());
+            case NATIVE -> new NativeItemLayout(SystemTimeSource.INSTANCE, address(config));
+            case LYNK -> new LynkItemLayout(SystemTimeSource.INSTANCE, config.tokens(), address(config));
+            case DYNALOCK -> new DynalockItemLayout(SystemTimeSource.INSTANCE, config.tokens(), address(config));
         };
+    }
+
+    private static TableAddress address(DynamoConfig config) {
+        return new TableAddress(
+                config.table(),
+                config.region(),
+                config.endpoint(),
+                Optional.of(config.partition()).filter(partition -> !partition.equals(DynamoConfig.DEFAULT_PARTITION)));
     }
 
     private static DynamoBackend openWithOwnClient(DynamoConfig config) {
@@ -165,14 +176,25 @@ final class DynamoTableConnector {
         String key = TableSchema.key(table);
         String requiredKey = TableSchema.of(config.layout()).keyText();
         if (!key.equals(requiredKey)) {
-            throw new RejectedException(
-                    "the table '" + config.table() + "' has the key " + key + ", but locks in the layout "
-                            + TableSchema.layoutName(config.layout()) + " need the key " + requiredKey);
+            throw new RejectedException("the table '" + config.table() + "' has the key " + key
+                    + ", but locks in the layout " + TableSchema.layoutName(config.layout()) + " need the key "
+                    + requiredKey + ". " + adviceForKey(address(config), key));
         }
         if (table.tableStatus() == TableStatus.CREATING || table.tableStatus() == TableStatus.DELETING) {
             throw new RejectedException("the table '" + config.table() + "' is " + table.tableStatus()
                     + "; it can be used once it is ACTIVE");
         }
+    }
+
+    /** The key does not tell the layouts native and lynk apart, and the clients of a table need not follow its tag. */
+    private static String adviceForKey(TableAddress address, String key) {
+        List<String> fitting = Stream.of(DynamoLayout.values())
+                .filter(layout -> TableSchema.of(layout).keyText().equals(key))
+                .map(layout -> address.withLayout(TableSchema.layoutName(layout)))
+                .toList();
+        return fitting.isEmpty()
+                ? "Create a table for the locks with: claviger table create NAME"
+                : "Use the address that its other clients have: " + String.join(" or ", fitting);
     }
 
     private static RuntimeException toApiException(DynamoConfig config, Throwable failure) {

@@ -45,7 +45,8 @@ final class TableBackend extends Backend {
 
     @Override
     public BadOptionException noRecords() {
-        return badUrl("has no records. Only tables with layout=dynalock have them");
+        return badUrl(
+                "has no records. Only tables with layout=dynalock have them. Create another table (claviger table create NAME --layout dynalock), and use the address dynamodb:NAME?layout=dynalock");
     }
 
     @Override

@@ -60,7 +60,7 @@ final class TableCreateCommand extends TableBaseCommand {
         try (DynamoTables tables = tables()) {
             TableCreation outcome = tables.create(table, options);
             if (outcome instanceof TableCreation.Unfit unfit) {
-                printError(TerminalText.of(unfit.reason()));
+                printError(TerminalText.of(unfit.reason() + ". " + adviceForExisting(tables)));
                 return NOTHING;
             }
             Optional<ClavigerException> noRecovery = recovery ? enableRecovery(tables) : Optional.empty();
@@ -86,6 +86,14 @@ final class TableCreateCommand extends TableBaseCommand {
             }
             return lacksProtection(tables, outcome) ? NOTHING : 0;
         }
+    }
+
+    private String adviceForExisting(DynamoTables tables) {
+        return "Choose another name"
+                + tables.find(table)
+                        .flatMap(TableEntry::layout)
+                        .map(tagged -> ", or use the address dynamodb:" + table + "?layout=" + word(tagged))
+                        .orElse("");
     }
 
     /** Returns the failure, if there is one. */

@@ -60,10 +60,16 @@ public final class DynalockItemLayout implements LockItemLayout {
 
     private final TimeSource time;
     private final boolean tokens;
+    private final TableAddress address;
 
     public DynalockItemLayout(TimeSource time, boolean tokens) {
+        this(time, tokens, TableAddress.ANY);
+    }
+
+    public DynalockItemLayout(TimeSource time, boolean tokens, TableAddress address) {
         this.time = time;
         this.tokens = tokens;
+        this.address = address;
     }
 
     @Override
@@ -108,7 +114,7 @@ public final class DynalockItemLayout implements LockItemLayout {
         } else if (known.isFree() || item.longValue(EXPIRES, Long.MAX_VALUE) < nowSeconds()) {
             return new LockItemView(LockItemView.ItemKind.SINGLE, version, 1, 0, List.of());
         } else if (known.endsMillis() == Long.MAX_VALUE) {
-            return LockItemView.EXTERNAL;
+            return LockItemView.external(String.valueOf(known.version()));
         }
         // Dynalock writes no lease, only the end by the wall clock. So watching the record for some time never proves
         // that it ended.
@@ -120,14 +126,20 @@ public final class DynalockItemLayout implements LockItemLayout {
     }
 
     @Override
-    public String externalItemMessage(String name) {
-        return "the item '" + name
-                + "' of the table is a record that never ends, or none of the layout dynalock, so it is left alone; delete a"
-                + " record that is not wanted"
-                + ShellWords.commandInSentence("claviger kv delete", name)
-                        .map(command -> " (" + command + ")")
-                        .orElse("")
-                + ", lock another name, or open another partition";
+    public String externalItemMessage(String name, LockItemView external) {
+        String item = "the item '" + name + "' of the table is ";
+        String advice = ", so it is left alone. Lock another name, or open another partition";
+        if (external.version().isEmpty()) {
+            return item + "no record of the layout dynalock" + advice;
+        }
+        String delete = "claviger kv delete --url " + ShellWords.word(address.withLayout("dynalock")) + " --if-version "
+                + external.version();
+        return item + "a record that never ends" + advice
+                + ShellWords.commandInSentence(delete, name)
+                        .map(command ->
+                                ". If the record is not wanted, this command deletes it, unless it has changed: "
+                                        + command)
+                        .orElse("");
     }
 
     // ------------------------------------------------------------------------------------------ writing

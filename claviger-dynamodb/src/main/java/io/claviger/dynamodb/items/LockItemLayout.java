@@ -28,7 +28,7 @@ public interface LockItemLayout {
     LockItemView view(Optional<DynamoItem> item);
 
     /** Returns the message for a name whose item does not belong to this layout. It also explains how to solve this. */
-    String externalItemMessage(String name);
+    String externalItemMessage(String name, LockItemView external);
 
     /** Returns the key of the token counter of a name; empty = the lock's own item has the token, or tokens are off. */
     Optional<String> counterKey(String name);

@@ -8,7 +8,7 @@ import java.util.Optional;
  *
  * @param kind the kind of the item
  * @param version changes whenever a grant is added or removed, except when the item is deleted; empty = there is no
- *     item
+ *     item. An external item has one only if it is a lock of another layout, or a record
  * @param capacity the number of permits; meaningless if there are no grants
  * @param token the newest token; 0 = unknown
  * @param grants the grants in the item, including expired ones
@@ -26,10 +26,14 @@ public record LockItemView(ItemKind kind, String version, int capacity, long tok
     }
 
     public static final LockItemView ABSENT = new LockItemView(ItemKind.ABSENT, "", 1, 0, List.of());
-    static final LockItemView EXTERNAL = new LockItemView(ItemKind.EXTERNAL, "", 1, 0, List.of());
+    static final LockItemView EXTERNAL = external("");
 
     public LockItemView {
         grants = List.copyOf(grants);
+    }
+
+    static LockItemView external(String version) {
+        return new LockItemView(ItemKind.EXTERNAL, version, 1, 0, List.of());
     }
 
     /** Returns the grant that a claim has requested, if the item has it. */

@@ -43,10 +43,16 @@ public final class LynkItemLayout implements LockItemLayout {
 
     private final TimeSource time;
     private final boolean tokens;
+    private final TableAddress address;
 
     public LynkItemLayout(TimeSource time, boolean tokens) {
+        this(time, tokens, TableAddress.ANY);
+    }
+
+    public LynkItemLayout(TimeSource time, boolean tokens, TableAddress address) {
         this.time = time;
         this.tokens = tokens;
+        this.address = address;
     }
 
     @Override
@@ -67,8 +73,12 @@ public final class LynkItemLayout implements LockItemLayout {
         DynamoItem item = found.get();
         String version = item.text(NativeItemLayout.VERSION);
         BigDecimal lease = item.number(NativeItemLayout.LEASE);
-        if (version == null || version.isEmpty() || lease == null || item.has(NativeItemLayout.TOKEN)) {
+        if (version == null || version.isEmpty() || lease == null) {
             return LockItemView.EXTERNAL;
+        }
+        if (item.has(NativeItemLayout.TOKEN)) {
+            // A lock of the layout native.
+            return LockItemView.external(version);
         }
         String host = item.text(NativeItemLayout.HOST, "");
         int end = host.lastIndexOf(ACTOR_SEPARATOR);
@@ -91,10 +101,16 @@ public final class LynkItemLayout implements LockItemLayout {
     }
 
     @Override
-    public String externalItemMessage(String name) {
+    public String externalItemMessage(String name, LockItemView external) {
+        if (external.version().isEmpty()) {
+            return NativeItemLayout.noLockMessage(name);
+        }
         return "the item '" + name
-                + "' of the table is no lock of the layout lynk, so it is left alone; lock another name, or open"
-                + " the table with the layout that it has";
+                + "' of the table is a lock of the layout native, not lynk, so it is left alone. If the"
+                + " other clients of the table use that layout, use the address " + address.withLayout("native")
+                + " too. If a client has only forgotten layout=lynk, correct its address. Then this command deletes the"
+                + " item, if it is released: "
+                + NativeItemLayout.deleteIfReleasedCommand(address, name, time.wallMillis());
     }
 
     @Override

@@ -53,10 +53,16 @@ public final class NativeItemLayout implements LockItemLayout {
             new WriteCondition.AttributeAbsent(AttributePath.of(DynamoLockTable.KEY));
 
     private final TimeSource time;
+    private final TableAddress address;
     private final MultiPermitItemLayout shared;
 
     public NativeItemLayout(TimeSource time) {
+        this(time, TableAddress.ANY);
+    }
+
+    public NativeItemLayout(TimeSource time, TableAddress address) {
         this.time = time;
+        this.address = address;
         this.shared = new MultiPermitItemLayout(time);
     }
 
@@ -79,6 +85,10 @@ public final class NativeItemLayout implements LockItemLayout {
         String version = item.text(VERSION);
         BigDecimal lease = item.number(LEASE);
         long token = item.longValue(TOKEN, 0);
+        if (version != null && lease != null && !item.has(TOKEN)) {
+            // A lock of the layout lynk.
+            return LockItemView.external(version);
+        }
         if (version == null || lease == null || !isToken(token) || (lease.signum() == 0 && !isToken(token + 1))) {
             return LockItemView.EXTERNAL;
         }
@@ -101,10 +111,28 @@ public final class NativeItemLayout implements LockItemLayout {
     }
 
     @Override
-    public String externalItemMessage(String name) {
-        return "the item '" + name
-                + "' of the table is no lock of the layout native, so it is left alone; lock another name, or open"
-                + " the table with the layout that it has";
+    public String externalItemMessage(String name, LockItemView external) {
+        if (external.version().isEmpty()) {
+            return noLockMessage(name);
+        }
+        return "the item '" + name + "' of the table is a lock of the layout lynk, not native, so it is left alone. All"
+                + " clients of a table need the same layout. To share the locks of its holder, use the address "
+                + address.withLayout("lynk");
+    }
+
+    /** Returns the message for an item that is a lock neither of this layout nor of lynk's. */
+    static String noLockMessage(String name) {
+        return "the item '" + name + "' of the table is no lock of the layout native or lynk, so it is left alone. Lock"
+                + " another name, or use a table of its own for the locks";
+    }
+
+    /** Returns a command that deletes an item of this layout, unless it is held or within a minimum hold time. */
+    static String deleteIfReleasedCommand(TableAddress address, String name, long nowMillis) {
+        return address.deleteCommand(
+                name,
+                LEASE + " = :zero AND attribute_exists(" + TOKEN + ") AND (attribute_not_exists(" + TAKEN_UNTIL
+                        + ") OR " + TAKEN_UNTIL + " < :now)",
+                "{\":zero\":{\"N\":\"0\"},\":now\":{\"N\":\"" + nowMillis + "\"}}");
     }
 
     @Override

@@ -157,11 +157,16 @@ public final class DynamoBackend implements LockBackend {
     public String lacks(Capability capability) {
         String prefix = "the layout of this table has no ";
         return switch (capability) {
-            case SEMAPHORES -> prefix + "semaphores; the layout native has them";
-            case READ_WRITE_LOCKS -> prefix + "reader-writer locks; the layout native has them";
-            case KEY_VALUE -> prefix + "records; the layout dynalock has them";
+            case SEMAPHORES -> prefix + "semaphores" + otherTable("native");
+            case READ_WRITE_LOCKS -> prefix + "reader-writer locks" + otherTable("native");
+            case KEY_VALUE -> prefix + "records" + otherTable("dynalock");
             default -> "a table of DynamoDB's has no " + capability;
         };
+    }
+
+    private static String otherTable(String layout) {
+        return "; the layout " + layout + " has them. Create another table (claviger table create NAME --layout "
+                + layout + "), and use the address dynamodb:NAME?layout=" + layout;
     }
 
     @Override

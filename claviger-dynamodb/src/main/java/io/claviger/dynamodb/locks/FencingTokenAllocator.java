@@ -53,8 +53,8 @@ final class FencingTokenAllocator {
             lease.setToken(counter.get().longValue(NativeItemLayout.TOKEN, 0));
             then.accept(Optional.empty());
         } else if (outcome instanceof DynamoOutcome.ConditionFailed && counter.isEmpty()) {
-            then.accept(Optional.of(
-                    new RejectedException("the item '" + counterKey + "' is not one of tokens, so it is left alone")));
+            then.accept(Optional.of(new RejectedException(
+                    "the item '" + counterKey + "' is not one of tokens, so it is left alone. Lock another name")));
         } else if (outcome instanceof DynamoOutcome.Failed failed
                 && failed.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
             then.accept(Optional.of(new RejectedException("no token for '" + lease.name() + "': " + failed.message())));

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -255,7 +256,7 @@ final class LockQueue {
                 case REMOVE_EXPIRED -> whenAllowed(() -> removeExpired(head, decision.removable()));
                 case REJECT_CAPACITY -> reject(head, capacityMismatch(head));
                 case REJECT_OVERLOAD -> reject(head, decision.overload().orElseThrow());
-                case REJECT_EXTERNAL_ITEM -> reject(head, backend.layout().externalItemMessage(name));
+                case REJECT_EXTERNAL_ITEM -> reject(head, externalItemMessage());
                 case WAIT -> {
                     if (!waitForMore(decision, now)) {
                         return;
@@ -343,6 +344,10 @@ final class LockQueue {
     private void reject(DynamoLockRequest head, ClavigerException refusal) {
         waiting.remove(head);
         head.fail(refusal);
+    }
+
+    private String externalItemMessage() {
+        return backend.layout().externalItemMessage(name, Objects.requireNonNull(expiryTracker.view()));
     }
 
     /** Returns the refusal that the engine would give. A table has no sessions, so the session is 0. */

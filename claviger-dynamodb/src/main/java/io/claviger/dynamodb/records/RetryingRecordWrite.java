@@ -130,8 +130,10 @@ public final class RetryingRecordWrite {
     private void decide(Optional<DynamoItem> item) {
         Optional<DynalockRecord> record = item.flatMap(DynalockRecord::of);
         if (item.isPresent() && record.isEmpty()) {
-            fail(new RejectedException("the item '" + key
-                    + "' of the table has no version as dynalock's records have, so it is left alone"));
+            fail(
+                    new RejectedException(
+                            "the item '" + key
+                                    + "' of the table has no version as dynalock's records have, so it is left alone. Use another key"));
             return;
         }
         boolean live = record.isPresent() && !record.get().hasEnded(time.wallMillis());

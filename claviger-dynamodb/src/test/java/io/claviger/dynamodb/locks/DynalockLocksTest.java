@@ -167,11 +167,12 @@ class DynalockLocksTest extends VirtualTimeFixture {
 
     @Test
     void aRecordThatNeverEndsIsNoLock() {
-        a.keyValues().put("job", Value.text("data"));
+        long version = a.keyValues().put("job", Value.text("data")).version();
         assertThatThrownBy(() -> b.lock("job").tryAcquire())
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("never ends")
-                .hasMessageContaining("delete a record that is not wanted (claviger kv delete 'job')");
+                .hasMessageEndingWith(": claviger kv delete --url 'dynamodb:TABLE?layout=dynalock' --if-version "
+                        + version + " 'job'");
         // The advice in the message solves the problem.
         assertThat(b.keyValues().delete("job")).isTrue();
         assertThat(b.lock("job").tryAcquire()).isPresent();

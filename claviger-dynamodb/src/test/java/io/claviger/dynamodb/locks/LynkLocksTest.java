@@ -45,10 +45,12 @@ class LynkLocksTest extends VirtualTimeFixture {
     void whatThisLayoutLacksIsToldWithTheOneThatHasIt() {
         assertThatThrownBy(() -> a.semaphore("x", 2))
                 .isInstanceOf(UnsupportedOperationException.class)
-                .hasMessage("the layout of this table has no semaphores; the layout native has them");
+                .hasMessage(
+                        "the layout of this table has no semaphores; the layout native has them. Create another table (claviger table create NAME --layout native), and use the address dynamodb:NAME?layout=native");
         assertThatThrownBy(a::keyValues)
                 .isInstanceOf(UnsupportedOperationException.class)
-                .hasMessage("the layout of this table has no records; the layout dynalock has them");
+                .hasMessage(
+                        "the layout of this table has no records; the layout dynalock has them. Create another table (claviger table create NAME --layout dynalock), and use the address dynamodb:NAME?layout=dynalock");
     }
 
     @Test
