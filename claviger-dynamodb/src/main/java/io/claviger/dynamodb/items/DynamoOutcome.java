@@ -1,5 +1,6 @@
 package io.claviger.dynamodb.items;
 
+import io.claviger.backend.UserCallbacks;
 import java.util.List;
 import java.util.Optional;
 
@@ -52,6 +53,14 @@ public sealed interface DynamoOutcome {
                         case HOPELESS -> FailureCause.PERMANENT;
                     },
                     message);
+        }
+
+        /** Returns the outcome of an exception or error in this client or its SDK, at an unknown point of a request. */
+        public static Failed ofFault(Throwable fault) {
+            return new Failed(
+                    WriteEffect.PERHAPS_DONE,
+                    FailureCause.PERMANENT,
+                    "this client has failed: " + UserCallbacks.cause(fault));
         }
 
         /** Returns the same failure with an unknown effect, because another attempt of the request may take effect. */

@@ -6,8 +6,6 @@ import io.claviger.Lease;
 import io.claviger.LockChange;
 import io.claviger.LockOptions;
 import io.claviger.RejectedException;
-import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynamoLockClaim;
 import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.DynamoOutcome;
@@ -197,7 +195,7 @@ public final class DynamoBackend implements LockBackend {
             if (closed.get()) {
                 request.fail(new RejectedException("the client is closed"));
             } else {
-                queue(requested.name()).acquire(request);
+                begin(requested.name(), request.outcome(), queue -> queue.acquire(request));
             }
         });
         return request.outcome();
@@ -210,19 +208,29 @@ public final class DynamoBackend implements LockBackend {
         onLoop(() -> {
             if (closed.get()) {
                 outcome.completeExceptionally(new RejectedException("the client is closed"));
-                return;
+            } else {
+                begin(handOff.name(), outcome, queue -> adopt(queue, handOff, outcome));
             }
-            HandOffAdopter adoption = new HandOffAdopter(this, queue(handOff.name()), handOff);
-            adoption.outcome().whenComplete((lease, failure) -> {
-                if (failure != null) {
-                    outcome.completeExceptionally(failure);
-                } else if (!outcome.complete(lease)) {
-                    lease.close();
-                }
-            });
-            adoption.begin();
         });
         return outcome;
+    }
+
+    private void adopt(LockQueue queue, LockItemLayout.ParsedHandOff handOff, CompletableFuture<Lease> outcome) {
+        HandOffAdopter adoption = new HandOffAdopter(this, queue, handOff);
+        adoption.outcome().whenComplete((lease, failure) -> {
+            if (failure != null) {
+                outcome.completeExceptionally(failure);
+            } else if (!outcome.complete(lease)) {
+                lease.close();
+            }
+        });
+        adoption.begin();
+    }
+
+    /** Begins a call in the queue of its name. Called on the loop. */
+    private void begin(String name, CompletableFuture<?> call, Consumer<LockQueue> first) {
+        LockQueue queue = queue(name);
+        queue.scope().begin(call, () -> first.accept(queue));
     }
 
     @Override
@@ -260,7 +268,7 @@ public final class DynamoBackend implements LockBackend {
     public <T> CompletableFuture<T> guardedWrite(
             String name, Function<GuardedWriteQueue.TransactionSender, CompletableFuture<T>> write) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        onLoop(() -> queue(name).writes().accept(write, result));
+        onLoop(() -> begin(name, result, queue -> queue.writes().accept(write, result)));
         return result;
     }
 
@@ -357,39 +365,17 @@ public final class DynamoBackend implements LockBackend {
         loop.execute(task);
     }
 
-    /** Runs a task on the loop after a delay. The SDK may block while it fetches credentials, which the timers' thread must not (S7). */
-    public TimeSource.Timer onLoopAfter(Runnable task, long delayNanos) {
-        return time.schedule(() -> loop.execute(task), delayNanos);
-    }
-
-    /** Runs a task on the loop when a future completes there, but after a timeout at the latest. Called on the loop. */
-    void after(CompletableFuture<?> event, long timeoutNanos, Runnable task) {
-        if (event.isDone()) {
-            task.run();
-            return;
-        }
-        CompletableFuture<Void> due = new CompletableFuture<>();
-        TimeSource.Timer timer = onLoopAfter(() -> due.complete(null), Math.max(0, timeoutNanos));
-        event.thenRun(() -> due.complete(null));
-        due.thenRun(() -> {
-            timer.cancel();
-            UserCallbacks.runHere(task);
-        });
-    }
-
-    /** Sends a write. The response arrives on the loop. */
-    void write(ConditionalItemWrite write, long timeoutNanos, Consumer<DynamoOutcome> then) {
+    /** Sends a request. The receiver always gets an outcome, on any thread, and must not throw. */
+    void send(Function<DynamoLockTable, CompletableFuture<DynamoOutcome>> request, Consumer<DynamoOutcome> receiver) {
         SendTime sent = SendTime.now(time);
-        table.write(write, timeoutNanos).thenAccept(outcome -> onResponse(sent, outcome, then));
+        CompletableFuture.completedFuture(table)
+                .thenCompose(request)
+                .thenApply(outcome -> measured(sent, outcome))
+                .exceptionally(DynamoOutcome.Failed::ofFault)
+                .thenAccept(receiver);
     }
 
-    /** Reads an item. The response arrives on the loop. */
-    public void read(String key, long timeoutNanos, Consumer<DynamoOutcome> then) {
-        SendTime sent = SendTime.now(time);
-        table.read(key, timeoutNanos).thenAccept(outcome -> onResponse(sent, outcome, then));
-    }
-
-    private void onResponse(SendTime sent, DynamoOutcome outcome, Consumer<DynamoOutcome> then) {
+    private DynamoOutcome measured(SendTime sent, DynamoOutcome outcome) {
         if (!(outcome instanceof DynamoOutcome.Failed)) {
             responseNanos = time.nanoTime() - sent.nanos();
         }
@@ -398,7 +384,7 @@ public final class DynamoBackend implements LockBackend {
         } else if (outcome instanceof DynamoOutcome.ConditionFailed refused) {
             serviceClock.addSample(refused.serviceMillis(), sent);
         }
-        onLoop(() -> then.accept(outcome));
+        return outcome;
     }
 
     /** Reads an item. The future completes on any thread. */
@@ -428,6 +414,12 @@ public final class DynamoBackend implements LockBackend {
         if (idle.size() > MAX_IDLE) {
             idle.remove(idle.keySet().iterator().next());
         }
+    }
+
+    /** Removes a queue whose state is unknown. The next call for its name gets a new one. */
+    void forget(LockQueue queue) {
+        queues.remove(queue.name(), queue);
+        idle.remove(queue.name(), queue);
     }
 
     private LockQueue queue(String name) {

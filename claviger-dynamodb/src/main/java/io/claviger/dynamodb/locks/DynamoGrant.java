@@ -80,6 +80,10 @@ public final class DynamoGrant implements Grant {
         return queue.name();
     }
 
+    CallScope scope() {
+        return queue.scope();
+    }
+
     int permits() {
         return claim.permits();
     }
@@ -122,7 +126,7 @@ public final class DynamoGrant implements Grant {
     /** Stops the automatic renewal. From now on only the holder renews the lease. */
     public void stopRenewing() {
         renewingStopped = true;
-        backend.onLoop(renewer::schedule);
+        scope().onLoop(renewer::schedule);
     }
 
     long elapsedNanos() {
@@ -149,13 +153,17 @@ public final class DynamoGrant implements Grant {
     @Override
     public CompletableFuture<Boolean> renew(long newNanos) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
-        backend.onLoop(() -> {
+        beginOnLoop(done, () -> {
             if (newNanos != 0) {
                 claim = claim.withLease(newNanos);
             }
             renewer.renew(done);
         });
         return done;
+    }
+
+    private void beginOnLoop(CompletableFuture<?> call, Runnable first) {
+        backend.onLoop(() -> scope().begin(call, first));
     }
 
     /**
@@ -200,12 +208,12 @@ public final class DynamoGrant implements Grant {
     }
 
     /** Runs a task on the loop when the accepted writes have ended, but early enough for a release within the lease. */
-    private void afterWrites(Runnable task) {
-        backend.onLoop(() -> {
+    private void afterWrites(CompletableFuture<?> call, Runnable task) {
+        beginOnLoop(call, () -> {
             long left = releaseResult == null ? leftNanos() : 0;
             long reserve = Math.min(left / RELEASE_RESERVE_DIVISOR, backend.callNanos(leaseNanos()));
             if (left > 0) {
-                backend.after(queue.writes().allEnded(), left - reserve, task);
+                scope().after(queue.writes().allEnded(), left - reserve, task);
             } else {
                 task.run();
             }
@@ -233,17 +241,17 @@ public final class DynamoGrant implements Grant {
     @Override
     public void ended(boolean overdue) {
         // No more renewals are due, so the writes that wait for one can go on.
-        backend.onLoop(queue.writes()::advance);
+        scope().onLoop(queue.writes()::advance);
         if (overdue) {
-            backend.onLoop(() -> {
+            scope().onLoop(() -> {
                 renewer.failWaitingCalls();
-                backend.onLoopAfter(this::releaseAfterLoss, Math.max(0, leaseNanos() - elapsedNanos()));
+                scope().onLoopAfter(this::releaseAfterLoss, Math.max(0, leaseNanos() - elapsedNanos()));
             });
         }
     }
 
     private void releaseAfterLoss() {
-        Objects.requireNonNull(lease).releaseAfterLoss(() -> backend.onLoop(() -> startRelease(0, false)));
+        Objects.requireNonNull(lease).releaseAfterLoss(() -> scope().onLoop(() -> startRelease(0, false)));
     }
 
     /** Ends the lease, since the grant is no longer in the table. Called on the loop. */
@@ -283,13 +291,15 @@ public final class DynamoGrant implements Grant {
     @Override
     public CompletableFuture<Boolean> release(boolean unused, Optional<LossReason> lost) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
-        afterWrites(() -> startRelease(Math.max(0, leftNanos()), unused).thenAccept(end -> {
-            if (end == ReleaseResult.UNKNOWN) {
-                done.completeExceptionally(unconfirmed("released"));
-            } else {
-                done.complete(end == ReleaseResult.REMOVED);
-            }
-        }));
+        afterWrites(
+                done,
+                () -> scope().whenDone(startRelease(Math.max(0, leftNanos()), unused), end -> {
+                    if (end == ReleaseResult.UNKNOWN) {
+                        done.completeExceptionally(unconfirmed("released"));
+                    } else {
+                        done.complete(end == ReleaseResult.REMOVED);
+                    }
+                }));
         return done;
     }
 
@@ -306,6 +316,7 @@ public final class DynamoGrant implements Grant {
         CompletableFuture<ReleaseResult> known = releaseResult;
         if (known == null || (unused && minHoldRunning)) {
             renewer.stop();
+            renewer.failWaitingCalls();
             backend.unregister(this);
             known = minHoldRunning && !unused
                     ? park(claim.ended(backend.random().version()), backend.retryTimeoutNanos(leaseNanos()))
@@ -325,7 +336,7 @@ public final class DynamoGrant implements Grant {
     @Override
     public CompletableFuture<Optional<String>> handOff(Duration adoptable) {
         CompletableFuture<Optional<String>> outcome = new CompletableFuture<>();
-        afterWrites(() -> parkFor(adoptable, outcome));
+        afterWrites(outcome, () -> parkFor(adoptable, outcome));
         return outcome;
     }
 
@@ -338,7 +349,7 @@ public final class DynamoGrant implements Grant {
         long timeout = Math.min(backend.retryTimeoutNanos(leaseNanos()), leftNanos());
         DynamoLockClaim parked =
                 backend.withLeaseEnd(claim.handedOff(backend.random().version(), adoptable.toNanos()), timeout);
-        park(parked, timeout).thenAccept(end -> {
+        scope().whenDone(park(parked, timeout), end -> {
             if (end == ReleaseResult.REMOVED) {
                 outcome.complete(Optional.of(backend.layout().handOffText(name(), parked.version(), options)));
             } else if (end == ReleaseResult.WAS_LOST) {

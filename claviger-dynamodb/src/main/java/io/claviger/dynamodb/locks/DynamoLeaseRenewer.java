@@ -115,7 +115,7 @@ final class DynamoLeaseRenewer {
             return;
         }
         inFlight = true;
-        backend.after(queue.writes().transactionEnded(), timeoutNanos() / WRITE_WAIT_DIVISOR, this::begin);
+        queue.scope().after(queue.writes().transactionEnded(), timeoutNanos() / WRITE_WAIT_DIVISOR, this::begin);
     }
 
     private void begin() {
@@ -125,7 +125,7 @@ final class DynamoLeaseRenewer {
         } else if (unconfirmed.size() < MAX_UNCONFIRMED) {
             send();
         } else {
-            backend.read(queue.name(), timeoutNanos(), this::onRead);
+            queue.scope().read(queue.name(), timeoutNanos(), this::onRead);
         }
     }
 
@@ -158,7 +158,7 @@ final class DynamoLeaseRenewer {
         }
         List<CompletableFuture<Boolean>> coveredCalls = waitingCalls;
         waitingCalls = new ArrayList<>();
-        backend.write(write, timeoutNanos(), outcome -> onResponse(next, sent, coveredCalls, outcome));
+        queue.scope().write(write, timeoutNanos(), outcome -> onResponse(next, sent, coveredCalls, outcome));
     }
 
     private long timeoutNanos() {
@@ -270,7 +270,7 @@ final class DynamoLeaseRenewer {
             // Only one retry may be scheduled, even if the holder requests renewals often.
             retry.cancel();
         }
-        retry = backend.onLoopAfter(this::retryIfFailing, backoff);
+        retry = queue.scope().onLoopAfter(this::retryIfFailing, backoff);
     }
 
     private void retryIfFailing() {
@@ -293,7 +293,7 @@ final class DynamoLeaseRenewer {
             // The deadline counts from the sending of the confirmed write, so the next renewal does too.
             long period = periodNanos();
             long due = Math.max(period / MIN_PERIOD_DIVISOR, period - grant.elapsedNanos());
-            timer = backend.onLoopAfter(this::renewIfValid, due);
+            timer = queue.scope().onLoopAfter(this::renewIfValid, due);
         }
     }
 

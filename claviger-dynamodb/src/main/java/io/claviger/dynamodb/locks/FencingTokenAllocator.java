@@ -44,7 +44,7 @@ final class FencingTokenAllocator {
             return;
         }
         ConditionalItemWrite write = backend.layout().allocateToken(counterKey, lease.key(), lease.leaseNanos());
-        backend.write(write, backend.callNanos(lease.leaseNanos()), this::onResponse);
+        lease.scope().write(write, backend.callNanos(lease.leaseNanos()), this::onResponse);
     }
 
     private void onResponse(DynamoOutcome outcome) {
@@ -56,13 +56,13 @@ final class FencingTokenAllocator {
             then.accept(Optional.of(new RejectedException(
                     "the item '" + counterKey + "' is not one of tokens, so it is left alone. Lock another name")));
         } else if (outcome instanceof DynamoOutcome.Failed failed
-                && failed.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
+                && failed.cause() == DynamoOutcome.FailureCause.PERMANENT) {
             then.accept(Optional.of(new RejectedException("no token for '" + lease.name() + "': " + failed.message())));
         } else {
             if (outcome instanceof DynamoOutcome.Failed failed) {
                 failureReason = failed.message();
             }
-            backend.onLoopAfter(this::begin, PollRateLimiter.backoffNanos(++failures, backend.random()));
+            lease.scope().onLoopAfter(this::begin, PollRateLimiter.backoffNanos(++failures, backend.random()));
         }
     }
 

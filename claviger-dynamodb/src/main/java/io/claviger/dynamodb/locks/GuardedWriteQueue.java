@@ -130,7 +130,10 @@ public final class GuardedWriteQueue {
         public CompletableFuture<DynamoOutcome> send(Supplier<CompletableFuture<DynamoOutcome>> transaction) {
             CompletableFuture<DynamoOutcome> outcome = new CompletableFuture<>();
             loop.execute(() -> {
-                next = () -> running = transaction.get().thenAcceptAsync(outcome::complete, loop);
+                next = () -> running = CompletableFuture.completedFuture(transaction)
+                        .thenCompose(Supplier::get)
+                        .exceptionally(DynamoOutcome.Failed::ofFault)
+                        .thenAcceptAsync(outcome::complete, loop);
                 sendQueue.add(this);
                 advance();
             });

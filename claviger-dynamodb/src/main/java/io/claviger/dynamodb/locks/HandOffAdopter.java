@@ -76,7 +76,7 @@ final class HandOffAdopter {
         ConditionalItemWrite write =
                 backend.layout().adopt(claim, new GrantReference(parked.slot(), versions), lastView);
         versions.add(claim.version());
-        backend.write(write, backend.callNanos(leaseNanos), result -> {
+        queue.scope().write(write, backend.callNanos(leaseNanos), result -> {
             if (result instanceof DynamoOutcome.Success success) {
                 decide(claim, sent, backend.layout().view(success.item()), lastView);
             } else if (result instanceof DynamoOutcome.ConditionFailed refused) {
@@ -155,7 +155,7 @@ final class HandOffAdopter {
         if (why.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
             fail(new RejectedException("'" + handOff.name() + "' cannot be adopted: " + why.message()));
         } else if (backend.time().nanoTime() + backoff - deadlineNanos < 0) {
-            backend.onLoopAfter(() -> send(parked, capacity, lastView), backoff);
+            queue.scope().onLoopAfter(() -> send(parked, capacity, lastView), backoff);
         } else {
             fail(
                     why.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE

@@ -53,7 +53,7 @@ final class HandOffWriter {
 
     private void send() {
         ConditionalItemWrite write = backend.layout().park(parked, held);
-        backend.write(write, backend.callNanos(lease.leaseNanos()), outcome -> {
+        queue.scope().write(write, backend.callNanos(lease.leaseNanos()), outcome -> {
             if (outcome instanceof DynamoOutcome.Success || wasAppliedByCopy(outcome)) {
                 end(ReleaseResult.REMOVED);
             } else if (outcome instanceof DynamoOutcome.ConditionFailed) {
@@ -74,7 +74,7 @@ final class HandOffWriter {
         long backoff = PollRateLimiter.backoffNanos(++failures, backend.random());
         boolean inTime = backend.time().nanoTime() + backoff - deadlineNanos < 0;
         if (why.effect() != DynamoOutcome.WriteEffect.HOPELESS && inTime) {
-            backend.onLoopAfter(this::send, backoff);
+            queue.scope().onLoopAfter(this::send, backoff);
         } else {
             end(ReleaseResult.UNKNOWN);
         }

@@ -3,6 +3,7 @@ package io.claviger.dynamodb.locks;
 import io.claviger.ClavigerException;
 import io.claviger.FencingToken;
 import io.claviger.Holder;
+import io.claviger.RejectedException;
 import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.GrantVersionCodec;
@@ -27,18 +28,24 @@ import java.util.function.Consumer;
 final class HoldersQuery {
     private final CompletableFuture<List<Holder>> result = new CompletableFuture<>();
     private final DynamoBackend backend;
+    private final CallScope scope;
     private final String name;
 
     HoldersQuery(DynamoBackend backend, String name) {
         this.backend = backend;
+        this.scope = new CallScope(backend, why -> new RejectedException(subject(name) + ": " + why));
         this.name = name;
     }
 
     CompletableFuture<List<Holder>> query() {
-        backend.onLoop(() -> backend.layout()
-                .counterKey(name)
-                .ifPresentOrElse(this::readWithCounter, () -> readLock(view -> result.complete(holders(view, 1)))));
+        backend.onLoop(() -> scope.begin(result, this::begin));
         return result;
+    }
+
+    private void begin() {
+        backend.layout()
+                .counterKey(name)
+                .ifPresentOrElse(this::readWithCounter, () -> readLock(view -> result.complete(holders(view, 1))));
     }
 
     /**
@@ -52,7 +59,11 @@ final class HoldersQuery {
     }
 
     static ClavigerException failure(String name, DynamoOutcome.Failed failed) {
-        return ReadFailureConverter.toException("'" + name + "' could not be looked at", failed);
+        return ReadFailureConverter.toException(subject(name), failed);
+    }
+
+    private static String subject(String name) {
+        return "'" + name + "' could not be looked at";
     }
 
     private void readWithCounter(String key) {
@@ -90,7 +101,7 @@ final class HoldersQuery {
     }
 
     private void read(String key, Consumer<Optional<DynamoItem>> then) {
-        backend.read(key, backend.queryNanos(), outcome -> {
+        scope.read(key, backend.queryNanos(), outcome -> {
             if (outcome instanceof DynamoOutcome.Success success) {
                 then.accept(success.item());
             } else if (outcome instanceof DynamoOutcome.Failed failed) {

@@ -15,6 +15,7 @@ final class LockItemRequestSender {
     private static final long OVERDUE_NANOS = 3_000_000_000L;
 
     private final DynamoBackend backend;
+    private final CallScope scope;
     private final String name;
     private final LeaseExpiryTracker expiryTracker;
     private final PendingReleaseTracker releases;
@@ -36,6 +37,7 @@ final class LockItemRequestSender {
      */
     LockItemRequestSender(
             DynamoBackend backend,
+            CallScope scope,
             String name,
             LeaseExpiryTracker expiryTracker,
             PendingReleaseTracker releases,
@@ -43,6 +45,7 @@ final class LockItemRequestSender {
             Consumer<DynamoOutcome.Failed> onFailure,
             Runnable onEnd) {
         this.backend = backend;
+        this.scope = scope;
         this.name = name;
         this.expiryTracker = expiryTracker;
         this.releases = releases;
@@ -148,7 +151,7 @@ final class LockItemRequestSender {
 
     void send(ConditionalItemWrite write, long timeoutNanos, ResponseHandler handler) {
         long operation = begin();
-        backend.write(write, timeoutNanos, outcome -> finish(operation, outcome, handler));
+        scope.write(write, timeoutNanos, outcome -> finish(operation, outcome, handler));
     }
 
     /** Reads the item. */
@@ -162,7 +165,7 @@ final class LockItemRequestSender {
                 onFailure.accept(failed);
             }
         };
-        backend.read(name, callNanos(), outcome -> finish(operation, outcome, handler));
+        scope.read(name, callNanos(), outcome -> finish(operation, outcome, handler));
     }
 
     private long callNanos() {
@@ -186,7 +189,8 @@ final class LockItemRequestSender {
 
     private void finish(long operation, DynamoOutcome outcome, ResponseHandler handler) {
         try {
-            handler.onResponse(operation, outcome);
+            // If the handler throws, its calls must fail before the next request is sent for them.
+            scope.run(() -> handler.onResponse(operation, outcome));
         } finally {
             busy = false;
             onEnd.run();

@@ -49,6 +49,7 @@ final class LockQueue {
 
     private final DynamoBackend backend;
     private final String name;
+    private final CallScope scope;
     private final PollSchedule polls;
     private final LeaseExpiryTracker expiryTracker;
     private final Set<DynamoLockRequest> waiting = new LinkedHashSet<>();
@@ -70,11 +71,16 @@ final class LockQueue {
     LockQueue(DynamoBackend backend, String name) {
         this.backend = backend;
         this.name = name;
+        this.scope = new CallScope(
+                backend,
+                why -> new IndeterminateException("the call for '" + name
+                        + "' has perhaps taken effect; a grant without a holder ends with its lease: " + why),
+                this::abandon);
         this.expiryTracker = new LeaseExpiryTracker(backend.time(), backend.serviceClock());
         this.polls = new PollSchedule(backend.settings().requestsPerSecond(), backend.random(), now());
         this.sender = new LockItemRequestSender(
-                backend, name, expiryTracker, releases, polls, this::failed, this::onRequestEnded);
-        this.writes = new GuardedWriteQueue(name, backend::onLoop, this::blocksGuardedWrites, this::pump);
+                backend, scope, name, expiryTracker, releases, polls, this::failed, this::onRequestEnded);
+        this.writes = new GuardedWriteQueue(name, scope::onLoop, this::blocksGuardedWrites, this::pump);
     }
 
     String name() {
@@ -83,6 +89,10 @@ final class LockQueue {
 
     DynamoBackend backend() {
         return backend;
+    }
+
+    CallScope scope() {
+        return scope;
     }
 
     GuardedWriteQueue writes() {
@@ -142,7 +152,7 @@ final class LockQueue {
     private void startTimeout(DynamoLockRequest request) {
         Optional<Long> limit =
                 request.isTry() ? Optional.of(backend.callNanos(request.leaseNanos)) : request.waitLimitNanos();
-        limit.ifPresent(nanos -> request.setTimeoutTimer(backend.onLoopAfter(() -> onTimeout(request), nanos)));
+        limit.ifPresent(nanos -> request.setTimeoutTimer(scope.onLoopAfter(() -> onTimeout(request), nanos)));
     }
 
     private void onTimeout(DynamoLockRequest request) {
@@ -178,6 +188,19 @@ final class LockQueue {
         List<DynamoLockRequest> all = List.copyOf(waiting);
         waiting.clear();
         all.forEach(request -> request.fail(why));
+    }
+
+    /**
+     * Gives this queue up after one of its tasks has thrown. It still renews and releases its leases. For the next queue
+     * of the name, they are like those of another client.
+     */
+    private void abandon(ClavigerException why) {
+        backend.forget(this);
+        failAll(why);
+        releases.giveUpAll();
+        waitsForLimit = false;
+        backend.limiter().forget(this);
+        leaveLimit();
     }
 
     /** Marks the name as in use while this client adopts a parked grant of it. */
@@ -227,6 +250,10 @@ final class LockQueue {
 
     /** Does everything that can be done now, and starts a timer for the next step. */
     void pump() {
+        scope.run(this::step);
+    }
+
+    private void step() {
         waitsForLimit = false;
         if (!sender.isBusy()) {
             stopTimer();
@@ -511,20 +538,30 @@ final class LockQueue {
         if (why.effect() == DynamoOutcome.WriteEffect.HOPELESS) {
             // Pending releases are kept: perhaps only the refused request was too long, and they can still succeed.
             failAll(new RejectedException("'" + name + "' cannot be locked: " + why.message()));
+        } else if (why.cause() == DynamoOutcome.FailureCause.PERMANENT) {
+            // A try fails with its own request, which says whether it was perhaps granted.
+            waiting.stream()
+                    .filter(request -> !request.isTry())
+                    .toList()
+                    .forEach(request -> reject(request, "'" + name + "' cannot be locked: " + why.message()));
         }
     }
 
     private void onRequestEnded() {
+        leaveLimit();
+        pump();
+    }
+
+    private void leaveLimit() {
         if (countsInLimit) {
             countsInLimit = false;
             backend.limiter().finished();
         }
-        pump();
     }
 
     private void wakeAfter(long nanos) {
         if (nanos != Long.MAX_VALUE) {
-            timer = backend.onLoopAfter(this::pump, Math.max(0, nanos));
+            timer = scope.onLoopAfter(this::pump, Math.max(0, nanos));
         }
     }
 

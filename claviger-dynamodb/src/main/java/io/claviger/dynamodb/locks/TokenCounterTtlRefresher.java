@@ -40,17 +40,21 @@ final class TokenCounterTtlRefresher {
         backend.layout().counterKey(grant.name()).ifPresent(counter -> {
             writing = true;
             SendTime sent = SendTime.now(backend.time());
-            backend.write(
-                    backend.layout().refreshCounter(counter, grant.key(), lease), backend.callNanos(lease), outcome -> {
-                        if (outcome instanceof DynamoOutcome.Failed) {
-                            backend.onLoopAfter(this::retry, RETRY_NANOS);
-                        } else {
-                            // After a refusal, a copy has taken effect, or the counter is not that of this grant.
-                            written = sent;
-                            leaseNanos = lease;
-                            retry();
-                        }
-                    });
+            grant.scope()
+                    .write(
+                            backend.layout().refreshCounter(counter, grant.key(), lease),
+                            backend.callNanos(lease),
+                            outcome -> {
+                                if (outcome instanceof DynamoOutcome.Failed) {
+                                    grant.scope().onLoopAfter(this::retry, RETRY_NANOS);
+                                } else {
+                                    // After a refusal, a copy has taken effect, or the counter is not that of this
+                                    // grant.
+                                    written = sent;
+                                    leaseNanos = lease;
+                                    retry();
+                                }
+                            });
         });
     }
 

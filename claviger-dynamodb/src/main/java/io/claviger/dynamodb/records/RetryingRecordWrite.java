@@ -14,6 +14,7 @@ import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.WriteCondition;
+import io.claviger.dynamodb.locks.CallScope;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.GuardedWriteQueue;
 import io.claviger.dynamodb.locks.PollRateLimiter;
@@ -28,7 +29,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -49,7 +49,7 @@ public final class RetryingRecordWrite {
     private final CompletableFuture<OptionalLong> outcome = new CompletableFuture<>();
     private final KeyValueTable table;
     private final TimeSource time;
-    private final ObjLongConsumer<Runnable> scheduler;
+    private final CallScope scope;
     private final RandomSource random;
     private final BooleanSupplier closed;
     private final String key;
@@ -89,7 +89,8 @@ public final class RetryingRecordWrite {
             Optional<LockGuard> guard) {
         this.table = table;
         this.time = backend.time();
-        this.scheduler = backend::onLoopAfter;
+        this.scope =
+                new CallScope(backend, why -> new IndeterminateException("'" + key + "' was perhaps written: " + why));
         this.random = backend.random();
         this.closed = backend::isClosed;
         this.callNanos = backend.queryNanos();
@@ -106,6 +107,7 @@ public final class RetryingRecordWrite {
      * or if there was no record to delete.
      */
     public CompletableFuture<OptionalLong> begin() {
+        scope.add(outcome);
         if (expected.isEmpty()) {
             readRecord();
         } else if (expected.getAsLong() == KeyValueStore.ABSENT) {
@@ -117,7 +119,7 @@ public final class RetryingRecordWrite {
     }
 
     private void readRecord() {
-        table.read(key, ReadConsistency.CONSISTENT, callNanos).thenAccept(result -> {
+        scope.whenDone(table.read(key, ReadConsistency.CONSISTENT, callNanos), result -> {
             if (result instanceof DynamoOutcome.Success success) {
                 decide(success.item());
             } else if (result instanceof DynamoOutcome.Failed failed) {
@@ -178,7 +180,7 @@ public final class RetryingRecordWrite {
     private void send(ConditionalItemWrite write, long version) {
         CompletableFuture<DynamoOutcome> sent =
                 guard.isEmpty() ? table.write(write, callNanos) : sendGuarded(guard.get(), write);
-        sent.thenAccept(result -> onResponse(result, write, version));
+        scope.whenDone(sent, result -> onResponse(result, write, version));
     }
 
     private CompletableFuture<DynamoOutcome> sendGuarded(LockGuard lock, ConditionalItemWrite write) {
@@ -249,13 +251,13 @@ public final class RetryingRecordWrite {
         } else if (isTimedOut()) {
             fail(new UnavailableException("'" + key + "' was not written: others write it all the time"));
         } else {
-            scheduler.accept(this::readRecord, PollRateLimiter.backoffNanos(1, random));
+            scope.onLoopAfter(this::readRecord, PollRateLimiter.backoffNanos(1, random));
         }
     }
 
     private void onFailure(DynamoOutcome.Failed why, Runnable retry) {
         if (why.cause() != DynamoOutcome.FailureCause.PERMANENT && !isTimedOut()) {
-            scheduler.accept(retry, PollRateLimiter.backoffNanos(++failures, random));
+            scope.onLoopAfter(retry, PollRateLimiter.backoffNanos(++failures, random));
         } else if (mayHaveApplied) {
             fail(new IndeterminateException("'" + key + "' was perhaps written: " + why.message()));
         } else if (why.effect() == DynamoOutcome.WriteEffect.HOPELESS) {

@@ -1,6 +1,5 @@
 package io.claviger.dynamodb.sdk;
 
-import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
 import io.claviger.dynamodb.items.DynamoOutcome.WriteEffect;
@@ -108,7 +107,7 @@ public final class HedgedRequestSender {
             copy.ended().thenRun(() -> response.cancel(false));
             response.whenComplete((outcome, thrown) -> {
                 if (!copy.ended().isDone()) {
-                    onResponse(copy, thrown == null ? outcome : broken(thrown));
+                    onResponse(copy, thrown == null ? outcome : DynamoOutcome.Failed.ofFault(thrown));
                 }
             });
         }
@@ -119,14 +118,6 @@ public final class HedgedRequestSender {
             } catch (RuntimeException | Error thrown) {
                 return CompletableFuture.failedFuture(thrown);
             }
-        }
-
-        /** Returns the outcome of a fault in this client or its SDK. Without one, the call would never end. */
-        private static DynamoOutcome broken(Throwable thrown) {
-            return new DynamoOutcome.Failed(
-                    WriteEffect.PERHAPS_DONE,
-                    FailureCause.PERMANENT,
-                    "this client has failed: " + UserCallbacks.cause(thrown));
         }
 
         private long leftNanos() {

@@ -51,7 +51,12 @@ public final class SdkExceptionClassifier {
         return attempts != null && attempts - 1 > refused;
     }
 
-    /** An older SDK, such as 2.29, does not count the attempts. It only attaches a note of each earlier one. */
+    /** Whether a response does not tell how often its request was sent, for example because an interceptor has replaced it. */
+    static boolean hidesAttempts(Throwable failure) {
+        return failure instanceof AwsServiceException response && attempts(response) == null;
+    }
+
+    /** An older SDK, such as 2.29, has no method for the number. It tells the attempts by a note of each earlier one. */
     private static @Nullable Integer attempts(SdkException failure) {
         try {
             return failure.numAttempts();

@@ -271,6 +271,18 @@ public final class SdkLockTable implements DynamoLockTable {
     }
 
     private DynamoOutcome failed(Throwable failure, boolean closedBefore) {
+        DynamoOutcome outcome = classify(failure, closedBefore);
+        if (!SdkExceptionClassifier.hidesAttempts(failure)) {
+            return outcome;
+        }
+        // An earlier attempt may have taken effect (K4).
+        if (outcome instanceof DynamoOutcome.ConditionFailed refused) {
+            return new DynamoOutcome.ConditionFailed(refused.item(), true, refused.serviceMillis());
+        }
+        return outcome instanceof DynamoOutcome.Failed failed ? failed.perhapsDone() : outcome;
+    }
+
+    private DynamoOutcome classify(Throwable failure, boolean closedBefore) {
         if (failure instanceof ConditionalCheckFailedException refused) {
             Optional<DynamoItem> item =
                     refused.hasItem() ? Optional.of(AttributeValueConverter.item(refused.item())) : Optional.empty();

@@ -16,6 +16,7 @@ import java.net.ConnectException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
@@ -27,6 +28,7 @@ import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.CancellationReason;
+import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedException;
 import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
 import software.amazon.awssdk.services.dynamodb.model.ProvisionedThroughputExceededException;
 import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
@@ -364,6 +366,31 @@ class SdkExceptionClassifierTest {
                 "no AWS credentials",
                 "AWS_ACCESS_KEY_ID");
         assertFailure(new IllegalStateException("Connection pool shut down"), WriteEffect.HOPELESS, "is closed");
+    }
+
+    @Test
+    void K4_aWriteWhoseAttemptsAreNotToldWasPerhapsDone() {
+        assertThat(writeFailing(answer(400, "AccessDeniedException", "no").build()))
+                .isInstanceOfSatisfying(
+                        DynamoOutcome.Failed.class,
+                        failed -> assertThat(failed.effect()).isEqualTo(WriteEffect.PERHAPS_DONE));
+        assertThat(writeFailing(ConditionalCheckFailedException.builder().build()))
+                .isEqualTo(new DynamoOutcome.ConditionFailed(Optional.empty(), true, 0));
+        assertThat(writeFailing(
+                        ConditionalCheckFailedException.builder().numAttempts(1).build()))
+                .isEqualTo(new DynamoOutcome.ConditionFailed(Optional.empty(), false, 0));
+    }
+
+    private static DynamoOutcome writeFailing(Throwable failure) {
+        DynamoDbAsyncClient failing = (DynamoDbAsyncClient) Proxy.newProxyInstance(
+                DynamoDbAsyncClient.class.getClassLoader(),
+                new Class<?>[] {DynamoDbAsyncClient.class},
+                (proxy, method, arguments) -> CompletableFuture.failedFuture(failure));
+        ConditionalItemWrite write = ConditionalItemWrite.update(
+                "x", List.of(AttributeChange.set("a", "b")), new WriteCondition.AttributeAbsent(AttributePath.of("a")));
+        return new SdkLockTable(failing, "locks", () -> {})
+                .write(write, 1_000_000_000L)
+                .join();
     }
 
     @Test
