@@ -51,6 +51,13 @@
     <dependency>
       <groupId>io.claviger</groupId>
       <artifactId>claviger-dynamodb</artifactId>
+      <exclusions>
+        <exclusion>
+          <!-- All requests use the SDK's client for Netty. -->
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>apache5-client</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <!-- Optional in claviger-dynamodb: roles, web identities and single sign-on. -->
     <dependency>

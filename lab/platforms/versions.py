@@ -3,6 +3,7 @@
 import os
 import re
 import shutil
+from pathlib import Path
 
 from workspace import JAVA, ROOT, Workspace, check, pom_value
 
@@ -80,22 +81,24 @@ def library(name: str, excluded: str = "") -> str:
     return dependency(f"io.claviger:claviger-{name}:{pom_value('version')}", excluded)
 
 
-def resolve(work: Workspace, applications: list[str]) -> dict[str, set[str]]:
-    """Returns each GROUP:ARTIFACT:VERSION that Maven chooses, by the dependencies of an application without a BOM."""
-    root = work.folder / "maven-versions"
-
-    def write(folder: str, content: str) -> None:
+def write_applications(root: Path, contents: dict[str, str]) -> None:
+    """Writes a Maven project with a module in each folder."""
+    modules = f"<modules>{''.join(f'<module>{folder}</module>' for folder in contents)}</modules>"
+    for folder, content in {"": modules, **contents}.items():
         (root / folder).mkdir(exist_ok=True)
         head = f"<modelVersion>4.0.0</modelVersion>{coordinates(f'app:app{folder}:1')}<packaging>pom</packaging>"
         (root / folder / "pom.xml").write_text(f"<project>{head}{content}</project>")
+
+
+def resolve(work: Workspace, applications: list[str]) -> dict[str, set[str]]:
+    """Returns each GROUP:ARTIFACT:VERSION that Maven chooses, by the dependencies of an application without a BOM."""
+    root = work.folder / "maven-versions"
 
     def chosen(folder: str) -> set[str]:
         return {":".join(found) for found in re.findall(r"(\S+):jar:([^:]+):", (root / folder / "tree").read_text())}
 
     folders = {str(number): application for number, application in enumerate(applications)}
-    write("", f"<modules>{''.join(f'<module>{folder}</module>' for folder in folders)}</modules>")
-    for folder, application in folders.items():
-        write(folder, f"<dependencies>{application}</dependencies>")
+    write_applications(root, {folder: f"<dependencies>{application}</dependencies>" for folder, application in folders.items()})
     work.maven(root.name, "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:tree", "-DoutputFile=tree")
     return {application: chosen(folder) for folder, application in folders.items()}
 

@@ -206,12 +206,18 @@ class Workspace:
         return self.serve("server")
 
     @cached_property
-    def backends(self) -> dict[str, str]:
-        """Returns an address for each artifact that has a backend."""
+    def dynamodb(self) -> str:
+        """Returns the endpoint of an emulator."""
         emulator = [ROOT / "lab/dynamodb"]
         state = str(self.folder / "dynamodb")
         endpoint = self.run([*emulator, "start", "--port", "0"], DYNAMODB_STATE=state).splitlines()[-1]
         self.cleanup.callback(lambda: self.run([*emulator, "stop"], DYNAMODB_STATE=state))
+        return endpoint
+
+    @cached_property
+    def backends(self) -> dict[str, str]:
+        """Returns an address for each artifact that has a backend."""
+        endpoint = self.dynamodb
         self.run([CLAVIGER, "table", "create", "locks", "--region", "eu-west-1", "--endpoint-url", endpoint])
         return {
             "claviger-core": "local:",
