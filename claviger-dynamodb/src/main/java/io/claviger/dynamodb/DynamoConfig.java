@@ -129,8 +129,8 @@ public final class DynamoConfig {
      *
      * @throws io.claviger.RejectedException if the table, the region, the credentials or a permission is missing, if a
      *     setting of AWS is refused, or if the table has another key than the layout needs
-     * @throws io.claviger.UnavailableException if the table could not be reached
-     * @throws IllegalStateException if a module is missing. The message has the line to add
+     * @throws io.claviger.UnavailableException if the table or the service for the credentials could not be reached
+     * @throws IllegalStateException if a module is missing, or the AWS SDK is too old. The message has the remedy
      */
     public LockClient connect() {
         return LockClient.over(connectBackend());

@@ -370,6 +370,7 @@ public final class DynamoTables implements AutoCloseable {
          * <p><b>Blocks</b> until region and credentials are found, for 5 s at most.
          *
          * @throws RejectedException if the region or the credentials are missing, or if a setting of AWS is refused
+         * @throws UnavailableException if the service for the credentials could not be reached
          */
         public DynamoTables open() {
             DynamoDependencyChecker.check(client.isEmpty(), false);

@@ -1,5 +1,6 @@
 package io.claviger.dynamodb;
 
+import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.dynamodb.aws.AwsCredentialsResolver;
@@ -78,6 +79,7 @@ record OwnedSdkClient(
      *     for up to a minute
      * @param timeout the timeout for region and credentials
      * @throws RejectedException if the region or the credentials are missing, or if a setting is refused
+     * @throws UnavailableException if the service for the credentials is down
      */
     static OwnedSdkClient open(AwsOptions options, int attempts, Duration timeout) {
         AwsEnvironment environment = AwsEnvironment.ofProcess();
@@ -97,7 +99,7 @@ record OwnedSdkClient(
             http.prepare(endpoint.orElseGet(() -> URI.create("https://dynamodb." + region.id() + ".amazonaws.com")));
             credentials =
                     new AwsCredentialsResolver(destination, region, () -> credentialsHttpClient(environment, options));
-            lookUp(credentials.provider()::resolveCredentials, left, credentials::explain);
+            lookUp(credentials.provider()::resolveCredentials, left, credentials::failureAtStart);
             options.endpoint().ifPresent(builder::endpointOverride);
             return new OwnedSdkClient(
                     client(builder.region(region).credentialsProvider(credentials.provider())),
@@ -140,8 +142,10 @@ record OwnedSdkClient(
                 ? timeout
                 : Collections.min(List.of(METADATA_TIMEOUT_WITH_ARN, timeout.dividedBy(2)));
         try {
-            Region region =
-                    lookUp(() -> new InstanceProfileRegionProvider().getRegion(), wait, none -> missingRegionMessage());
+            Region region = lookUp(
+                    () -> new InstanceProfileRegionProvider().getRegion(),
+                    wait,
+                    none -> new RejectedException(missingRegionMessage()));
             return new AwsSetting("the region of this machine", region.id());
         } catch (RejectedException none) {
             return new AwsSetting("the ARN", otherwise.orElseThrow(() -> none));
@@ -198,16 +202,17 @@ record OwnedSdkClient(
     /**
      * Runs a lookup with a timeout.
      *
-     * @param otherwise creates the message for a lookup without a result, from its failure
+     * @param otherwise creates the exception for a lookup without a result, from its failure
      */
-    private static <T> T lookUp(SettingLookup<T> lookup, Duration timeout, Function<Throwable, String> otherwise) {
+    private static <T> T lookUp(
+            SettingLookup<T> lookup, Duration timeout, Function<Throwable, ClavigerException> otherwise) {
         CompletableFuture<T> result = new CompletableFuture<>();
         // The lookup needs its own thread, since the SDK's waiting can be neither limited nor interrupted.
         Thread thread = new Thread(
                 () -> {
                     try {
                         result.complete(lookup.find());
-                    } catch (RuntimeException none) {
+                    } catch (RuntimeException | Error none) {
                         result.completeExceptionally(none);
                     }
                 },
@@ -217,9 +222,9 @@ record OwnedSdkClient(
         try {
             return result.get(Math.max(0, timeout.toNanos()), TimeUnit.NANOSECONDS);
         } catch (ExecutionException failed) {
-            throw new RejectedException(otherwise.apply(Objects.requireNonNullElse(failed.getCause(), failed)));
+            throw otherwise.apply(Objects.requireNonNullElse(failed.getCause(), failed));
         } catch (TimeoutException timedOut) {
-            throw new RejectedException(otherwise.apply(timedOut));
+            throw otherwise.apply(timedOut);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new UnavailableException("interrupted while looking for the settings of AWS");

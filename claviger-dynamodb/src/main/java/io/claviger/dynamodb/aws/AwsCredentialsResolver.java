@@ -1,9 +1,14 @@
 package io.claviger.dynamodb.aws;
 
+import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
+import io.claviger.UnavailableException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.sdk.AwsCredentialsException;
 import io.claviger.dynamodb.sdk.CredentialsErrorFormatter;
+import io.claviger.dynamodb.sdk.NetworkErrorFormatter;
 import io.claviger.internal.RequiredModule;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -32,6 +37,9 @@ public final class AwsCredentialsResolver implements AutoCloseable {
     private static final String EXPORT_ADVICE =
             "Use a second profile with credential_process = aws configure export-credentials --profile ";
 
+    /** How long requests wait for the refresh of expired credentials: the longest timeout of a call. */
+    private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(30);
+
     private final AwsDestinationResolver destination;
     private final AwsEnvironment environment;
     private final Region region;
@@ -52,7 +60,9 @@ public final class AwsCredentialsResolver implements AutoCloseable {
         this.region = region;
         this.http = http;
         try {
-            this.provider = providerFor(destination.credentialSource(), environment.profile(), new HashSet<>());
+            this.provider = new BackgroundCredentialsProvider(
+                    providerFor(destination.credentialSource(), environment.profile(), new HashSet<>()),
+                    REFRESH_TIMEOUT);
         } catch (RuntimeException refused) {
             close();
             throw refused instanceof RejectedException ? refused : new RejectedException(explain(refused));
@@ -64,20 +74,36 @@ public final class AwsCredentialsResolver implements AutoCloseable {
         return () -> {
             try {
                 return provider.resolveCredentials();
-            } catch (RuntimeException none) {
+            } catch (RuntimeException wrapped) {
+                Throwable none = UserCallbacks.cause(wrapped);
                 throw new AwsCredentialsException(explain(none), none);
             }
         };
     }
 
+    /** Returns the exception for a client that gets no first credentials. It says whether a retry may succeed. */
+    public ClavigerException failureAtStart(Throwable failure) {
+        // Outside AWS there is no metadata service, so its silence means that no credentials are configured.
+        boolean isOutage = destination.credentialSource().kind() == AwsCredentialSource.CredentialKind.MACHINE
+                ? AwsCredentialsException.isServiceInTrouble(failure)
+                : AwsCredentialsException.isOutage(failure) && !NetworkErrorFormatter.isUntrusted(failure);
+        return isOutage ? new UnavailableException(explain(failure)) : new RejectedException(explain(failure));
+    }
+
     /** Explains in one line why the provider has no credentials. */
-    public String explain(Throwable failure) {
+    private String explain(Throwable failure) {
         if (failure instanceof AwsCredentialsException explained) {
             return explained.explanation();
         }
         AwsCredentialSource credentialSource = destination.credentialSource();
         return switch (credentialSource.kind()) {
-            case MACHINE -> CredentialsErrorFormatter.NONE;
+            case MACHINE ->
+                AwsCredentialsException.isServiceInTrouble(failure)
+                        ? CredentialsErrorFormatter.explainFor(credentialSource.toString(), failure)
+                        : CredentialsErrorFormatter.NONE;
+            case LOGIN ->
+                CredentialsErrorFormatter.explainFor(credentialSource.toString(), failure)
+                        + ". If the session has ended, run: aws login";
             case SINGLE_SIGN_ON ->
                 CredentialsErrorFormatter.explainFor(credentialSource.toString(), failure)
                         + ". If the session has ended, run: aws sso login";
@@ -114,7 +140,9 @@ public final class AwsCredentialsResolver implements AutoCloseable {
                     case ROLE -> role(setting, profile, roles);
                     case LOGIN -> {
                         requireModule("signin", "SigninClient", setting, ". " + EXPORT_ADVICE + profile.name());
-                        yield ofProfile(profile);
+                        yield new LoginCredentialsFactory(
+                                        signInRegion(Optional.empty()), newHttpClient(), resources::push)
+                                .provider(setting.value());
                     }
                     case PROCESS -> ofProfile(profile);
                     case PROFILE_KEYS -> {
@@ -230,12 +258,15 @@ public final class AwsCredentialsResolver implements AutoCloseable {
     private StsCredentialsFactory roles(AwsSetting reason, Optional<AwsSetting> regionOfRole) {
         requireModule("sts", "StsClient", reason, "");
         RequiredModule.check("a role of AWS", AwsCredentialsResolver.class, RequiredModule.XML);
-        Region stsRegion = regionOfRole
+        return new StsCredentialsFactory(signInRegion(regionOfRole), newHttpClient(), resources::push);
+    }
+
+    private Region signInRegion(Optional<AwsSetting> regionOfRole) {
+        return regionOfRole
                 .or(() -> environment.setting("aws.region", "AWS_REGION"))
                 .or(() -> environment.profile().get("region"))
                 .map(set -> Region.of(set.value()))
                 .orElse(region);
-        return new StsCredentialsFactory(stsRegion, newHttpClient(), resources::push);
     }
 
     private AwsCredentialsProvider singleSignOn(AwsSetting reason, AwsProfile profile) {

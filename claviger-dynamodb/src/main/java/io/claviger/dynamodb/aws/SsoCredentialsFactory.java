@@ -1,11 +1,19 @@
 package io.claviger.dynamodb.aws;
 
+import io.claviger.dynamodb.sdk.AwsCredentialsException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.interceptor.Context;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.sso.SsoClient;
@@ -62,7 +70,9 @@ record SsoCredentialsFactory(Path cache, boolean canRefresh, SdkHttpClient http,
     }
 
     private Supplier<String> refreshingTokens(String session, Region region) {
+        OutageRecorder outages = new OutageRecorder();
         SsoOidcClient client = SsoOidcClient.builder()
+                .overrideConfiguration(all -> all.addExecutionInterceptor(outages))
                 .region(region)
                 .credentialsProvider(AnonymousCredentialsProvider.create())
                 .httpClient(http)
@@ -73,6 +83,29 @@ record SsoCredentialsFactory(Path cache, boolean canRefresh, SdkHttpClient http,
                 .ssoOidcClient(client)
                 .build();
         opened.accept(tokens);
-        return () -> tokens.resolveToken().token();
+        return () -> {
+            try {
+                return tokens.resolveToken().token();
+            } catch (SdkClientException expired) {
+                throw Objects.requireNonNullElse(outages.current, expired);
+            }
+        };
+    }
+
+    /** Remembers an outage of the service that refreshes tokens. The SDK's provider reports only that the token has expired. */
+    private static final class OutageRecorder implements ExecutionInterceptor {
+        volatile @Nullable SdkException current;
+
+        @Override
+        public void beforeExecution(Context.BeforeExecution call, ExecutionAttributes attributes) {
+            current = null;
+        }
+
+        @Override
+        public void onExecutionFailure(Context.FailedExecution call, ExecutionAttributes attributes) {
+            if (call.exception() instanceof SdkException failure && AwsCredentialsException.isOutage(failure)) {
+                current = failure;
+            }
+        }
     }
 }

@@ -57,7 +57,7 @@ public final class NetworkErrorFormatter {
     }
 
     /** Whether the certificate of the other side was refused. */
-    static boolean isUntrusted(Throwable failure) {
+    public static boolean isUntrusted(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateException) {
                 return true;

@@ -81,7 +81,7 @@ public final class SdkExceptionClassifier {
         Throwable failure = UserCallbacks.cause(wrapped);
         Optional<AwsCredentialsException> credentialsError = AwsCredentialsException.in(failure);
         if (credentialsError.isPresent()) {
-            return credentialsError.get().isTransient()
+            return AwsCredentialsException.isOutage(credentialsError.get())
                     ? unsent(failure, credentialsError.get().explanation())
                     : refused(failure, credentialsError.get().explanation());
         } else if (failure instanceof AwsServiceException response) {
