@@ -73,7 +73,7 @@ class ClavigerAutoConfiguration {
 
     @Bean
     static SchedulingConfigurer clavigerSchedulingConfigurer(StandByRegistry standBys, LockedPostProcessor locks) {
-        return standBys.configurer(locks);
+        return standBys.configurer(locks::hasScheduledJobs, locks::isScheduledJob);
     }
 
     @Bean

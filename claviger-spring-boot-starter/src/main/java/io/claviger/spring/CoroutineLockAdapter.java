@@ -58,15 +58,6 @@ final class CoroutineLockAdapter {
         }));
     }
 
-    /** Returns whether the caller of a suspend function accepts null as its result. */
-    static boolean acceptsNull(Method method) {
-        KFunction<?> function = ReflectJvmMapping.getKotlinFunction(method);
-        return function == null
-                || function.getReturnType().isMarkedNullable()
-                || JvmClassMappingKt.getKotlinClass(Unit.class)
-                        .equals(function.getReturnType().getClassifier());
-    }
-
     /** The last argument of a suspend function. Spring starts a coroutine of its own, and takes only the context. */
     private record ContextOnlyContinuation(CoroutineContext context) implements Continuation<Object> {
         @Override

@@ -19,9 +19,9 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 /** Finds the data source of the application in which the locks are kept, and checks that it is suitable. */
 final class DataSourceResolver {
     private static final boolean HAS_SPRING_JDBC =
-            LockedInterceptor.isPresent("org.springframework.jdbc.datasource.DelegatingDataSource");
+            OptionalLibraries.isPresent("org.springframework.jdbc.datasource.DelegatingDataSource");
     private static final boolean HAS_POOL_METADATA =
-            LockedInterceptor.isPresent("org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider");
+            OptionalLibraries.isPresent("org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider");
     private static final String URL_ADVICE =
             "set 'claviger.url' to datasource:NAME for the bean NAME, or to jdbc:postgresql://HOST/DATABASE.";
 

@@ -37,7 +37,7 @@ final class JobResultCodec {
         if (!isPlain || isOptional) {
             checkNotAsynchronous(content);
         }
-        if (kind == ReturnTypeKind.SUSPENDING && !CoroutineLockAdapter.acceptsNull(method)) {
+        if (kind == ReturnTypeKind.SUSPENDING && !KotlinTypes.acceptsNull(method)) {
             throw new IllegalArgumentException(
                     "the function has nothing to return when the job has succeeded before. Make its result nullable");
         }
@@ -52,7 +52,7 @@ final class JobResultCodec {
     private static void checkNotAsynchronous(Class<?> content) {
         if (Future.class.isAssignableFrom(content)
                 || CompletionStage.class.isAssignableFrom(content)
-                || LockedMethod.isAsynchronous(content)) {
+                || ReturnTypeKind.isAsynchronous(content)) {
             throw new IllegalArgumentException("the result contains a " + content.getSimpleName()
                     + ", whose work would outlast the record of the success. Return that result itself");
         }

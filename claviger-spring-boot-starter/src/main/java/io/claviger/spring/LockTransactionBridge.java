@@ -55,7 +55,7 @@ final class LockTransactionBridge {
         @Override
         public void beforeBegin(TransactionExecution transaction) {
             OpenTransactionTracker.begin(transaction);
-            if (LockedInterceptor.HAS_REACTOR && transaction instanceof ReactiveTransaction) {
+            if (OptionalLibraries.HAS_REACTOR && transaction instanceof ReactiveTransaction) {
                 ReactiveTransactionBridge.joinCurrentWork().ifPresent(join -> beginning.put(transaction, join));
             }
         }

@@ -23,9 +23,6 @@ import org.springframework.util.ClassUtils;
 
 /** Runs a method with {@link Locked} under its lock. */
 final class LockedInterceptor implements MethodInterceptor {
-    static final boolean HAS_TRANSACTIONS = isPresent("org.springframework.transaction.ConfigurableTransactionManager");
-    static final boolean HAS_REACTOR = isPresent("reactor.core.publisher.Flux");
-
     private final Function<MethodInvocation, LockedMethod> methods;
     private final Supplier<LockClient> client;
     private final BooleanSupplier isShuttingDown;
@@ -59,10 +56,6 @@ final class LockedInterceptor implements MethodInterceptor {
         };
     }
 
-    static boolean isPresent(String type) {
-        return ClassUtils.isPresent(type, LockedInterceptor.class.getClassLoader());
-    }
-
     private static @Nullable Object direct(
             MethodLockRequest request, Optional<StandByJob> scheduled, ProxyMethodInvocation call) throws Exception {
         Optional<RunOnceJobCall> job = request.newJob();
@@ -92,7 +85,7 @@ final class LockedInterceptor implements MethodInterceptor {
             shared.closeUnused();
             return skipped(job.orElseThrow(), call);
         }
-        CompletableFuture<Void> transaction = HAS_TRANSACTIONS
+        CompletableFuture<Void> transaction = OptionalLibraries.HAS_TRANSACTIONS
                 ? LeaseUsageTracker.of(shared).keepFor(LockTransactionBridge::whenEnded)
                 : CompletableFuture.completedFuture(null);
         LockedMethodHold hold = new LockedMethodHold(shared, threadLease.isPresent());
@@ -102,7 +95,7 @@ final class LockedInterceptor implements MethodInterceptor {
             Callable<@Nullable Object> work = () -> hold.run(() -> run(call, shared, job));
             Object result = job.isPresent() ? attempt(job.get(), call, work) : work.call();
             // A generic method can return a publisher, whose work begins only with a subscription.
-            Optional<Object> publisher = HAS_REACTOR && transaction.isDone() && shared.isAlone()
+            Optional<Object> publisher = OptionalLibraries.HAS_REACTOR && transaction.isDone() && shared.isAlone()
                     ? ReactiveLockOperator.ofResult(request, call, result)
                     : Optional.empty();
             if (publisher.isPresent()) {
@@ -150,7 +143,7 @@ final class LockedInterceptor implements MethodInterceptor {
             RunOnceJobCall job, ProxyMethodInvocation call, Callable<@Nullable Object> work) throws Exception {
         Object result;
         try {
-            if (HAS_TRANSACTIONS) {
+            if (OptionalLibraries.HAS_TRANSACTIONS) {
                 JobTransactionInterceptor.prepare(job, call);
             }
             result = work.call();

@@ -68,9 +68,6 @@ final class LockedMethod {
         } catch (IllegalArgumentException invalid) {
             throw new InvalidSettingException(location() + ": " + invalid.getMessage(), "Correct the annotation.");
         }
-        if (kind != ReturnTypeKind.DIRECT) {
-            ReactorTrackingHooks.install();
-        }
     }
 
     private void checkMethod() {
@@ -89,7 +86,7 @@ final class LockedMethod {
         }
         if (kind == ReturnTypeKind.DIRECT
                 && !CompletionStage.class.isAssignableFrom(result)
-                && isAsynchronous(result)) {
+                && ReturnTypeKind.isAsynchronous(result)) {
             throw new InvalidSettingException(
                     location() + " returns a " + result.getSimpleName()
                             + ", an asynchronous result of a kind that cannot be locked.",
@@ -106,8 +103,8 @@ final class LockedMethod {
     }
 
     private void checkKotlin() {
-        if (!LockedInterceptor.isPresent("kotlinx.coroutines.reactor.MonoKt")
-                || !LockedInterceptor.isPresent("kotlin.reflect.full.KClasses")) {
+        if (!OptionalLibraries.isPresent("kotlinx.coroutines.reactor.MonoKt")
+                || !OptionalLibraries.isPresent("kotlin.reflect.full.KClasses")) {
             throw new InvalidSettingException(
                     location() + (kind == ReturnTypeKind.FLOW ? " returns a Flow" : " is a suspend function")
                             + ", which Spring cannot intercept without two of Kotlin's libraries.",
@@ -117,21 +114,17 @@ final class LockedMethod {
             return;
         }
         Class<?> result = new MethodParameter(method, -1).getParameterType();
-        if (isAsynchronous(result)) {
+        if (ReturnTypeKind.isAsynchronous(result)) {
             throw new InvalidSettingException(
                     location() + " is a suspend function that returns a " + result.getSimpleName()
                             + ", whose work would outlast the lock.",
                     "Remove 'suspend', or await the result in the function.");
         }
-        if (settings.skip() && !CoroutineLockAdapter.acceptsNull(method)) {
+        if (settings.skip() && !KotlinTypes.acceptsNull(method)) {
             throw new InvalidSettingException(
                     location() + " is a suspend function that has nothing to return when it is skipped.",
                     "Make its result nullable, or remove 'skip'.");
         }
-    }
-
-    static boolean isAsynchronous(Class<?> result) {
-        return ReactiveAdapterRegistry.getSharedInstance().getAdapter(result) != null;
     }
 
     private void checkPermits() {

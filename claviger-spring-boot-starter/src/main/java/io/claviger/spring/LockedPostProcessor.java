@@ -47,7 +47,7 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
         this.advisor = new DefaultPointcutAdvisor(
                 new LockedMethodPointcut(method -> true),
                 new LockedInterceptor(this::methodOf, client::getObject, isShuttingDown));
-        this.innermost = LockedInterceptor.HAS_TRANSACTIONS
+        this.innermost = OptionalLibraries.HAS_TRANSACTIONS
                 ? Optional.of(new DefaultPointcutAdvisor(
                         new LockedMethodPointcut(LockedMethod::isJob), new JobTransactionInterceptor(this::methodOf)))
                 : Optional.empty();
@@ -151,7 +151,11 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
                 return null;
             }
             checkSingle(method);
-            return new LockedMethod(method, settings, this::resolvePlaceholders, beans);
+            LockedMethod locked = new LockedMethod(method, settings, this::resolvePlaceholders, beans);
+            if (locked.kind() != ReturnTypeKind.DIRECT) {
+                ReactorTrackingHooks.install();
+            }
+            return locked;
         });
     }
 

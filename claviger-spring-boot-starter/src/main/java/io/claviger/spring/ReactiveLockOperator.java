@@ -109,11 +109,11 @@ final class ReactiveLockOperator {
     private Flux<Object> start(ContextView caller) {
         LeaseQueueKey key = new LeaseQueueKey(target.namespace(), target.name());
         Optional<NestedCallLeaseQueue> enclosing = caller.getOrEmpty(key);
-        NestedCallLeaseQueue leaseQueue = enclosing.orElseGet(() -> LockedInterceptor.HAS_TRANSACTIONS
+        NestedCallLeaseQueue leaseQueue = enclosing.orElseGet(() -> OptionalLibraries.HAS_TRANSACTIONS
                 ? ReactiveTransactionBridge.leaseQueue(caller, key)
                 : new NestedCallLeaseQueue());
         Consumer<SharedLease> transaction =
-                LockedInterceptor.HAS_TRANSACTIONS ? ReactiveTransactionBridge.keeper(caller) : shared -> {};
+                OptionalLibraries.HAS_TRANSACTIONS ? ReactiveTransactionBridge.keeper(caller) : shared -> {};
         InFlightReactiveWork.of(caller)
                 .filter(outer -> outer.enterWith(work))
                 .ifPresent(outer -> released.thenRun(() -> outer.leaveWith(work)));
@@ -270,7 +270,7 @@ final class ReactiveLockOperator {
             shared.lease().checkpoint();
             begun = true;
             transaction.accept(shared);
-            if (job.isPresent() && LockedInterceptor.HAS_TRANSACTIONS) {
+            if (job.isPresent() && OptionalLibraries.HAS_TRANSACTIONS) {
                 ReactiveTransactionBridge.joinJob(context);
             }
             Object result = Objects.requireNonNull(body.call(work), "the method has returned no publisher");

@@ -17,10 +17,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** A lock of the {@link ClavigerLockRegistry} in one thread, and the number of its calls that have not been unlocked. */
+/** A lock of Spring Integration's registry in one thread, and the number of its calls that have not been unlocked. */
 final class RegistryLockHold extends ThreadHold {
-    /** A lock as the callers of a registry name it. */
-    record RegistryLockKey(ClavigerLockRegistry registry, String name) {}
+    /** A lock as the callers of a registry name it. The registry only keeps its keys apart from those of others. */
+    record RegistryLockKey(Object registry, String name) {}
 
     private final RegistryLockKey key;
     private final LockTarget requested;

@@ -1,5 +1,6 @@
 package io.claviger.spring;
 
+import org.springframework.core.ReactiveAdapterRegistry;
 import java.lang.reflect.Method;
 import org.springframework.core.KotlinDetector;
 
@@ -22,5 +23,10 @@ enum ReturnTypeKind {
             case "kotlinx.coroutines.flow.Flow" -> FLOW;
             default -> DIRECT;
         };
+    }
+
+    /** Returns whether Spring knows a type as an asynchronous result. */
+    static boolean isAsynchronous(Class<?> result) {
+        return ReactiveAdapterRegistry.getSharedInstance().getAdapter(result) != null;
     }
 }

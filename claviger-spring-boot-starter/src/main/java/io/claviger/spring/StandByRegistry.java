@@ -1,5 +1,7 @@
 package io.claviger.spring;
 
+import java.util.function.Predicate;
+import java.util.function.BooleanSupplier;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.context.ApplicationListener;
@@ -26,11 +28,11 @@ final class StandByRegistry implements SmartLifecycle, ApplicationListener<Conte
      * Returns the configurer that lets scheduled jobs stand by. It has no order, so as a bean of an auto-configuration
      * it follows the configurers that set the application's scheduler. Without such jobs, the scheduler stays as it is.
      */
-    SchedulingConfigurer configurer(LockedPostProcessor locks) {
+    SchedulingConfigurer configurer(BooleanSupplier hasJobs, Predicate<Runnable> isJob) {
         return (ScheduledTaskRegistrar registrar) -> {
             TaskScheduler scheduler = registrar.getScheduler();
-            if (scheduler != null && locks.hasScheduledJobs()) {
-                registrar.setTaskScheduler(new StandByScheduler(scheduler, this, locks::isScheduledJob));
+            if (scheduler != null && hasJobs.getAsBoolean()) {
+                registrar.setTaskScheduler(new StandByScheduler(scheduler, this, isJob));
             }
         };
     }

@@ -1,0 +1,15 @@
+package io.claviger.spring;
+
+import org.springframework.util.ClassUtils;
+
+/** Tells which optional libraries are on the class path. A class that uses one must not be loaded without it. */
+final class OptionalLibraries {
+    static final boolean HAS_TRANSACTIONS = isPresent("org.springframework.transaction.ConfigurableTransactionManager");
+    static final boolean HAS_REACTOR = isPresent("reactor.core.publisher.Flux");
+
+    private OptionalLibraries() {}
+
+    static boolean isPresent(String type) {
+        return ClassUtils.isPresent(type, OptionalLibraries.class.getClassLoader());
+    }
+}
