@@ -2,6 +2,7 @@ package io.claviger.spring;
 
 import io.claviger.internal.BooleanParser;
 import io.claviger.internal.StrayCharacters;
+import io.claviger.spring.internal.method.InvalidSettingException;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

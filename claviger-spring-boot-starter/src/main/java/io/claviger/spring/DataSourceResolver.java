@@ -1,5 +1,7 @@
 package io.claviger.spring;
 
+import io.claviger.spring.internal.method.InvalidSettingException;
+import io.claviger.spring.internal.method.OptionalLibraries;
 import java.lang.reflect.Proxy;
 import java.sql.SQLException;
 import java.util.Objects;

@@ -1,6 +1,7 @@
 package io.claviger.spring;
 
 import io.claviger.internal.StrayCharacters;
+import io.claviger.spring.internal.method.InvalidSettingException;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

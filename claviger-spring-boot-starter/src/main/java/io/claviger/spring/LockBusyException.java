@@ -4,7 +4,8 @@ package io.claviger.spring;
 public final class LockBusyException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    LockBusyException(String message) {
+    /** Creates the exception, for example for a mock in a test. */
+    public LockBusyException(String message) {
         super(message);
     }
 }

@@ -7,6 +7,7 @@ import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.PasswordParser;
 import io.claviger.internal.UrlOptions;
 import io.claviger.postgresql.PostgresConfig;
+import io.claviger.spring.internal.method.InvalidSettingException;
 import java.util.List;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;

@@ -9,6 +9,7 @@ import io.claviger.LockClient;
 import io.claviger.fixtures.server.TestServer;
 import io.claviger.server.security.Security;
 import io.claviger.shedlock.ClavigerLockProvider;
+import io.claviger.spring.internal.method.LockedMethod;
 import io.claviger.testkit.FaultProxy;
 import java.lang.reflect.Method;
 import java.time.Duration;

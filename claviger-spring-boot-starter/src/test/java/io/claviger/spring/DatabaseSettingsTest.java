@@ -3,6 +3,7 @@ package io.claviger.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
+import io.claviger.spring.internal.method.InvalidSettingException;
 import io.claviger.testkit.internal.FreePorts;
 import java.util.Map;
 import java.util.Objects;

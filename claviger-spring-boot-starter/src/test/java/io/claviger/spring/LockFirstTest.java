@@ -3,6 +3,7 @@ package io.claviger.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.CurrentLeases;
+import io.claviger.spring.internal.advice.CustomValidatorFinder;
 import jakarta.servlet.Filter;
 import jakarta.validation.Constraint;
 import jakarta.validation.ConstraintValidator;

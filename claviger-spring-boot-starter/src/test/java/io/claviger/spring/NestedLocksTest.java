@@ -14,6 +14,7 @@ import io.claviger.LockOptions;
 import io.claviger.LossReason;
 import io.claviger.MultiLock;
 import io.claviger.election.LeaderElection;
+import io.claviger.spring.internal.advice.OpenTransactionTracker;
 import io.claviger.test.TestLocks;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;

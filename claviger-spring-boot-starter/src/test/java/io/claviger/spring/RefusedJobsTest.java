@@ -2,6 +2,8 @@ package io.claviger.spring;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.spring.internal.method.InvalidSettingException;
+import io.claviger.spring.internal.method.LockedMethod;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.reflect.Method;

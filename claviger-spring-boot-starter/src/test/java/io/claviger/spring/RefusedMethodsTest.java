@@ -3,6 +3,8 @@ package io.claviger.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.spring.internal.method.InvalidSettingException;
+import io.claviger.spring.internal.method.LockedMethod;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;

@@ -17,6 +17,7 @@ import io.claviger.once.JobStatus;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.PutRequest;
+import io.claviger.spring.internal.scheduling.StandByRegistry;
 import io.claviger.test.VirtualTime;
 import io.claviger.testkit.internal.ThreadProgress;
 import java.lang.reflect.Proxy;

@@ -12,6 +12,8 @@ import io.claviger.once.Attempt;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
 import io.claviger.spi.AcquireRequest;
+import io.claviger.spring.internal.scheduling.StandByJob;
+import io.claviger.spring.internal.scheduling.StandByRegistry;
 import io.claviger.test.VirtualTime;
 import java.time.Clock;
 import java.time.Duration;

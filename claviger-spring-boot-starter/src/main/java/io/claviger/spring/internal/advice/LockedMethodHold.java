@@ -1,0 +1,67 @@
+package io.claviger.spring.internal.advice;
+
+import io.claviger.LossReason;
+import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.LockedTaskRunner;
+import io.claviger.internal.holds.SharedLease;
+import io.claviger.internal.holds.ThreadHold;
+import io.claviger.internal.holds.ThreadHolds;
+import io.claviger.spring.Locked;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The lock of a call of a {@link Locked} method, until the call and its transaction have ended. */
+public final class LockedMethodHold extends ThreadHold {
+    private final SharedLease shared;
+    private final boolean isNested;
+    private boolean interruptsOnLoss;
+    private Runnable stopListening = () -> {};
+
+    /** @param isNested whether the thread held the lease before this call */
+    LockedMethodHold(SharedLease shared, boolean isNested) {
+        super(shared);
+        this.shared = shared;
+        this.isNested = isNested;
+    }
+
+    /** Like {@link ThreadHolds#share}, after the check against the thread's other locks from Spring. */
+    public static Optional<SharedLease> share(LockTarget requested) {
+        ThreadHolds.find(
+                        requested,
+                        ThreadHold.class,
+                        hold -> (hold instanceof LockedMethodHold || hold instanceof RegistryLockHold)
+                                && !hold.hasExpired())
+                .forEach(outer -> outer.checkNested(requested));
+        return ThreadHolds.share(requested);
+    }
+
+    /** Runs the method. The outermost running method under a lease interrupts the thread on a loss, and reports it. */
+    @SuppressWarnings("NullAway") // The result is null if the method returns nothing.
+    @Nullable
+    Object run(Callable<@Nullable Object> method) throws Exception {
+        if (!ThreadHolds.find(
+                        shared.target(),
+                        LockedMethodHold.class,
+                        outer -> outer.interruptsOnLoss && outer.shared.equals(shared))
+                .isEmpty()) {
+            return method.call();
+        }
+        interruptsOnLoss = true;
+        try {
+            return LockedTaskRunner.call(lease(), this::listen, held -> method.call());
+        } finally {
+            interruptsOnLoss = false;
+            stopListening.run();
+        }
+    }
+
+    private void listen(Consumer<LossReason> listener) {
+        if (isNested) {
+            stopListening = shared.onLost(listener);
+        } else {
+            lease().onLost(listener);
+        }
+    }
+}

@@ -1,0 +1,211 @@
+package io.claviger.spring.internal.advice;
+
+import io.claviger.LockClient;
+import io.claviger.spring.Locked;
+import io.claviger.spring.internal.method.InvalidSettingException;
+import io.claviger.spring.internal.method.LockedMethod;
+import io.claviger.spring.internal.method.MethodCronSchedule;
+import io.claviger.spring.internal.method.OptionalLibraries;
+import io.claviger.spring.internal.method.ReturnTypeKind;
+import io.claviger.spring.internal.reactive.ReactorTrackingHooks;
+import io.claviger.spring.internal.scheduling.ScheduledTaskRun;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.aopalliance.intercept.MethodInvocation;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.Pointcut;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.util.ClassUtils;
+
+/** Finds the methods with {@link Locked}, and puts their locks around the other advice. {@link AdviceOrderPostProcessor} makes the exceptions. */
+public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor {
+    private final ObjectProvider<LockClient> client;
+    private final Map<Class<?>, Map<Method, LockedMethod>> methods = new ConcurrentHashMap<>();
+    private final Set<String> jobTasks = ConcurrentHashMap.newKeySet();
+
+    /** The field of the superclass is private in Spring 6. */
+    private final ConfigurableListableBeanFactory beans;
+
+    /** Finds the transaction in which a run-once job runs. It comes after all other advisors. */
+    private final Optional<Advisor> innermost;
+
+    public LockedPostProcessor(
+            ObjectProvider<LockClient> client, ConfigurableListableBeanFactory beans, BooleanSupplier isShuttingDown) {
+        this.client = client;
+        this.beans = beans;
+        this.advisor = new DefaultPointcutAdvisor(
+                new LockedMethodPointcut(method -> true),
+                new LockedInterceptor(this::methodOf, client::getObject, isShuttingDown));
+        this.innermost = OptionalLibraries.HAS_TRANSACTIONS
+                ? Optional.of(new DefaultPointcutAdvisor(
+                        new LockedMethodPointcut(LockedMethod::isJob), new JobTransactionInterceptor(this::methodOf)))
+                : Optional.empty();
+        // The lock comes before the transaction, so it is released after the commit.
+        setBeforeExistingAdvisors(true);
+        // @Async must come before the lock. Its post-processor is the last one, and also adds itself at the front.
+        setOrder(Ordered.LOWEST_PRECEDENCE - 1);
+        setProxyTargetClass(true);
+    }
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        Object processed = super.postProcessAfterInitialization(bean, name);
+        if (processed instanceof Advised proxy && proxy.indexOf(advisor()) >= 0) {
+            innermost.ifPresent(proxy::addAdvisor);
+            addJobTasks(processed);
+        }
+        return processed;
+    }
+
+    private void addJobTasks(Object proxy) {
+        Class<?> type = AopUtils.getTargetClass(proxy);
+        methodsOf(type).entrySet().stream()
+                .filter(entry -> entry.getValue().isScheduledJob())
+                .map(Map.Entry::getKey)
+                .flatMap(method -> Stream.of(method, ClassUtils.getInterfaceMethodIfPossible(method, type)))
+                .flatMap(method -> ScheduledTaskRun.taskNames(method, proxy.getClass()))
+                .forEach(jobTasks::add);
+    }
+
+    /** Declares the schedules of all periodic jobs, for the check for overdue jobs. It does not wait for the writes. */
+    public void declareJobs() {
+        methods.values().stream().flatMap(ofType -> ofType.values().stream()).forEach(method -> {
+            try {
+                method.declare(client::getObject);
+            } catch (RuntimeException failed) {
+                // The job's call will fail in the same way. That must not keep the application from starting.
+                LogFactory.getLog(Locked.class).warn("the check does not know a job: " + failed.getMessage());
+            }
+        });
+    }
+
+    /** Returns whether a task of the scheduler calls a run-once method. */
+    public boolean isScheduledJob(Runnable task) {
+        return jobTasks.contains(String.valueOf(task));
+    }
+
+    @Override
+    protected boolean isEligible(Class<?> type) {
+        return !methodsOf(type).isEmpty();
+    }
+
+    /** Returns the advisor that takes the locks. */
+    Advisor advisor() {
+        return Objects.requireNonNull(advisor);
+    }
+
+    Pointcut pointcut(Predicate<LockedMethod> filter) {
+        return new LockedMethodPointcut(filter);
+    }
+
+    /** Returns the locked methods of a class that are not run-once jobs. */
+    List<Method> plainMethods(Class<?> type) {
+        return methodsOf(type).entrySet().stream()
+                .filter(entry -> !entry.getValue().isJob())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** Returns whether a bean has a run-once method with {@code @Scheduled}, or may have one when it is created. */
+    public boolean hasScheduledJobs() {
+        return methods.values().stream()
+                        .flatMap(ofType -> ofType.values().stream())
+                        .anyMatch(LockedMethod::isScheduledJob)
+                || Stream.of(beans.getBeanNamesForType(Object.class, true, false))
+                        .filter(name -> !beans.containsSingleton(name))
+                        .anyMatch(name -> hasLockedSchedule(beans.getType(name, false)));
+    }
+
+    private static boolean hasLockedSchedule(@Nullable Class<?> type) {
+        return type != null
+                && Stream.of(type.getMethods())
+                        .anyMatch(method -> AnnotatedElementUtils.hasAnnotation(method, Locked.class)
+                                && MethodCronSchedule.isScheduled(method));
+    }
+
+    private Map<Method, LockedMethod> methodsOf(Class<?> type) {
+        return methods.computeIfAbsent(ClassUtils.getUserClass(type), this::find);
+    }
+
+    private Map<Method, LockedMethod> find(Class<?> type) {
+        if (AnnotatedElementUtils.hasAnnotation(type, Locked.class)) {
+            throw new InvalidSettingException(
+                    "The class " + ClassUtils.getShortName(type)
+                            + " has an annotation that contains @Locked, which locks nothing there.",
+                    "Put that annotation on the methods.");
+        }
+        return MethodIntrospector.selectMethods(type, (Method method) -> {
+            Locked settings = AnnotatedElementUtils.findMergedAnnotation(method, Locked.class);
+            if (settings == null) {
+                return null;
+            }
+            checkSingle(method);
+            LockedMethod locked = new LockedMethod(method, settings, this::resolvePlaceholders, beans);
+            if (locked.kind() != ReturnTypeKind.DIRECT) {
+                ReactorTrackingHooks.install();
+            }
+            return locked;
+        });
+    }
+
+    /** Spring would use the nearest annotation, and the other lock would be missing. */
+    private static void checkSingle(Method method) {
+        if (AnnotatedElementUtils.getAllMergedAnnotations(method, Locked.class).size() > 1) {
+            throw new InvalidSettingException(
+                    ClassUtils.getShortName(method.getDeclaringClass()) + "." + method.getName()
+                            + " has more than one @Locked, directly or in composed annotations.",
+                    "Keep one of them. For a second lock, call a locked method of another bean.");
+        }
+    }
+
+    private String resolvePlaceholders(String text) {
+        return String.valueOf(beans.resolveEmbeddedValue(text));
+    }
+
+    private LockedMethod methodOf(MethodInvocation call) {
+        Object target = call.getThis();
+        // An interface whose methods Spring implements, such as an HTTP client, has no target.
+        Class<?> type = target == null ? call.getMethod().getDeclaringClass() : AopUtils.getTargetClass(target);
+        return Objects.requireNonNull(find(call.getMethod(), type));
+    }
+
+    private @Nullable LockedMethod find(Method method, Class<?> type) {
+        Map<Method, LockedMethod> locked = methodsOf(type);
+        LockedMethod specific = locked.get(AopUtils.getMostSpecificMethod(method, ClassUtils.getUserClass(type)));
+        // The locked methods of a JDK proxy are those of its interfaces.
+        return specific == null ? locked.get(method) : specific;
+    }
+
+    private final class LockedMethodPointcut extends StaticMethodMatcherPointcut {
+        private final Predicate<LockedMethod> filter;
+
+        LockedMethodPointcut(Predicate<LockedMethod> filter) {
+            this.filter = filter;
+        }
+
+        @Override
+        public boolean matches(Method method, Class<?> type) {
+            LockedMethod locked = find(method, type);
+            return locked != null && filter.test(locked);
+        }
+    }
+}

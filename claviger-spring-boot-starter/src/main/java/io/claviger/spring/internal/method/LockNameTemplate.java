@@ -1,0 +1,244 @@
+package io.claviger.spring.internal.method;
+
+import io.claviger.spring.Locked;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.expression.BeanFactoryResolver;
+import org.springframework.context.expression.MethodBasedEvaluationContext;
+import org.springframework.core.DefaultParameterNameDiscoverer;
+import org.springframework.core.ParameterNameDiscoverer;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.convert.ConversionFailedException;
+import org.springframework.core.convert.support.DefaultConversionService;
+import org.springframework.expression.EvaluationContext;
+import org.springframework.expression.EvaluationException;
+import org.springframework.expression.Expression;
+import org.springframework.expression.ParseException;
+import org.springframework.expression.TypeConverter;
+import org.springframework.expression.common.CompositeStringExpression;
+import org.springframework.expression.common.TemplateParserContext;
+import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.BeanReference;
+import org.springframework.expression.spel.ast.CompoundExpression;
+import org.springframework.expression.spel.ast.IntLiteral;
+import org.springframework.expression.spel.ast.MethodReference;
+import org.springframework.expression.spel.ast.OpPlus;
+import org.springframework.expression.spel.ast.PropertyOrFieldReference;
+import org.springframework.expression.spel.ast.VariableReference;
+import org.springframework.expression.spel.standard.SpelExpression;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.expression.spel.support.ReflectivePropertyAccessor;
+import org.springframework.expression.spel.support.StandardTypeConverter;
+import org.springframework.util.ClassUtils;
+
+/** The name of the lock of a method, or the key of its job: a text with SpEL expressions in braces. */
+public final class LockNameTemplate {
+    private static final SpelExpressionParser PARSER = new SpelExpressionParser();
+    private static final TemplateParserContext BRACES = new TemplateParserContext("{", "}");
+    private static final ParameterNameDiscoverer PARAMETERS = new DefaultParameterNameDiscoverer();
+    private static final TypeConverter CONVERTER = converter();
+
+    /** The beginning of an expression that lacks its braces: a variable, or a bean with one of its members. */
+    private static final Pattern REFERENCE =
+            Pattern.compile("#\\p{javaJavaIdentifierStart}\\p{javaJavaIdentifierPart}*|(?<!\\w)@(\\w+)(?=\\.\\w)");
+
+    private final String subject;
+    private final Method method;
+    private final BeanFactory beans;
+    private final List<Expression> parts;
+
+    /**
+     * Reads a name and checks what can be checked without arguments.
+     *
+     * @param subject the thing that has the name, for messages: {@code lock} or {@code key}
+     * @throws IllegalArgumentException if an expression cannot be read, uses an unknown parameter or bean, or lacks its
+     *     braces
+     */
+    public LockNameTemplate(String template, String subject, Method method, BeanFactory beans) {
+        this.subject = subject;
+        this.method = method;
+        this.beans = beans;
+        if (template.isEmpty()) {
+            throw new IllegalArgumentException("the name of the lock is empty");
+        }
+        try {
+            Expression whole = PARSER.parseExpression(template, BRACES);
+            this.parts = whole instanceof CompositeStringExpression composite
+                    ? List.of(composite.getExpressions())
+                    : List.of(whole);
+        } catch (ParseException | IllegalStateException malformed) {
+            throw new IllegalArgumentException(malformed.getMessage(), malformed);
+        }
+        for (Expression part : parts) {
+            if (part instanceof SpelExpression expression) {
+                checkStart(expression.getAST());
+                checkReferences(expression.getAST());
+                checkProperty(expression.getAST());
+            } else {
+                checkText(part.getExpressionString());
+            }
+        }
+    }
+
+    /** Returns whether the name has no expression. */
+    boolean isConstant() {
+        return parts.stream().noneMatch(SpelExpression.class::isInstance);
+    }
+
+    /** Makes {@code 'order/' + #ids} follow the rules of {@link LockNameFormatter}, in the formats of SpEL. */
+    private static TypeConverter converter() {
+        DefaultConversionService service = new DefaultConversionService();
+        service.addConverter(
+                Set.class,
+                String.class,
+                set -> String.valueOf(service.convert(LockNameFormatter.sorted(set), String.class)));
+        service.addConverter(Map.class, String.class, LockNameFormatter::of);
+        service.addConverter(Record.class, String.class, LockNameFormatter::of);
+        return new StandardTypeConverter(service);
+    }
+
+    /** Refuses {@code order/#id}, which would be one lock for all orders. {@code room#1} is only text. */
+    private void checkText(String text) {
+        Matcher found = REFERENCE.matcher(text);
+        while (found.find()) {
+            String reference = found.group();
+            boolean beginsWord = found.start() == 0 || !Character.isLetterOrDigit(text.charAt(found.start() - 1));
+            if (found.group(1) != null ? beans.containsBean(found.group(1)) : mayBeVariable(reference, beginsWord)) {
+                throw new IllegalArgumentException(reference + " is outside of braces, so all calls would share one "
+                        + subject + ". Put the expression in braces, as in order/{#id}. For the text itself, write {'"
+                        + reference + "'}");
+            }
+        }
+    }
+
+    private boolean mayBeVariable(String reference, boolean beginsWord) {
+        boolean namesAreUnknown = method.getParameterCount() > 0 && PARAMETERS.getParameterNames(method) == null;
+        // The annotation may be on a method of an interface, with other names for the parameters.
+        Object annotated = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
+                .get(Locked.class)
+                .getSource();
+        return isParameter(reference)
+                || (annotated instanceof Method inherited
+                        && parameters(inherited).contains(reference))
+                || (beginsWord && (namesAreUnknown || reference.equals("#root")));
+    }
+
+    private boolean isParameter(String variable) {
+        return parameters(method).contains(variable)
+                || IntStream.range(0, method.getParameterCount())
+                        .anyMatch(i -> variable.equals("#p" + i) || variable.equals("#a" + i));
+    }
+
+    /** Refuses {@code {id}}, which is the property of no object, and {@code {0}}, which is the same for all calls. */
+    private void checkStart(SpelNode node) {
+        SpelNode first = node instanceof CompoundExpression ? node.getChild(0) : node;
+        if (first instanceof PropertyOrFieldReference) {
+            throw new IllegalArgumentException("a parameter begins with #, as in {#" + node.toStringAST() + "}");
+        }
+        if (node instanceof IntLiteral && isParameter("#p" + node.toStringAST())) {
+            throw new IllegalArgumentException(
+                    "a numbered parameter begins with #p, as in {#p" + node.toStringAST() + "}");
+        }
+    }
+
+    private void checkReferences(SpelNode node) {
+        String name = node.toStringAST();
+        if (node instanceof VariableReference && !isParameter(name) && !name.equals("#this")) {
+            throw new IllegalArgumentException("there is no parameter " + name + ", only " + parameters(method)
+                    + " (names need the option -parameters of javac)");
+        }
+        if (node instanceof BeanReference bean && !beans.containsBean(bean.getName())) {
+            throw new IllegalArgumentException("there is no bean " + name);
+        }
+        for (int i = 0; i < node.getChildCount(); i++) {
+            checkReferences(node.getChild(i));
+        }
+    }
+
+    /** Refuses {@code {#order.idd}} if the class of the parameter has no such property, and can have no subclass. */
+    private void checkProperty(SpelNode node) {
+        int parameter = node instanceof CompoundExpression
+                ? parameters(method).indexOf(node.getChild(0).toStringAST())
+                : -1;
+        if (parameter < 0 || !(node.getChild(1) instanceof PropertyOrFieldReference property)) {
+            return;
+        }
+        Class<?> type = ClassUtils.resolvePrimitiveIfNecessary(method.getParameterTypes()[parameter]);
+        if (Modifier.isFinal(type.getModifiers())
+                && !type.isArray()
+                && !SpelPropertyFinder.has(type, property.getName())) {
+            throw new IllegalArgumentException("{" + node.toStringAST() + "}: " + ClassUtils.getShortName(type)
+                    + " has no property '" + property.getName() + "'");
+        }
+    }
+
+    /** Finds properties as SpEL does. */
+    private static final class SpelPropertyFinder extends ReflectivePropertyAccessor {
+        private static final SpelPropertyFinder FINDER = new SpelPropertyFinder();
+
+        static boolean has(Class<?> type, String name) {
+            return FINDER.findGetterForProperty(name, type, false) != null
+                    || FINDER.findField(name, type, false) != null;
+        }
+    }
+
+    /** Returns the variables of the parameters. Without {@code javac -parameters}, they only have numbers. */
+    private static List<String> parameters(Method method) {
+        String[] names = PARAMETERS.getParameterNames(method);
+        // The last parameter of a suspend function has no name.
+        return IntStream.range(0, names == null ? method.getParameterCount() : names.length)
+                .mapToObj(i -> "#" + (names == null ? "p" + i : names[i]))
+                .toList();
+    }
+
+    /**
+     * Returns the name for a call.
+     *
+     * @throws IllegalArgumentException if an expression fails, or if its value is null or has no text of its own
+     */
+    public String evaluate(@Nullable Object[] arguments) {
+        MethodBasedEvaluationContext context = new MethodBasedEvaluationContext(null, method, arguments, PARAMETERS);
+        context.setBeanResolver(new BeanFactoryResolver(beans));
+        context.setTypeConverter(CONVERTER);
+        StringBuilder name = new StringBuilder();
+        for (Expression part : parts) {
+            name.append(text(part, context));
+        }
+        return name.toString();
+    }
+
+    private String text(Expression part, EvaluationContext context) {
+        String location = "{" + part.getExpressionString() + "}";
+        try {
+            Object value = part.getValue(context);
+            if (value != null) {
+                String text = LockNameFormatter.of(value);
+                if (part instanceof SpelExpression expression && buildsText(expression.getAST())) {
+                    DefaultToStringDetector.check(text, method.getDeclaringClass());
+                }
+                return text;
+            }
+        } catch (EvaluationException | IllegalArgumentException failed) {
+            Throwable reason = failed.getCause() instanceof ConversionFailedException conversion
+                    ? conversion.getMostSpecificCause()
+                    : failed;
+            throw new IllegalArgumentException(location + " failed: " + reason.getMessage(), failed);
+        }
+        throw new IllegalArgumentException(location + " is null");
+    }
+
+    /** Returns whether an expression can turn an object into text by itself, as {@code 'a/' + #account} does. */
+    private static boolean buildsText(SpelNode node) {
+        return node instanceof OpPlus
+                || node instanceof MethodReference
+                || IntStream.range(0, node.getChildCount()).anyMatch(i -> buildsText(node.getChild(i)));
+    }
+}

@@ -1,0 +1,261 @@
+package io.claviger.spring.internal.method;
+
+import io.claviger.DistributedLock;
+import io.claviger.LockClient;
+import io.claviger.LockOptions;
+import io.claviger.engine.EngineLimits;
+import io.claviger.internal.Durations;
+import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.LockTargets;
+import io.claviger.spring.LockBusyException;
+import io.claviger.spring.Locked;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.MethodParameter;
+import org.springframework.util.ClassUtils;
+
+/** A method with {@link Locked}, checked when the application starts. */
+public final class LockedMethod {
+    private final Method method;
+    private final ReturnTypeKind kind;
+    private final Locked settings;
+    private final UnaryOperator<String> placeholders;
+    private final LockNameTemplate name;
+    private final LockOptions options;
+    private final Optional<Duration> maxWait;
+    private final Optional<RunOnceJobSettings> job;
+
+    /**
+     * Reads the settings of a method.
+     *
+     * @param placeholders replaces the placeholders in a text
+     * @param beans the beans that the name can refer to
+     * @throws InvalidSettingException if the method cannot be locked, or if a setting is not allowed
+     */
+    public LockedMethod(Method method, Locked settings, UnaryOperator<String> placeholders, BeanFactory beans) {
+        this.method = method;
+        this.kind = ReturnTypeKind.of(method);
+        this.settings = settings;
+        this.placeholders = placeholders;
+        checkMethod();
+        try {
+            checkPermits();
+            this.name = new LockNameTemplate(placeholders.apply(settings.value()), "lock", method, beans);
+            this.options = options();
+            Optional<Duration> limit = duration(settings.maxWait());
+            this.maxWait = settings.skip() && limit.isEmpty() ? Optional.of(Duration.ZERO) : limit;
+            this.job = RunOnceJobSettings.of(
+                    method,
+                    settings,
+                    limit.isPresent(),
+                    duration(settings.tolerance()),
+                    text(settings.keep()).map(Durations::parseRetention),
+                    placeholders,
+                    beans);
+        } catch (IllegalArgumentException invalid) {
+            throw new InvalidSettingException(location() + ": " + invalid.getMessage(), "Correct the annotation.");
+        }
+    }
+
+    private void checkMethod() {
+        int modifiers = method.getModifiers() | (method.getDeclaringClass().getModifiers() & Modifier.FINAL);
+        if (Modifier.isPrivate(modifiers) || Modifier.isFinal(modifiers) || Modifier.isStatic(modifiers)) {
+            throw new InvalidSettingException(
+                    location() + " would not be locked: Spring cannot intercept a private, final or static method,"
+                            + " or a final class.",
+                    "Make the method public and not final (in Kotlin: open), or call LockClient.runLocked in it.");
+        }
+        Class<?> result = method.getReturnType();
+        if (Future.class.isAssignableFrom(result) && !CompletionStage.class.isAssignableFrom(result)) {
+            throw new InvalidSettingException(
+                    location() + " returns a " + result.getSimpleName() + ", which does not tell when it is complete.",
+                    "Return a CompletableFuture. The lock is then held until the result is complete.");
+        }
+        if (kind == ReturnTypeKind.DIRECT
+                && !CompletionStage.class.isAssignableFrom(result)
+                && ReturnTypeKind.isAsynchronous(result)) {
+            throw new InvalidSettingException(
+                    location() + " returns a " + result.getSimpleName()
+                            + ", an asynchronous result of a kind that cannot be locked.",
+                    "Return a Mono, a Flux, a Flow or a CompletableFuture, or make it a suspend function.");
+        }
+        if (kind == ReturnTypeKind.SUSPENDING || kind == ReturnTypeKind.FLOW) {
+            checkKotlin();
+        }
+        if (settings.skip() && result.isPrimitive() && result != void.class) {
+            throw new InvalidSettingException(
+                    location() + " has nothing to return when it is skipped.",
+                    "Return an object instead of " + result + ", or remove 'skip'.");
+        }
+    }
+
+    private void checkKotlin() {
+        if (!OptionalLibraries.isPresent("kotlinx.coroutines.reactor.MonoKt")
+                || !OptionalLibraries.isPresent("kotlin.reflect.full.KClasses")) {
+            throw new InvalidSettingException(
+                    location() + (kind == ReturnTypeKind.FLOW ? " returns a Flow" : " is a suspend function")
+                            + ", which Spring cannot intercept without two of Kotlin's libraries.",
+                    "Add kotlinx-coroutines-reactor and kotlin-reflect to the dependencies of the application.");
+        }
+        if (kind == ReturnTypeKind.FLOW) {
+            return;
+        }
+        Class<?> result = new MethodParameter(method, -1).getParameterType();
+        if (ReturnTypeKind.isAsynchronous(result)) {
+            throw new InvalidSettingException(
+                    location() + " is a suspend function that returns a " + result.getSimpleName()
+                            + ", whose work would outlast the lock.",
+                    "Remove 'suspend', or await the result in the function.");
+        }
+        if (settings.skip() && !KotlinTypes.acceptsNull(method)) {
+            throw new InvalidSettingException(
+                    location() + " is a suspend function that has nothing to return when it is skipped.",
+                    "Make its result nullable, or remove 'skip'.");
+        }
+    }
+
+    private void checkPermits() {
+        if (settings.mode() != Locked.Mode.EXCLUSIVE && settings.capacity() != 1) {
+            throw new IllegalArgumentException("a lock for readers and writers has no 'capacity'");
+        }
+        if (settings.permits() < 1 || settings.permits() > settings.capacity()) {
+            throw new IllegalArgumentException("'permits' is " + settings.permits()
+                    + ", but must be from 1 to 'capacity', which is " + settings.capacity());
+        }
+    }
+
+    private LockOptions options() {
+        LockOptions held = duration(settings.lease()).map(LockOptions::lease).orElse(LockOptions.DEFAULT);
+        LockOptions kept = duration(settings.atLeast()).map(held::withAtLeast).orElse(held);
+        return duration(settings.atMost()).map(kept::withAtMost).orElse(kept);
+    }
+
+    private Optional<Duration> duration(String text) {
+        // A number without a unit counts milliseconds, as everywhere in Spring.
+        return text(text).map(value -> Durations.parseAnyLength(value, ChronoUnit.MILLIS));
+    }
+
+    private Optional<String> text(String setting) {
+        return Optional.of(placeholders.apply(setting))
+                .filter(value -> !StrayCharacters.remove(value).isEmpty());
+    }
+
+    /** Returns the method for messages, such as {@code @Locked on Orders.pay}. */
+    private String location() {
+        return "@Locked on " + ClassUtils.getShortName(method.getDeclaringClass()) + "." + method.getName();
+    }
+
+    public ReturnTypeKind kind() {
+        return kind;
+    }
+
+    /** Returns how long a call waits; empty if there is no limit. */
+    public Optional<Duration> maxWait(Optional<RunOnceJobCall> call) {
+        return Stream.concat(maxWait.stream(), call.flatMap(RunOnceJobCall::waitLimit).stream())
+                .min(Comparator.naturalOrder());
+    }
+
+    /**
+     * Declares the schedule of a periodic job, so that the check for overdue jobs notices a scheduler that never fires.
+     */
+    public void declare(Supplier<LockClient> client) {
+        if (name.isConstant() && method.getParameterCount() <= (kind == ReturnTypeKind.SUSPENDING ? 1 : 0)) {
+            @Nullable Object[] arguments = new Object[method.getParameterCount()];
+            job.filter(RunOnceJobSettings::isExpected)
+                    .ifPresent(once -> call(client.get(), arguments, () -> false)
+                            .newJob()
+                            .ifPresent(call -> call.start().declare()));
+        }
+    }
+
+    public boolean isJob() {
+        return job.isPresent();
+    }
+
+    /** Returns whether the calendar gives the job its keys. */
+    public boolean hasPeriod() {
+        return !settings.oncePer().equals(Locked.UNSET);
+    }
+
+    public boolean isScheduledJob() {
+        return isJob() && MethodCronSchedule.isScheduled(method);
+    }
+
+    /**
+     * Returns the lock and the job for a call.
+     *
+     * @throws IllegalArgumentException if an expression fails, or if the name or the key is not allowed
+     */
+    public MethodLockRequest call(LockClient client, @Nullable Object[] arguments, BooleanSupplier isShuttingDown) {
+        try {
+            DistributedLock lock = lock(client, name.evaluate(arguments));
+            return new MethodLockRequest(
+                    this,
+                    client,
+                    lock,
+                    targetOf(client, lock),
+                    job.map(once -> once.calls(client, lock.name(), name.isConstant(), arguments, isShuttingDown)));
+        } catch (IllegalArgumentException failed) {
+            throw new IllegalArgumentException(location() + ": " + failed.getMessage(), failed);
+        }
+    }
+
+    private LockTarget targetOf(LockClient client, DistributedLock lock) {
+        int capacity =
+                settings.mode() == Locked.Mode.EXCLUSIVE ? settings.capacity() : EngineLimits.READ_WRITE_CAPACITY;
+        int permits = settings.mode() == Locked.Mode.WRITE ? capacity : settings.permits();
+        return LockTargets.of(lock)
+                .orElseGet(() ->
+                        new LockTarget(new CustomClientNamespace(client), lock.name(), permits, capacity, options));
+    }
+
+    private DistributedLock lock(LockClient client, String lockName) {
+        return switch (settings.mode()) {
+            case READ -> client.readWriteLock(lockName, options).readLock();
+            case WRITE -> client.readWriteLock(lockName, options).writeLock();
+            case EXCLUSIVE ->
+                settings.capacity() == 1
+                        ? client.lock(lockName, options)
+                        : client.semaphore(lockName, settings.capacity(), options)
+                                .permits(settings.permits());
+        };
+    }
+
+    /** Returns whether a call whose lock was not granted returns normally, because its job has succeeded. */
+    public CompletableFuture<Boolean> isDoneWithoutLock(Optional<RunOnceJobCall> call) {
+        return call.map(RunOnceJobCall::timedOut).orElseGet(() -> CompletableFuture.completedFuture(false));
+    }
+
+    /**
+     * Returns the result of a call whose lock was not granted.
+     *
+     * @throws LockBusyException unless such a call is skipped
+     */
+    public @Nullable Object notGranted(String lockName) {
+        if (!settings.skip()) {
+            throw new LockBusyException("the lock '" + lockName
+                    + (maxWait.isPresent() ? "' is taken" : "' is still taken at its next scheduled time"));
+        }
+        Class<?> result = method.getReturnType();
+        if (result == Optional.class) {
+            return Optional.empty();
+        }
+        return result.isAssignableFrom(CompletableFuture.class) && CompletionStage.class.isAssignableFrom(result)
+                ? CompletableFuture.completedFuture(null)
+                : null;
+    }
+}

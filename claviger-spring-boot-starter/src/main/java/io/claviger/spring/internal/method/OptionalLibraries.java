@@ -1,0 +1,16 @@
+package io.claviger.spring.internal.method;
+
+import org.springframework.util.ClassUtils;
+
+/** Tells which optional libraries are on the class path. A class that uses one must not be loaded without it. */
+public final class OptionalLibraries {
+    public static final boolean HAS_TRANSACTIONS =
+            isPresent("org.springframework.transaction.ConfigurableTransactionManager");
+    public static final boolean HAS_REACTOR = isPresent("reactor.core.publisher.Flux");
+
+    private OptionalLibraries() {}
+
+    public static boolean isPresent(String type) {
+        return ClassUtils.isPresent(type, OptionalLibraries.class.getClassLoader());
+    }
+}

@@ -1,0 +1,177 @@
+package io.claviger.spring.internal.method;
+
+import io.claviger.LockClient;
+import io.claviger.internal.StrayCharacters;
+import io.claviger.once.CalendarPeriod;
+import io.claviger.once.JobStart;
+import io.claviger.once.Occurrence;
+import io.claviger.once.Once;
+import io.claviger.spring.Locked;
+import java.lang.reflect.Method;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+
+/** The settings that make a locked method a run-once job, checked when the application starts. */
+final class RunOnceJobSettings {
+    private static final String SCHEDULE = "schedule";
+
+    /** Finds the job of a call. */
+    private interface JobFactory {
+        Once of(LockClient client, String name, @Nullable Object[] arguments);
+    }
+
+    private final JobFactory jobs;
+    private final Locked settings;
+    private final JobResultCodec result;
+    private final boolean expected;
+    private final boolean hasMaxWait;
+
+    private RunOnceJobSettings(
+            JobFactory jobs, Locked settings, boolean hasMaxWait, JobResultCodec result, boolean expected) {
+        this.jobs = jobs;
+        this.settings = settings;
+        this.hasMaxWait = hasMaxWait;
+        this.result = result;
+        this.expected = expected;
+    }
+
+    /**
+     * Reads the settings of a method.
+     *
+     * @return the settings; empty if the method is not a run-once job
+     * @throws IllegalArgumentException if a setting or the return type is not allowed
+     */
+    static Optional<RunOnceJobSettings> of(
+            Method method,
+            Locked settings,
+            boolean hasMaxWait,
+            Optional<Duration> tolerance,
+            Optional<Duration> keep,
+            UnaryOperator<String> placeholders,
+            BeanFactory beans) {
+        boolean hasKey = !settings.once().equals(Locked.UNSET);
+        boolean hasPeriod = !settings.oncePer().equals(Locked.UNSET);
+        if (tolerance.isPresent() && !hasPeriod) {
+            throw new IllegalArgumentException("'tolerance' needs 'oncePer'");
+        }
+        if (tolerance
+                .filter(time -> time.isZero() || time.compareTo(Occurrence.MAX_TOLERANCE) > 0)
+                .isPresent()) {
+            throw new IllegalArgumentException(
+                    "'tolerance' must be above 0, and up to " + Occurrence.MAX_TOLERANCE.toDays() + "d");
+        }
+        if (keep.isPresent() && !hasKey) {
+            throw new IllegalArgumentException("'keep' needs 'once'. The runs of 'oncePer' expire by themselves");
+        }
+        keep.ifPresent(Once::checkKeep);
+        if (!hasKey && !hasPeriod) {
+            if (settings.attempts() != Once.DEFAULT_ATTEMPTS) {
+                throw new IllegalArgumentException("'attempts' needs 'once' or 'oncePer'");
+            }
+            return Optional.empty();
+        }
+        if (hasKey && hasPeriod) {
+            throw new IllegalArgumentException("'once' and 'oncePer' exclude each other. For a job that runs daily for"
+                    + " each key, put the key into the name of the lock");
+        }
+        if (settings.mode() == Locked.Mode.READ || settings.capacity() != 1) {
+            throw new IllegalArgumentException(
+                    "a run-once job needs an exclusive lock, so it can have neither 'capacity' nor the mode READ");
+        }
+        if (settings.attempts() < 1) {
+            throw new IllegalArgumentException("'attempts' is " + settings.attempts() + ", but must be at least 1");
+        }
+        if (hasKey) {
+            JobFactory jobs = perKey(placeholders.apply(settings.once()), keep, method, beans);
+            return Optional.of(new RunOnceJobSettings(jobs, settings, hasMaxWait, new JobResultCodec(method), false));
+        }
+        Optional<CalendarPeriod> period = Optional.of(StrayCharacters.remove(placeholders.apply(settings.oncePer())))
+                .filter(word -> !word.equalsIgnoreCase(SCHEDULE))
+                .map(RunOnceJobSettings::period);
+        MethodCronSchedule schedule = new MethodCronSchedule(method, placeholders, beans, period.isEmpty());
+        return Optional.of(new RunOnceJobSettings(
+                perPeriod(period, schedule, tolerance),
+                settings,
+                hasMaxWait,
+                new JobResultCodec(method),
+                MethodCronSchedule.isScheduled(method) && !schedule.isDisabled()));
+    }
+
+    /** Returns whether the job is periodic, and Spring's scheduler should start it. */
+    boolean isExpected() {
+        return expected;
+    }
+
+    private static JobFactory perKey(String template, Optional<Duration> keep, Method method, BeanFactory beans) {
+        if (StrayCharacters.remove(template).isBlank()) {
+            throw new IllegalArgumentException("the key in 'once' is empty");
+        }
+        if (Arrays.stream(CalendarPeriod.values()).map(Enum::name).anyMatch(template::equalsIgnoreCase)) {
+            throw new IllegalArgumentException("with the key '" + template + "', the job would never run again. Write"
+                    + " oncePer = \"" + template + "\". For the key itself, write {'" + template + "'}");
+        }
+        LockNameTemplate key = new LockNameTemplate(template, "key", method, beans);
+        return (client, name, arguments) -> {
+            Once job = client.once(name, key.evaluate(arguments));
+            return keep.map(job::keptFor).orElse(job);
+        };
+    }
+
+    private static JobFactory perPeriod(
+            Optional<CalendarPeriod> period, MethodCronSchedule schedule, Optional<Duration> tolerance) {
+        Function<Clock, Occurrence> current = period.isPresent()
+                ? clock -> {
+                    Occurrence own = schedule.period(period.get(), clock);
+                    return tolerance.map(own::withTolerance).orElse(own);
+                }
+                : clock -> schedule.scheduledTime(clock, tolerance);
+        return (client, name, arguments) ->
+                Once.recurring(client, name, current).withClock(schedule.clock());
+    }
+
+    private static CalendarPeriod period(String word) {
+        try {
+            return CalendarPeriod.parse(word);
+        } catch (IllegalArgumentException unknown) {
+            throw new IllegalArgumentException(
+                    unknown.getMessage() + " in 'oncePer', or \"schedule\" for the times of @Scheduled(cron)", unknown);
+        }
+    }
+
+    /**
+     * Returns the source of the runs of a call. Each run reads the calendar anew, because {@code @Scheduled} calls a
+     * reactive method only once, and then subscribes to its result at each start.
+     *
+     * @param watched whether the job must run in each of its periods
+     * @throws IllegalArgumentException if the key is not allowed
+     */
+    RunOnceJobCall.Source calls(
+            LockClient client,
+            String name,
+            boolean watched,
+            @Nullable Object[] arguments,
+            BooleanSupplier isShuttingDown) {
+        Once counted = jobs.of(client, name, arguments)
+                .withAttempts(settings.attempts())
+                .withLog(RunOnceJobCall::log);
+        Once job = watched ? counted : counted.unwatched();
+        return byScheduler -> {
+            // A direct call of a scheduled method is like a start at a terminal.
+            boolean isManual = expected && !byScheduler;
+            JobStart.Caller caller = new JobStart.Caller(
+                    byScheduler && !hasMaxWait,
+                    isManual,
+                    settings.skip(),
+                    isShuttingDown,
+                    why -> RunOnceJobCall.logIdle(why, isManual));
+            return new RunOnceJobCall(job.withCurrentKey(), caller, result, client.backend());
+        };
+    }
+}

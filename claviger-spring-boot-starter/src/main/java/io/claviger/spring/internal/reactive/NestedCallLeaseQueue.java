@@ -1,0 +1,115 @@
+package io.claviger.spring.internal.reactive;
+
+import io.claviger.DistributedLock;
+import io.claviger.Lease;
+import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.SharedLease;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/**
+ * Queues inner calls for the leases on one name that a reactive transaction or an enclosing call holds, and that no
+ * inner call uses now. A request for such a lease would wait forever. Inner calls can run in parallel, so they use such
+ * a lease one at a time. Thread-safe.
+ */
+final class NestedCallLeaseQueue {
+    private record Waiter(
+            LockTarget target, CompletableFuture<Optional<SharedLease>> result, CompletableFuture<Void> withdrawn) {}
+
+    private final Queue<SharedLease> idle = new ConcurrentLinkedQueue<>();
+    private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
+
+    /**
+     * Returns a share of an idle lease or a new grant, whichever comes first. The result is empty if the timeout
+     * has passed. Cancelling the future withdraws the request.
+     */
+    CompletableFuture<Optional<SharedLease>> take(LockTarget target, DistributedLock lock, Optional<Duration> maxWait) {
+        CompletableFuture<Optional<SharedLease>> result = new CompletableFuture<>();
+        Waiter waiter = new Waiter(target, result, new CompletableFuture<>());
+        waiters.add(waiter);
+        result.whenComplete((shared, failure) -> {
+            waiters.remove(waiter);
+            waiter.withdrawn.complete(null);
+        });
+        serve(waiter);
+        if (!result.isDone()) {
+            try {
+                request(waiter, lock, maxWait);
+            } catch (RuntimeException refused) {
+                result.completeExceptionally(refused);
+            }
+        }
+        return result;
+    }
+
+    private static void request(Waiter waiter, DistributedLock lock, Optional<Duration> maxWait) {
+        CompletableFuture<?> request;
+        if (maxWait.isPresent()) {
+            CompletableFuture<Optional<Lease>> limited = lock.acquireAsync(maxWait.get());
+            limited.thenAccept(lease -> complete(waiter, lease));
+            request = limited;
+        } else {
+            CompletableFuture<Lease> unlimited = lock.acquireAsync();
+            unlimited.thenAccept(lease -> complete(waiter, Optional.of(lease)));
+            request = unlimited;
+        }
+        request.whenComplete((lease, failure) -> {
+            if (failure != null && !waiter.withdrawn.isDone()) {
+                waiter.result.completeExceptionally(failure);
+            }
+        });
+        waiter.withdrawn.thenRun(() -> request.cancel(true));
+    }
+
+    private static void complete(Waiter waiter, Optional<Lease> granted) {
+        if (!waiter.result.complete(granted.map(lease -> new SharedLease(lease, waiter.target)))) {
+            granted.ifPresent(Lease::closeUnused);
+        }
+    }
+
+    /** Offers a lease to the next call, for as long as it has a share. */
+    void offer(SharedLease shared) {
+        idle.add(shared);
+        if (!waiters.isEmpty()) {
+            // In this thread, a long queue of calls would fill the stack.
+            UserCallbacks.defaultExecutor().execute(() -> waiters.forEach(this::serve));
+        }
+    }
+
+    private void serve(Waiter waiter) {
+        try {
+            reserve(waiter).ifPresent(shared -> {
+                // This comes first, so that the request is withdrawn before the call ends.
+                waiter.withdrawn.complete(null);
+                if (!waiter.result.complete(Optional.of(shared))) {
+                    offer(shared);
+                    shared.closeAsync();
+                }
+            });
+        } catch (IllegalStateException otherMode) {
+            waiter.result.completeExceptionally(otherMode);
+        }
+    }
+
+    /** Takes a share for a waiter that no other thread has served. A needless share would delay the release. */
+    private synchronized Optional<SharedLease> reserve(Waiter waiter) {
+        idle.removeIf(shared -> !shared.isShared());
+        if (idle.isEmpty() || !waiters.contains(waiter)) {
+            return Optional.empty();
+        }
+        for (SharedLease shared : List.copyOf(idle)) {
+            shared.target().checkNested(waiter.target);
+            if (shared.target().serves(waiter.target) && shared.share()) {
+                idle.remove(shared);
+                waiters.remove(waiter);
+                return Optional.of(shared);
+            }
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,33 @@
+package io.claviger.spring;
+
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the packages of the starter depend on each other in one direction only. */
+class SpringArchitectureTest {
+    @Test
+    void aLayerUsesNothingAboveIt_exceptTheAnnotationAndItsException() {
+        JavaClasses starter = new ClassFileImporter()
+                .importUrl(Locked.class.getProtectionDomain().getCodeSource().getLocation());
+        DescribedPredicate<JavaClass> above = resideInAPackage("io.claviger.spring")
+                .and(DescribedPredicate.not(belongToAnyOf(Locked.class, LockBusyException.class)));
+        for (String name : new String[] {"advice", "reactive", "scheduling", "method"}) {
+            String layer = "io.claviger.spring.internal." + name;
+            noClasses()
+                    .that()
+                    .resideInAPackage(layer)
+                    .should()
+                    .dependOnClassesThat(above)
+                    .check(starter);
+            above = above.or(resideInAnyPackage(layer));
+        }
+    }
+}
