@@ -19,11 +19,14 @@ import org.postgresql.PGStatement;
 
 /**
  * A connection to the database, which calls the routines of the schema. Closing it restores what it has changed on a borrowed connection.
- * Used by one thread, except for {@link #abort}.
+ * Used by one thread, except for {@link #abort} and {@link #reportTo}.
  */
 final class DatabaseConnection implements AutoCloseable {
     /** Ends a call on a dead network that no heartbeat has ended before. */
     private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
+
+    /** After this time without a response to a call, the connection may be dead: 1 s. */
+    private static final long SILENCE_NANOS = 1_000_000_000L;
 
     /**
      * How to reach the schema.
@@ -60,6 +63,9 @@ final class DatabaseConnection implements AutoCloseable {
     private boolean returned;
 
     private volatile boolean aborted;
+
+    /** When the running call began; 0 = there is none. */
+    private volatile long callStartNanos;
 
     private DatabaseConnection(ConnectionSource source, Connection connection, String schema) throws SQLException {
         String product = connection.getMetaData().getDatabaseProductName();
@@ -166,6 +172,7 @@ final class DatabaseConnection implements AutoCloseable {
     }
 
     private <T> T run(String sql, ResultSetReader<T> reader, @Nullable Object... arguments) throws SQLException {
+        callStartNanos = System.nanoTime();
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             if (pooled) {
                 // A named statement would be missing on the pooler's next connection.
@@ -189,6 +196,18 @@ final class DatabaseConnection implements AutoCloseable {
                 }
                 return reader.read(rows);
             }
+        } finally {
+            callStartNanos = 0;
+        }
+    }
+
+    /** Tells a reservation whether this connection responds. Any thread may call this. */
+    void reportTo(PooledConnectionReservation reservation, Duration connectTimeout) {
+        long start = callStartNanos;
+        if (start != 0 && System.nanoTime() - start >= SILENCE_NANOS) {
+            reservation.silent(connection, connectTimeout);
+        } else {
+            reservation.responds(connection);
         }
     }
 

@@ -16,8 +16,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A connection that works passes from one attempt to the next, because the callers that wait for the client would
  * take it from the pool.
+ *
+ * <p>For the same reason, the client asks for a spare connection as soon as its own is silent, long before it gives that
+ * one up. If a firewall has forgotten the pool's idle connections too, the pool tests one of them for each request, for
+ * seconds. So the requests double until one succeeds, and the pool tests its connections side by side.
  */
 final class PooledConnectionReservation implements ConnectionSource, AutoCloseable {
+    /** Enough for a pool with twice as many dead connections: after one round of tests, some requests get new ones. */
+    private static final int MAX_SPARE_REQUESTS = 16;
+
     private final ConnectionSource pool;
 
     /** The threads that wait for the pool, oldest first. Guarded by this, like all fields below. */
@@ -28,6 +35,9 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
 
     /** The connection of the latest attempt; null if it has none. */
     private @Nullable Connection inUse;
+
+    /** The requests for a spare connection since the one in use fell silent. */
+    private int spareRequests;
 
     private long attempts;
     private boolean closed;
@@ -43,12 +53,10 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
         inUse = null;
         failure = null;
         if (ready == null && !closed) {
-            dismissAllBut(1);
-            Thread borrower = new Thread(() -> borrow(timeout), "claviger-postgresql-borrow");
-            borrower.setDaemon(true);
-            borrower.start();
-            borrowers.add(borrower);
+            dismissAllBut(Math.max(1, spareRequests));
+            startBorrower(timeout);
         }
+        spareRequests = 0;
         try {
             while (ready == null) {
                 throwFailure();
@@ -64,8 +72,37 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
         Connection taken = ready;
         inUse = taken;
         ready = null;
-        dismissAllBut(0);
         return taken;
+    }
+
+    /** Asks for a spare connection, with twice as many requests as before. Does not block. */
+    synchronized void silent(Connection connection, Duration timeout) {
+        if (inUse == connection && ready == null && !closed) {
+            int wanted = Math.min(MAX_SPARE_REQUESTS, Math.max(1, 2 * spareRequests));
+            for (; spareRequests < wanted; spareRequests++) {
+                startBorrower(timeout);
+            }
+        }
+    }
+
+    /** Gives up the spare connection, because the one in use responds. Does not block. */
+    synchronized void responds(Connection connection) {
+        if (inUse == connection && spareRequests > 0) {
+            spareRequests = 0;
+            Connection spare = withdraw();
+            start(() -> giveBack(spare), "claviger-postgresql-close");
+        }
+    }
+
+    private void startBorrower(Duration timeout) {
+        borrowers.add(start(() -> borrow(timeout), "claviger-postgresql-borrow"));
+    }
+
+    private static Thread start(Runnable task, String name) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        thread.start();
+        return thread;
     }
 
     private void dismissAllBut(int oldest) {
@@ -104,8 +141,9 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
     @Override
     public void keep(Connection connection) throws SQLException {
         synchronized (this) {
-            if (!closed && ready == null && (inUse == null || inUse == connection)) {
+            if (!closed && ready == null && (inUse == null || inUse == connection || spareRequests > 0)) {
                 ready = connection;
+                dismissAllBut(0);
                 notifyAll();
                 return;
             }
@@ -119,11 +157,21 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
         Connection unused;
         synchronized (this) {
             closed = true;
-            unused = ready;
-            ready = null;
-            dismissAllBut(0);
+            unused = withdraw();
             notifyAll();
         }
+        giveBack(unused);
+    }
+
+    /** Leaves the pool's queue, and returns the connection that was ready. */
+    private @Nullable Connection withdraw() {
+        dismissAllBut(0);
+        Connection unused = ready;
+        ready = null;
+        return unused;
+    }
+
+    private static void giveBack(@Nullable Connection unused) {
         try {
             if (unused != null) {
                 unused.close();

@@ -23,6 +23,9 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
     /** After the end of the stream, how long its last calls may take. */
     private static final long LAST_CALLS_NANOS = 2_000_000_000L;
 
+    /** How often a stream on the application's pool looks whether its connection is silent. */
+    private static final long WATCH_INTERVAL_NANOS = 500_000_000L;
+
     private final DatabaseConnection.Settings settings;
     private final ConnectionSource source;
     private final PostgresSessionState sessionState;
@@ -117,6 +120,7 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
     private void run() {
         try (DatabaseConnection opened = DatabaseConnection.open(settings, source)) {
             database = opened;
+            watch(opened);
             if (!ended.get()) {
                 opened.check();
                 serve(opened);
@@ -124,6 +128,13 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
             opened.markReusable();
         } catch (SQLException | RuntimeException | Error failed) {
             fail(failed);
+        }
+    }
+
+    private void watch(DatabaseConnection opened) {
+        if (source instanceof PooledConnectionReservation reservation && !ended.get() && thread.isAlive()) {
+            opened.reportTo(reservation, settings.connectTimeout());
+            var unused = SystemTimeSource.INSTANCE.schedule(() -> watch(opened), WATCH_INTERVAL_NANOS);
         }
     }
 
