@@ -8,6 +8,7 @@ from pathlib import Path
 from workspace import JAVA, ROOT, Workspace, check, pom_value
 
 GROUPS = ("org.springframework", "io.micrometer", "net.javacrumbs.shedlock")
+AGENT = "io.opentelemetry.javaagent:opentelemetry-javaagent:2.34.0"
 RESOLVED = ["allOnBootOldest", "allOnBoot4", "allOnBootNewest", "allOnMicrometerOldest"]
 
 
@@ -31,8 +32,8 @@ def check_unchanged(work: Workspace, application: str) -> list[str]:
     return alone
 
 
-def run_starter(work: Workspace, class_path: str, status: int = 0) -> str:
-    return work.run([*JAVA, "-cp", class_path, "Application", f"claviger://{work.server['text']}"], status=status)
+def run_starter(work: Workspace, class_path: str, *options: str, status: int = 0) -> str:
+    return work.run([*JAVA, *options, "-cp", class_path, "Application", f"claviger://{work.server['text']}"], status=status)
 
 
 def gradle_boot(work: Workspace) -> str:
@@ -63,9 +64,14 @@ def gradle_versions(work: Workspace) -> str:
 
 def maven_boot(work: Workspace) -> str:
     target = work.folder / "maven-boot/target"
-    work.maven("maven-boot", "compile", "dependency:build-classpath")
-    output = run_starter(work, f"{target / 'classes'}{os.pathsep}{(target / 'classpath').read_text()}")
-    return f"{output.splitlines()[-1]} and ShedLock {pom_value('shedlock.version')}"
+    work.maven("maven-boot", "compile", "dependency:build-classpath", "dependency:copy", f"-Dartifact={AGENT}", "-Dmdep.stripVersion")
+    class_path = f"{target / 'classes'}{os.pathsep}{(target / 'classpath').read_text()}"
+    output = run_starter(work, class_path)
+    # The agent wraps the tasks of each scheduler, and the stand-by must still recognise its jobs.
+    exporters = ["-Dotel.traces.exporter=console", "-Dotel.metrics.exporter=none", "-Dotel.logs.exporter=none"]
+    traced = run_starter(work, class_path, f"-javaagent:{target / 'dependency/opentelemetry-javaagent.jar'}", *exporters)
+    check("spring-scheduling" in traced, "the agent traces the scheduler", traced[-4000:])
+    return f"{output.splitlines()[-1]} and ShedLock {pom_value('shedlock.version')}, also under OpenTelemetry's agent"
 
 
 def coordinates(artifact: str) -> str:

@@ -217,7 +217,7 @@ public final class LocalBackend implements LockBackend {
 
     @Override
     public String toString() {
-        return "local, session " + origin.session() + (closed.get() ? ", closed" : "");
+        return "local, session " + origin.session() + ", only within this JVM" + (closed.get() ? ", closed" : "");
     }
 
     Origin origin() {

@@ -15,10 +15,14 @@ import io.claviger.spring.internal.scheduling.StandByRegistry;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
@@ -50,6 +54,7 @@ import org.springframework.util.ClassUtils;
 @EnableConfigurationProperties(ClavigerProperties.class)
 class ClavigerAutoConfiguration {
     static final String CLIENT = "lockClient";
+    private static final String SCHEDULING_CONFIGURER = "clavigerSchedulingConfigurer";
 
     @Bean
     static BooleanPropertyBinder clavigerFenceProperty(Environment environment) {
@@ -76,9 +81,36 @@ class ClavigerAutoConfiguration {
         return new StandByRegistry(context);
     }
 
-    @Bean
+    @Bean(SCHEDULING_CONFIGURER)
     static SchedulingConfigurer clavigerSchedulingConfigurer(StandByRegistry standBys, LockedPostProcessor locks) {
         return standBys.configurer(locks::hasScheduledJobs, locks::isScheduledJob);
+    }
+
+    /**
+     * Makes that configurer the last bean, because configurers without an order run in the order of their beans. A later
+     * order of this auto-configuration would change the conditions of others.
+     */
+    @Bean
+    static BeanFactoryPostProcessor clavigerSchedulingOrder() {
+        return beans -> {
+            if (beans instanceof BeanDefinitionRegistry registry
+                    && registry.containsBeanDefinition(SCHEDULING_CONFIGURER)) {
+                BeanDefinition configurer = registry.getBeanDefinition(SCHEDULING_CONFIGURER);
+                registry.removeBeanDefinition(SCHEDULING_CONFIGURER);
+                registry.registerBeanDefinition(SCHEDULING_CONFIGURER, configurer);
+            }
+        };
+    }
+
+    @Bean
+    static SmartInitializingSingleton clavigerStartReport(
+            LockedPostProcessor locks, ConfigurableListableBeanFactory beans) {
+        return () -> {
+            if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, Client.class, true, false).length == 0) {
+                BackendAnnouncer.ofApplication(beans);
+            }
+            locks.warnOfUnproxiedBeans();
+        };
     }
 
     @Bean
@@ -179,16 +211,22 @@ class ClavigerAutoConfiguration {
                 if (password != null) {
                     config.password(PasswordParser.parse(password));
                 }
-                return config.build().connect();
+                RemoteConfig built = config.build();
+                BackendAnnouncer.ofServers(built);
+                return built.connect();
             }
             if (password != null && settings.username() == null) {
                 throw new IllegalArgumentException("only the address of a server has a password");
             }
             if (isLocal(settings)) {
                 String space = settings.url().substring(settings.url().indexOf(':') + 1);
+                BackendAnnouncer.ofLocal();
                 return LockClient.over(LocalBackendProvider.openForApplication(space));
             }
-            return LockClient.connect(settings.url());
+            // An address that no backend accepts may be a misplaced password.
+            LockClient client = LockClient.connect(settings.url());
+            BackendAnnouncer.ofUrl(settings.url());
+            return client;
         }
 
         @Configuration(proxyBeanMethods = false)

@@ -43,6 +43,7 @@ import java.lang.annotation.Target;
  * caller gets a {@link LeaseLostException}. If the method has returned an asynchronous result, that result fails instead.
  *
  * <p>This annotation can be a part of a composed annotation for methods. A call through {@code this} does not go through Spring, so it is not locked.
+ * Neither is Spring's own call of a method that sets up or destroys the bean, such as one with {@code @PostConstruct}.
  */
 @Documented
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})

@@ -42,6 +42,8 @@ final class PostgresClientFactory {
             if (password != null) {
                 config.password(PasswordParser.parse(password));
             }
+            PostgresConfig built = config.build();
+            BackendAnnouncer.ofPostgres(database(url, built), built.schema());
             return connect(config.program(program).failFast(settings.failFast()));
         } catch (IllegalArgumentException invalid) {
             throw new InvalidSettingException(
@@ -50,6 +52,15 @@ final class PostgresClientFactory {
         } catch (RejectedException refused) {
             throw toSettingException(refused, url);
         }
+    }
+
+    private static String database(String url, PostgresConfig config) {
+        if (!url.startsWith(DatabaseBackendDetector.DATA_SOURCE)) {
+            return config.toString();
+        }
+        String bean =
+                url.substring(DatabaseBackendDetector.DATA_SOURCE.length()).split("\\?", 2)[0];
+        return bean.isEmpty() ? "the primary DataSource" : "the DataSource '" + bean + "'";
     }
 
     /** The advice for common mistakes is a part of the exception's message, because a failed test shows only that. */

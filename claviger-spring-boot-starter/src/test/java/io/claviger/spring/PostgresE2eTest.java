@@ -252,7 +252,9 @@ class PostgresE2eTest {
                         assertThat(charges(context)).containsExactly(1);
                     });
         }
-        assertThat(log.getAll()).contains("until the database is available").doesNotContain("s3cret");
+        assertThat(log.getAll())
+                .contains("until the database is available", "in the schema 'claviger' of postgresql://")
+                .doesNotContain("s3cret");
     }
 
     @Test

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.Pointcut;
 import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
@@ -35,12 +36,18 @@ import org.springframework.core.MethodIntrospector;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** Finds the methods with {@link Locked}, and puts their locks around the other advice. {@link AdviceOrderPostProcessor} makes the exceptions. */
 public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor {
     private final ObjectProvider<LockClient> client;
     private final Map<Class<?>, Map<Method, LockedMethod>> methods = new ConcurrentHashMap<>();
     private final Set<String> jobTasks = ConcurrentHashMap.newKeySet();
+    private final SharedJobWarnings sharedJobs = new SharedJobWarnings();
+    private final UnlockedCallWarnings unlockedCalls;
+
+    /** The declared beans that have got a proxy. A later post-processor may hide it. */
+    private final Set<String> proxiedBeans = ConcurrentHashMap.newKeySet();
 
     /** The field of the superclass is private in Spring 6. */
     private final ConfigurableListableBeanFactory beans;
@@ -52,6 +59,7 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
             ObjectProvider<LockClient> client, ConfigurableListableBeanFactory beans, BooleanSupplier isShuttingDown) {
         this.client = client;
         this.beans = beans;
+        this.unlockedCalls = new UnlockedCallWarnings(beans);
         this.advisor = new DefaultPointcutAdvisor(
                 new LockedMethodPointcut(method -> true),
                 new LockedInterceptor(this::methodOf, client::getObject, isShuttingDown));
@@ -72,8 +80,55 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         if (processed instanceof Advised proxy && proxy.indexOf(advisor()) >= 0) {
             innermost.ifPresent(proxy::addAdvisor);
             addJobTasks(processed);
+            warnOfMistakes(name, ClassUtils.getUserClass(AopUtils.getTargetClass(processed)));
         }
         return processed;
+    }
+
+    private void warnOfMistakes(String bean, Class<?> type) {
+        if (beans.containsBeanDefinition(bean)) {
+            proxiedBeans.add(bean);
+        }
+        Map<Method, LockedMethod> locked = methodsOf(type);
+        unlockedCalls.checkProxied(bean, type, locked.keySet());
+        locked.forEach(
+                (method, settings) -> settings.jobIdentity().ifPresent(job -> sharedJobs.add(job, bean, type, method)));
+    }
+
+    /** Warns of the singletons with locked methods that this post-processor has not seen, or could not proxy. */
+    public void warnOfUnproxiedBeans() {
+        for (String name : beans.getSingletonNames()) {
+            Object bean = beans.getSingleton(name);
+            if (bean == null || proxiedBeans.contains(name) || hasLocks(bean)) {
+                continue;
+            }
+            try {
+                Class<?> type = ClassUtils.getUserClass(AopUtils.getTargetClass(bean));
+                unlockedCalls.checkUnproxied(name, bean, type, annotatedMethods(type));
+            } catch (RuntimeException | LinkageError unreadable) {
+                // A method can refer to a missing class. That must not keep the application from starting.
+                LogFactory.getLog(Locked.class).debug("cannot read the methods of the bean '" + name + "'", unreadable);
+            }
+        }
+    }
+
+    /** Returns whether a bean is a proxy that takes locks, or one that does not show its advice. */
+    private static boolean hasLocks(Object bean) {
+        return AopUtils.isAopProxy(bean)
+                && (!(bean instanceof Advised proxy)
+                        || Stream.of(proxy.getAdvisors())
+                                .anyMatch(each -> each.getAdvice() instanceof LockedInterceptor)
+                        || Stream.ofNullable(AopProxyUtils.getSingletonTarget(proxy))
+                                .anyMatch(LockedPostProcessor::hasLocks));
+    }
+
+    /** Unlike {@link #methodsOf}, this refuses no setting, and declares no job. */
+    private Set<Method> annotatedMethods(Class<?> type) {
+        Map<Method, LockedMethod> known = methods.get(type);
+        return known != null
+                ? known.keySet()
+                : MethodIntrospector.selectMethods(type, (ReflectionUtils.MethodFilter)
+                        method -> AnnotatedElementUtils.hasAnnotation(method, Locked.class));
     }
 
     private void addJobTasks(Object proxy) {

@@ -6,8 +6,10 @@ import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
@@ -91,6 +93,24 @@ public final class LockNameTemplate {
     /** Returns whether the name has no expression. */
     boolean isConstant() {
         return parts.stream().noneMatch(SpelExpression.class::isInstance);
+    }
+
+    /** Returns the name with its expressions. */
+    String template() {
+        return joined(expression -> expression);
+    }
+
+    /** Like {@link #template}, but equal for names that differ only in the parameters that they use. */
+    String pattern() {
+        return joined(expression -> expression.strip().matches("#[\\w.]+") ? "#" : expression);
+    }
+
+    private String joined(UnaryOperator<String> expressions) {
+        return parts.stream()
+                .map(part -> part instanceof SpelExpression
+                        ? "{" + expressions.apply(part.getExpressionString()) + "}"
+                        : part.getExpressionString())
+                .collect(Collectors.joining());
     }
 
     /** Makes {@code 'order/' + #ids} follow the rules of {@link LockNameFormatter}, in the formats of SpEL. */

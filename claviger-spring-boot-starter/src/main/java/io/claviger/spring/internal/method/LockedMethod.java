@@ -154,8 +154,12 @@ public final class LockedMethod {
                 .filter(value -> !StrayCharacters.remove(value).isEmpty());
     }
 
-    /** Returns the method for messages, such as {@code @Locked on Orders.pay}. */
     private String location() {
+        return location(method);
+    }
+
+    /** Returns a method for messages, such as {@code @Locked on Orders.pay}. */
+    public static String location(Method method) {
         return "@Locked on " + ClassUtils.getShortName(method.getDeclaringClass()) + "." + method.getName();
     }
 
@@ -184,6 +188,12 @@ public final class LockedMethod {
 
     public boolean isJob() {
         return job.isPresent();
+    }
+
+    /** Returns what selects the records of the job; empty if the method is no job, or if its schedule is disabled. */
+    public Optional<JobIdentity> jobIdentity() {
+        return job.filter(once -> once.isExpected() || !hasPeriod() || !isScheduledJob())
+                .map(once -> once.identity(name));
     }
 
     /** Returns whether the calendar gives the job its keys. */

@@ -32,14 +32,21 @@ final class RunOnceJobSettings {
     private final JobResultCodec result;
     private final boolean expected;
     private final boolean hasMaxWait;
+    private final Optional<String> keyPattern;
 
     private RunOnceJobSettings(
-            JobFactory jobs, Locked settings, boolean hasMaxWait, JobResultCodec result, boolean expected) {
+            JobFactory jobs,
+            Locked settings,
+            boolean hasMaxWait,
+            JobResultCodec result,
+            boolean expected,
+            Optional<String> keyPattern) {
         this.jobs = jobs;
         this.settings = settings;
         this.hasMaxWait = hasMaxWait;
         this.result = result;
         this.expected = expected;
+        this.keyPattern = keyPattern;
     }
 
     /**
@@ -89,8 +96,14 @@ final class RunOnceJobSettings {
             throw new IllegalArgumentException("'attempts' is " + settings.attempts() + ", but must be at least 1");
         }
         if (hasKey) {
-            JobFactory jobs = perKey(placeholders.apply(settings.once()), keep, method, beans);
-            return Optional.of(new RunOnceJobSettings(jobs, settings, hasMaxWait, new JobResultCodec(method), false));
+            LockNameTemplate key = key(placeholders.apply(settings.once()), method, beans);
+            return Optional.of(new RunOnceJobSettings(
+                    perKey(key, keep),
+                    settings,
+                    hasMaxWait,
+                    new JobResultCodec(method),
+                    false,
+                    Optional.of(key.pattern())));
         }
         Optional<CalendarPeriod> period = Optional.of(StrayCharacters.remove(placeholders.apply(settings.oncePer())))
                 .filter(word -> !word.equalsIgnoreCase(SCHEDULE))
@@ -101,7 +114,8 @@ final class RunOnceJobSettings {
                 settings,
                 hasMaxWait,
                 new JobResultCodec(method),
-                MethodCronSchedule.isScheduled(method) && !schedule.isDisabled()));
+                MethodCronSchedule.isScheduled(method) && !schedule.isDisabled(),
+                Optional.empty()));
     }
 
     /** Returns whether the job is periodic, and Spring's scheduler should start it. */
@@ -109,7 +123,11 @@ final class RunOnceJobSettings {
         return expected;
     }
 
-    private static JobFactory perKey(String template, Optional<Duration> keep, Method method, BeanFactory beans) {
+    JobIdentity identity(LockNameTemplate name) {
+        return new JobIdentity(name.template(), keyPattern);
+    }
+
+    private static LockNameTemplate key(String template, Method method, BeanFactory beans) {
         if (StrayCharacters.remove(template).isBlank()) {
             throw new IllegalArgumentException("the key in 'once' is empty");
         }
@@ -117,7 +135,10 @@ final class RunOnceJobSettings {
             throw new IllegalArgumentException("with the key '" + template + "', the job would never run again. Write"
                     + " oncePer = \"" + template + "\". For the key itself, write {'" + template + "'}");
         }
-        LockNameTemplate key = new LockNameTemplate(template, "key", method, beans);
+        return new LockNameTemplate(template, "key", method, beans);
+    }
+
+    private static JobFactory perKey(LockNameTemplate key, Optional<Duration> keep) {
         return (client, name, arguments) -> {
             Once job = client.once(name, key.evaluate(arguments));
             return keep.map(job::keptFor).orElse(job);

@@ -25,8 +25,8 @@ public final class StandByRegistry implements SmartLifecycle, ApplicationListene
     }
 
     /**
-     * Returns the configurer that lets scheduled jobs stand by. It has no order, so as a bean of an auto-configuration
-     * it follows the configurers that set the application's scheduler. Without such jobs, the scheduler stays as it is.
+     * Returns the configurer that lets scheduled jobs stand by. It must follow the configurers that set the application's
+     * scheduler. Without such jobs, the scheduler stays as it is.
      */
     public SchedulingConfigurer configurer(BooleanSupplier hasJobs, Predicate<Runnable> isJob) {
         return (ScheduledTaskRegistrar registrar) -> {
