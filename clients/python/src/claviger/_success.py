@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import math
+import sys
 import threading
 from collections.abc import Callable
 
@@ -81,10 +82,10 @@ class SuccessWriter:
         return True
 
     def _is_leaving(self) -> bool:
-        """Returns whether the caller was interrupted, its client closes, or the interpreter waits for its thread."""
+        """Returns whether the caller was interrupted, its client closes, or the program ends and waits for its thread."""
         context = self._claim.context
         is_closing = context.shutdown is not None or context.is_closed
-        return self._claim.is_ending or is_closing or getattr(threading, "_SHUTTING_DOWN", False)
+        return self._claim.is_ending or is_closing or _is_program_ending()
 
     def _has_given_up(self) -> bool:
         return self._is_leaving() and self._claim.validity.held() == 0
@@ -95,6 +96,14 @@ class SuccessWriter:
         if not self._has_given_up():
             (Future(self._claim.workers) if signal.is_done else signal).wait(seconds)
         return self._has_given_up()
+
+
+def _is_program_ending() -> bool:
+    """After Ctrl-C, `asyncio.run` and the block of an executor wait for their threads before the interpreter shuts down."""
+    # The function exists since Python 3.10, and has returned no tuples since 3.12.
+    handled = getattr(sys, "_current_exceptions", dict)().get(threading.main_thread().ident)
+    exception = handled[1] if isinstance(handled, tuple) else handled
+    return isinstance(exception, (KeyboardInterrupt, SystemExit)) or getattr(threading, "_SHUTTING_DOWN", False)
 
 
 def _code(failure: ClavigerError) -> str:
