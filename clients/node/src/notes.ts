@@ -12,9 +12,9 @@ export function lacksRole(failure: unknown): boolean {
   return failure instanceof RejectedError && failure.code === 'not_allowed';
 }
 
-/** Returns whether a key may be that of a period or a scheduled time of this job. These begin with a year. */
+/** Returns whether a key may be that of a period or a scheduled time of this job. These begin with a year, and no long number. */
 export async function isOfPeriodicJob(store: RecordStore, job: string, key: string): Promise<boolean> {
-  const records = /^\d{4}-/.test(key) ? [summaryKey(job), startKey(job), startKey(lockOf(job))] : [];
+  const records = /^\d{4}-(?!\d{3})/.test(key) ? [summaryKey(job), startKey(job), startKey(lockOf(job))] : [];
   return (await Promise.all(records.map(each => store.get(each)))).some(Boolean);
 }
 

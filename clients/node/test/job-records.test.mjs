@@ -153,6 +153,8 @@ test('O29 a periodic job takes no time to keep, and its run gets none', async ({
   await job.forget();
   await client.once(name, job.key, { keepMs: DAY }).run(() => {});
   assert.doesNotMatch((await client.records.get(`.claviger/once/${name}/${job.key}`)).text, /keep_ms|watched/);
+  await client.once(name, '2026-0042', { keepMs: DAY }).run(() => {});
+  assert.match((await client.records.get(`.claviger/once/${name}/2026-0042`)).text, /keep_ms/);
   assert.throws(() => daily(client, name, { keepMs: DAY }), /not an option/);
   assert.throws(() => client.oncePer(name, 'day', { keepMs: DAY }), /not an option/);
   for (const keepMs of [0, 36_501 * DAY, '90d'])

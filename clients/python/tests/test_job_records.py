@@ -3,6 +3,7 @@
 import asyncio
 import itertools
 import pickle
+import sys
 import threading
 from datetime import datetime, timedelta, timezone
 
@@ -119,6 +120,19 @@ def test_O28_a_shutdown_ends_the_longer_tries(client, late, threads, monkeypatch
     assert call.exception(LIMIT) is OUTAGE
 
 
+@pytest.mark.skipif(sys.version_info < (3, 10), reason="needs sys._current_exceptions")
+@pytest.mark.parametrize("signal", [KeyboardInterrupt, SystemExit])
+def test_O28_a_main_thread_that_waits_after_a_signal_ends_the_longer_tries(client, late, threads, signal):
+    late.failure = OUTAGE
+    call = threads.submit(periodic(client).run, lambda _: None)
+    late.wait_for_more(call)
+    with pytest.raises(signal):
+        try:
+            raise signal
+        finally:
+            assert call.exception(LIMIT) is OUTAGE
+
+
 def test_O28_a_closing_client_gives_up_with_its_lease(client, refusals, threads):
     refusals.failure, leases = OUTAGE, []
     call = threads.submit(periodic(client).run, lambda attempt: leases.append(attempt.lease))
@@ -220,6 +234,14 @@ def test_O29_the_run_of_a_periodic_job_does_not_get_the_time(client, server):
     assert job.forget() and client.once("job", job.key, keep=timedelta(minutes=1)).run(lambda _: None)
     server.advance(60)
     assert not job.run(pytest.fail)
+
+
+def test_O29_a_number_that_begins_with_a_year_is_no_period(client, server):
+    assert periodic(client).run(lambda _: None)
+    job = client.once("job", "2026-0042", keep=DAY)
+    assert job.run(lambda _: None)
+    server.advance(DAY)
+    assert job.run(lambda _: None)
 
 
 def test_K4_a_later_refusal_does_not_deny_an_unanswered_write_of_a_success(client, refusals, threads):

@@ -43,9 +43,9 @@ def delete_start(context: ProcessContext, job: str) -> None:
 
 
 def is_of_periodic_job(store: RecordStore, job: str, key: str) -> bool:
-    """Returns whether a key may be that of a period or a scheduled time of this job. These begin with a year."""
+    """Returns whether a key may be that of a period or a scheduled time of this job. These begin with a year, and no long number."""
     records = _runs.summary_key(job), _runs.start_key(job), _runs.start_key(_lock_name(job))
-    return bool(re.match(r"[0-9]{4}-", key)) and any(store.get(each) is not None for each in records)
+    return bool(re.match(r"[0-9]{4}-(?![0-9]{3})", key)) and any(store.get(each) is not None for each in records)
 
 
 def _lock_name(job: str) -> str:

@@ -95,6 +95,8 @@ class CheckOfJobsTest {
                 .contains("needs --prefix");
         assertThat(claviger(2, "once", "forget", "--prefix", "invoice/", "--older-than", "90", "--yes"))
                 .contains("unit");
+        assertThat(claviger(2, "once", "forget", "--prefix", "invoice/", "--older-than", "1M15d", "--yes"))
+                .contains("minutes or months");
         assertThat(claviger(2, "once", "forget", "--prefix", "invoice/", "--older-than", "6M", "--yes"))
                 .contains("months");
         assertThat(claviger(2, "once", "forget", "--prefix", "i", "--older-than", "90d", "x"))

@@ -68,7 +68,7 @@ public final class Durations {
      * @throws IllegalArgumentException if the text is not such a duration
      */
     public static Duration parseRetention(String text) {
-        if (StrayCharacters.remove(text).matches(".*\\d\\s*M")) {
+        if (StrayCharacters.remove(text).matches("[^T]*\\d\\s*M(?![a-zA-Z]).*")) {
             throw new IllegalArgumentException(
                     StrayCharacters.quoted(text) + " could mean minutes or months. Write days, such as 90d");
         }

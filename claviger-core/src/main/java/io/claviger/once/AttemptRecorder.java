@@ -110,7 +110,7 @@ record AttemptRecorder(JobSettings settings, AtomicReference<@Nullable Unstarted
      */
     private CompletableFuture<Optional<Duration>> keepOf(KeyValueStore store, String name, String key) {
         CompletableFuture<Boolean> isPeriodic = CompletableFuture.completedFuture(false);
-        if (settings.keep().isPresent() && key.matches("\\d{4}-.*")) {
+        if (settings.keep().isPresent() && key.matches("\\d{4}-(?!\\d{3}).*")) {
             for (String record : List.of(
                     JobAndPoolNames.onceSummary(name),
                     JobAndPoolNames.onceStart(name),

@@ -146,8 +146,8 @@ final class SuccessWriter {
             hasWarned = true;
             warn.accept(
                     "the success of " + Once.describe(lease.name(), record.run().key())
-                            + " is still not recorded. Retrying for up to " + Durations.format(limit.get()) + ": "
-                            + cause.getMessage());
+                            + " is still not recorded. Retrying for up to " + Durations.format(limit.get())
+                            + ". If this process ends before that, the job may run again: " + cause.getMessage());
         }
     }
 }

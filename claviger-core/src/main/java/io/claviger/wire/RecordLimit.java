@@ -44,7 +44,8 @@ public record RecordLimit(Kind kind, String identity, long used, long limit) {
             return switch (this) {
                 case COUNT, BYTES -> REMEDY;
                 case HEAP -> REMEDY + ". Or raise the heap with -Xmx";
-                case IDENTITY -> REMEDY + ". Or raise the limit in the access file";
+                // The log shows only the beginning of a refusal.
+                case IDENTITY -> "Raise the limit in the access file, or make room. " + REMEDY;
             };
         }
 

@@ -100,6 +100,14 @@ class ExpiringRunsTest {
     }
 
     @Test
+    void O29_aNumberThatBeginsWithAYearIsNoPeriod() throws InterruptedException {
+        daily("invoice", 0).run(NOTHING);
+        keyed("invoice", "2026-0042", 0).keptFor(DAY).run(NOTHING);
+        space.advance(DAY.multipliedBy(2));
+        assertThat(keyed("invoice", "2026-0042", 2).run(NOTHING)).isTrue();
+    }
+
+    @Test
     void O29_aFailedStartDoesNotOutlastTheRunThatFollowedIt() throws InterruptedException {
         JobStartRecorder.of(keyed("a/kept", "k", 0).keptFor(DAY))
                 .failed("not found", 127)
