@@ -1,5 +1,6 @@
 package io.claviger.server;
 
+import io.claviger.server.net.FaultLogger;
 import io.claviger.engine.LockMachine;
 import io.claviger.wire.RecordLimit;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -32,7 +33,7 @@ final class RecordLimitLogger implements AutoCloseable {
 
     void start(ClientFacingService service, Function<LockMachine, List<RecordLimit>> limits) {
         var unused = thread.scheduleWithFixedDelay(
-                () -> poll(service, limits), INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
+                FaultLogger.around(() -> poll(service, limits)), INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
     }
 
     /** An exception would end the polling in silence. */

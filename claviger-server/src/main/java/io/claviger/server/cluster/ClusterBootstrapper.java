@@ -1,5 +1,6 @@
 package io.claviger.server.cluster;
 
+import io.claviger.server.net.FaultLogger;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
@@ -104,7 +105,7 @@ final class ClusterBootstrapper {
         movedMembers = tracker;
         tracker.requireNoDuplicate();
         var unused = announcer.scheduleWithFixedDelay(
-                () -> announce(tracker), 0, MovedMembers.ANNOUNCE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                FaultLogger.around(() -> announce(tracker)), 0, MovedMembers.ANNOUNCE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void announce(MovedMembers tracker) {

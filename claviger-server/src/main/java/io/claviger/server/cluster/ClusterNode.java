@@ -1,5 +1,6 @@
 package io.claviger.server.cluster;
 
+import io.claviger.server.net.FaultLogger;
 import io.claviger.ServerAddress;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.ClusterConfig;
@@ -192,7 +193,7 @@ public final class ClusterNode implements Closeable, HistoryReplicator.ClusterPe
             consistencyChecks.start();
             electionThread.execute(this::createClusterIfDue);
             electionThread.scheduleWithFixedDelay(
-                    guarded(this::monitorLeader),
+                    FaultLogger.around(guarded(this::monitorLeader)),
                     MONITOR_INTERVAL_MILLIS,
                     MONITOR_INTERVAL_MILLIS,
                     TimeUnit.MILLISECONDS);

@@ -1,5 +1,6 @@
 package io.claviger.server.history;
 
+import io.claviger.server.net.FaultLogger;
 import io.claviger.server.net.LogSanitizer;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.HistoryEvent.Kind;
@@ -56,7 +57,7 @@ public final class HistoryFlushTask implements AutoCloseable {
             LockEventHistory history, Optional<Path> directory, HistoryReplicator.ClusterPeers nodes) {
         HistoryFlushTask task = new HistoryFlushTask(history, directory, nodes);
         CompletableFuture<Void> read = CompletableFuture.runAsync(task::read, task.thread);
-        task.thread.scheduleAtFixedRate(task::tick, 1, 1, TimeUnit.SECONDS);
+        task.thread.scheduleAtFixedRate(FaultLogger.around(task::tick), 1, 1, TimeUnit.SECONDS);
         if (!nodes.others().isEmpty()) {
             read.join();
         }

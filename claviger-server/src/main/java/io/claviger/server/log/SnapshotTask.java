@@ -1,5 +1,6 @@
 package io.claviger.server.log;
 
+import io.claviger.server.net.FaultLogger;
 import java.io.IOException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -46,7 +47,7 @@ public final class SnapshotTask implements Runnable {
             WriteAheadLog wal, long logBytes, Supplier<WriteAheadLog.SnapshotSource> empty) {
         SnapshotTask task = new SnapshotTask(wal, logBytes, empty);
         var unused = task.thread.scheduleWithFixedDelay(
-                task, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                FaultLogger.around(task), CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         return task.thread;
     }
 

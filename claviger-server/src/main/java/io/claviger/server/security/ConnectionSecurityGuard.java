@@ -1,5 +1,6 @@
 package io.claviger.server.security;
 
+import io.claviger.server.net.FaultLogger;
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter;
@@ -255,6 +256,6 @@ public final class ConnectionSecurityGuard implements AutoCloseable {
 
     private static void schedule(ScheduledExecutorService reloader, Runnable task, Duration interval) {
         var unused =
-                reloader.scheduleWithFixedDelay(task, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+                reloader.scheduleWithFixedDelay(FaultLogger.around(task), interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 }

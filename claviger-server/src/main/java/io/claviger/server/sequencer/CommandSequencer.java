@@ -1,5 +1,6 @@
 package io.claviger.server.sequencer;
 
+import io.claviger.server.net.FaultLogger;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
@@ -120,11 +121,8 @@ public interface CommandSequencer extends AutoCloseable {
             return;
         }
         stage.whenComplete((value, failure) -> {
-            if (failure != null) {
-                failed.accept(failure);
-            } else {
-                then.accept(value);
-            }
+            Runnable callback = failure == null ? () -> then.accept(value) : () -> failed.accept(failure);
+            FaultLogger.around(callback).run();
         });
     }
 }

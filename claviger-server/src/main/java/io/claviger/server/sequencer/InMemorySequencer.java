@@ -1,5 +1,6 @@
 package io.claviger.server.sequencer;
 
+import io.claviger.server.net.FaultLogger;
 import io.claviger.engine.Command;
 import io.claviger.engine.EngineObserver;
 import io.claviger.engine.Event;
@@ -80,7 +81,7 @@ public final class InMemorySequencer implements CommandSequencer {
         this.clock = new StateMachineClock(monotonic, 0);
         this.machine = new LockMachine(wallClockMicros(), new SecureRandom().nextLong(), plan.records(), plan.state());
         this.clockTimer = executor.scheduleAtFixedRate(
-                this::readClock, CLOCK_READ_INTERVAL_NANOS, CLOCK_READ_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
+                FaultLogger.around(this::readClock), CLOCK_READ_INTERVAL_NANOS, CLOCK_READ_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.claviger.server.cluster.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.claviger.server.net.FaultLogger;
 import io.claviger.internal.UrlEncodedFields;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerQuery;
@@ -113,7 +114,7 @@ public final class ConsistencyCheckScheduler {
 
     public void start() {
         var unused = thread.scheduleWithFixedDelay(
-                this::compareIfDue, POLL_INTERVAL_MILLIS, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                FaultLogger.around(this::compareIfDue), POLL_INTERVAL_MILLIS, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void compareIfDue() {

@@ -1,5 +1,6 @@
 package io.claviger.server.cluster.raft;
 
+import io.claviger.server.net.FaultLogger;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import com.alipay.sofa.jraft.core.NodeImpl;
@@ -286,7 +287,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
             }
             isStarted = true;
             members.update();
-            monitorThread.scheduleWithFixedDelay(this::monitor, 0, MONITOR_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+            monitorThread.scheduleWithFixedDelay(FaultLogger.around(this::monitor), 0, MONITOR_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         }
         port.join(group.toString());
     }

@@ -1,5 +1,6 @@
 package io.claviger.server.cluster.survey;
 
+import io.claviger.server.net.FaultLogger;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
@@ -111,7 +112,7 @@ public final class ClusterHealthMonitor {
 
     /** Keeps the responses up to date, and logs faults, until the log is closed. */
     public void start() {
-        var unused = pollThread.scheduleWithFixedDelay(this::poll, 0, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = pollThread.scheduleWithFixedDelay(FaultLogger.around(this::poll), 0, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void poll() {

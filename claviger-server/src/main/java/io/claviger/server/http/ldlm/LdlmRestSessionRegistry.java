@@ -1,5 +1,6 @@
 package io.claviger.server.http.ldlm;
 
+import io.claviger.server.net.FaultLogger;
 import io.claviger.engine.Event;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.FairShareReserve;
@@ -72,7 +73,7 @@ public final class LdlmRestSessionRegistry {
     public void start() {
         checks = loop.executor()
                 .scheduleWithFixedDelay(
-                        () -> leastRecentlyUsed(any -> true, Integer.MAX_VALUE).forEach(this::endIfExpired),
+                        FaultLogger.around(() -> leastRecentlyUsed(any -> true, Integer.MAX_VALUE).forEach(this::endIfExpired)),
                         1,
                         1,
                         TimeUnit.SECONDS);

@@ -48,8 +48,10 @@ final class LockedFutureWrapper {
         work.whenComplete((value, failure) -> {
             stopListening.run();
             Throwable reported = lossOr(lease, failure);
-            job.map(attempt -> reported == null ? attempt.succeeded(value) : attempt.failed())
-                    .orElseGet(() -> CompletableFuture.completedFuture(null))
+            // Inside of a stage, so that an exception still releases the lock and reaches the caller.
+            CompletableFuture.completedFuture(job)
+                    .thenCompose(ended -> ended.map(attempt -> reported == null ? attempt.succeeded(value) : attempt.failed())
+                            .orElseGet(() -> CompletableFuture.completedFuture(null)))
                     .whenComplete((recorded, unrecorded) -> {
                         UserCallbacks.runHere(shared::close);
                         if (reported != null) {

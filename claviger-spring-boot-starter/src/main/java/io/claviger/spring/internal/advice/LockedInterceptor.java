@@ -117,7 +117,7 @@ final class LockedInterceptor implements MethodInterceptor {
             Runnable end = release;
             transaction.thenRun(() -> {
                 hold.remove();
-                end.run();
+                UserCallbacks.runHere(end);
             });
         }
     }

@@ -1,5 +1,6 @@
 package io.claviger.spring.internal.reactive;
 
+import java.util.function.Function;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.backend.UserCallbacks;
@@ -48,18 +49,18 @@ final class NestedCallLeaseQueue {
     }
 
     private static void request(Waiter waiter, DistributedLock lock, Optional<Duration> maxWait) {
-        CompletableFuture<?> request;
         if (maxWait.isPresent()) {
-            CompletableFuture<Optional<Lease>> limited = lock.acquireAsync(maxWait.get());
-            limited.thenAccept(lease -> complete(waiter, lease));
-            request = limited;
+            follow(waiter, lock.acquireAsync(maxWait.get()), lease -> lease);
         } else {
-            CompletableFuture<Lease> unlimited = lock.acquireAsync();
-            unlimited.thenAccept(lease -> complete(waiter, Optional.of(lease)));
-            request = unlimited;
+            follow(waiter, lock.acquireAsync(), Optional::of);
         }
-        request.whenComplete((lease, failure) -> {
-            if (failure != null && !waiter.withdrawn.isDone()) {
+    }
+
+    private static <T> void follow(Waiter waiter, CompletableFuture<T> request, Function<T, Optional<Lease>> grant) {
+        UserCallbacks.continueCall(waiter.result, request, (value, failure) -> {
+            if (failure == null) {
+                complete(waiter, grant.apply(value));
+            } else if (!waiter.withdrawn.isDone()) {
                 waiter.result.completeExceptionally(failure);
             }
         });

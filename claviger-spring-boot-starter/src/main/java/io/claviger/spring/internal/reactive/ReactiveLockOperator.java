@@ -126,7 +126,11 @@ public final class ReactiveLockOperator {
                 .filter(outer -> outer.enterWith(work))
                 .ifPresent(outer -> released.thenRun(() -> outer.leaveWith(work)));
         CompletableFuture<Optional<SharedLease>> granted = new CompletableFuture<>();
-        predecessor().thenRun(() -> take(leaseQueue, granted));
+        predecessor().thenRun(() -> take(leaseQueue, granted)).exceptionally(fault -> {
+            released.complete(null);
+            granted.completeExceptionally(UserCallbacks.cause(fault));
+            return null;
+        });
         return Mono.fromFuture(granted, true)
                 .flatMapMany(acquired ->
                         acquired.map(shared -> granted(shared, transaction)).orElseGet(this::notGranted));
