@@ -24,10 +24,10 @@ sub slurp {
 
 sub uptime { return (split ' ', slurp('/proc/uptime'))[0] }
 
-# Returns the state, the parent and the start time of a process.
+# Returns the state, the parent, the start time, the group and the mask of the ignored signals of a process.
 sub describe {
     my ($pid) = @_;
-    return slurp("/proc/$pid/stat") =~ /.*\) (.*)/s ? (split ' ', $1)[ 0, 1, 19 ] : ();
+    return slurp("/proc/$pid/stat") =~ /.*\) (.*)/s ? (split ' ', $1)[ 0, 1, 19, 2, 30 ] : ();
 }
 
 # Returns the running processes of a command by the rules of ProcessTree.java. Adds their ids and start times to $seen.

@@ -11,6 +11,9 @@ import java.util.Map;
 
 /** The command lines and the environment with which tests start our programs. Each of them ends with its test. */
 public final class CliPrograms {
+    /** With one of these, a command explains its wait. */
+    private static final String PIPELINE_VARIABLES = "CI|JENKINS_URL|TF_BUILD|TEAMCITY_VERSION";
+
     private CliPrograms() {}
 
     /** Starts {@link Main} under a program name. */
@@ -25,7 +28,7 @@ public final class CliPrograms {
     /** Prepares any command without the settings of the user. Servers keep their state in memory. */
     static Program.Builder isolated(List<String> command) {
         return Program.of(command)
-                .withoutVariables("(CLAVIGER|TCPNETLOCK|LDLM)_.*")
+                .withoutVariables("(CLAVIGER|TCPNETLOCK|LDLM)_.*|" + PIPELINE_VARIABLES)
                 .environment(ProcessReaper.mark())
                 .environment(Map.of("HOME", "/none"))
                 // Otherwise, all servers would use the same directory of the user.
@@ -39,6 +42,7 @@ public final class CliPrograms {
     /** Starts a command as a user does: its input stays open, and a job that outlives it can still print. */
     public static Program startInteractive(Path directory, List<String> command) {
         return Program.of(command)
+                .withoutVariables(PIPELINE_VARIABLES)
                 .environment(ProcessReaper.mark())
                 .keepInputOpen()
                 .outputIn(directory)

@@ -2,17 +2,21 @@ package io.claviger.cli.process;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /** The first process of a {@link LockedCommand}: a child of the {@link Supervisor}, or else of this JVM. */
 interface CommandProcess {
-    /** Returns the process; empty if it ended before it could be looked up. */
-    Optional<ProcessHandle> handle();
+    /** Returns the process and its descendants. */
+    ProcessTree tree();
 
     boolean isAlive();
 
     /** Makes sure that the process gets a signal that this tool got, and gets it once. */
     void forwardSignal(Signals.Kind kind);
+
+    /** See {@link LockedCommand#askedToStop}. */
+    Set<ProcessHandle> askedToStop();
 
     /** Returns whether this tool got a signal that ends a process by default, or has itself been killed in part. */
     boolean wasSignalled();

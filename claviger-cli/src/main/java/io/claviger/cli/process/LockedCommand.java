@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
@@ -17,6 +18,7 @@ import java.util.function.Supplier;
 public final class LockedCommand {
     private static final int SIGNAL_BASE = 128;
     private static final int LAST_SIGNAL = 64;
+    private static final String SHELL_ADVICE = ". If that is a line for a shell, write sh -c before it";
 
     /** Java replaces the bytes of an argument that it cannot decode with this character. */
     private static final char UNDECODED = '\uFFFD';
@@ -40,9 +42,9 @@ public final class LockedCommand {
     private final CommandProcess process;
     private final ProcessTree tree;
 
-    private LockedCommand(CommandProcess process, String mark) {
+    private LockedCommand(CommandProcess process) {
         this.process = process;
-        this.tree = new ProcessTree(process.handle(), mark);
+        this.tree = process.tree();
     }
 
     /** Returns whether a command would get an argument of this program unchanged. */
@@ -62,7 +64,8 @@ public final class LockedCommand {
             return; // Java cannot name the file. A missing program then fails at the start.
         }
         switch (ExecutableLookup.find(name, searchPath)) {
-            case NOT_FOUND -> throw CannotRunException.notFound(name, "");
+            case NOT_FOUND ->
+                throw CannotRunException.notFound(name, name.matches("(?s).*[ |;&<>].*") ? SHELL_ADVICE : "");
             case NOT_EXECUTABLE -> throw CannotRunException.notExecutable(name, "Permission denied");
             case DIRECTORY -> throw CannotRunException.notExecutable(name, "Is a directory");
             case WINDOWS_LINE_ENDS -> throw CannotRunException.windowsLineEnds(name);
@@ -86,8 +89,12 @@ public final class LockedCommand {
         return new LockedCommand(
                 supervisor.isPresent()
                         ? SupervisedProcess.start(supervisor.get(), spec, environment, mark)
-                        : UnsupervisedProcess.start(spec, environment, mark),
-                mark);
+                        : UnsupervisedProcess.start(spec, environment, mark));
+    }
+
+    /** Returns the process ids of the tools under whose locks a process with this environment runs. */
+    public static List<String> enclosingTools(Map<String, String> environment) {
+        return ProcessTree.markingTools(environment);
     }
 
     /** Returns whether the command itself runs. Its descendants do not count. */
@@ -105,6 +112,11 @@ public final class LockedCommand {
     /** Forwards a signal to the command, unless the command has got it already. */
     public void forwardSignal(Signals.Kind kind) {
         process.forwardSignal(kind);
+    }
+
+    /** Returns the processes that have just got INT or TERM with the process group. A TERM would be their second signal. */
+    public Set<ProcessHandle> askedToStop() {
+        return process.askedToStop();
     }
 
     /**

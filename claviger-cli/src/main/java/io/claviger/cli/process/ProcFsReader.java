@@ -14,16 +14,21 @@ import java.util.Optional;
 
 /** Reads process data from Linux's proc(5) that the JDK does not provide. On other systems, the results are empty. */
 final class ProcFsReader {
-    private static final Path ROOT = Path.of("/proc");
+    /** Tests hide the directory with the property. */
+    private static final Path ROOT = Path.of(System.getProperty("claviger.procfs", "/proc"));
 
     /**
      * Some fields of /proc/PID/stat.
      *
      * @param state one letter; Z is a zombie, a process that ended but that its parent has not collected yet
      * @param group the process group
-     * @param foregroundGroup the foreground process group of the controlling terminal; -1 without a terminal
+     * @param ignoredSignals has the bit n - 1 if the process ignores the signal n
      */
-    record Stat(String state, int group, int foregroundGroup) {
+    record Stat(String state, int group, long ignoredSignals) {
+        boolean ignores(int signal) {
+            return (ignoredSignals >> (signal - 1) & 1) != 0;
+        }
+
         boolean zombie() {
             return state.equals("Z");
         }
@@ -35,12 +40,16 @@ final class ProcFsReader {
 
     private ProcFsReader() {}
 
+    static boolean exists() {
+        return Files.exists(ROOT.resolve("self/stat"));
+    }
+
     static Optional<Stat> stat(String pid) {
         try {
             String text = Files.readString(ROOT.resolve(pid).resolve("stat"), StandardCharsets.ISO_8859_1);
             // The command's name is in parentheses and may itself contain parentheses and spaces.
-            String[] fields = text.substring(text.lastIndexOf(')') + 2).split(" ", 7);
-            return Optional.of(new Stat(fields[0], Integer.parseInt(fields[2]), Integer.parseInt(fields[5])));
+            String[] fields = text.substring(text.lastIndexOf(')') + 2).split(" ", 32);
+            return Optional.of(new Stat(fields[0], Integer.parseInt(fields[2]), Long.parseUnsignedLong(fields[30])));
         } catch (IOException | NumberFormatException | IndexOutOfBoundsException e) {
             return Optional.empty();
         }

@@ -35,6 +35,11 @@ public final class ProcessTerminator {
         this.reporter = reporter;
     }
 
+    /** Sends no TERM to processes that were asked to stop before. They still get KILL. */
+    public void skipTerm(Set<ProcessHandle> asked) {
+        sentTerm.addAll(asked);
+    }
+
     /** Ends the grace at once: the next {@link #step} sends KILL. */
     public void killNow() {
         if (!atOnce && !killing) {

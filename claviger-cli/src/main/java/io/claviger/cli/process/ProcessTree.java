@@ -1,9 +1,12 @@
 package io.claviger.cli.process;
 
+import io.claviger.internal.ClientLabel;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * A process and its descendants, even if a parent between them has ended. Each search finds
@@ -14,7 +17,7 @@ import java.util.Set;
  * </ul>
  *
  * <p>Processes that cleared their environment and outlived their parent are not found. Processes of another user (as by
- * {@code sudo}) are found, but cannot be signalled. Not thread-safe.
+ * {@code sudo}) are found, but cannot be signalled. Thread-safe.
  */
 final class ProcessTree {
     /** The environment variable with the marks. If locked commands are nested, the outer marks come first. */
@@ -22,7 +25,7 @@ final class ProcessTree {
 
     private final String mark;
 
-    /** All processes that were ever found. A handle identifies one process, even if the system reuses its id. */
+    /** The processes that were found, until they end. A handle identifies one process, even if the system reuses its id. */
     private final Set<ProcessHandle> seen = new LinkedHashSet<>();
 
     ProcessTree(Optional<ProcessHandle> root, String mark) {
@@ -32,18 +35,30 @@ final class ProcessTree {
 
     /** Returns a mark that no other process on this machine uses. */
     static String newMark() {
-        return "lock-" + ProcessHandle.current().pid() + "-" + System.currentTimeMillis() + "-" + System.nanoTime()
-                + ";";
+        return "lock-" + ClientLabel.pid() + "-" + System.currentTimeMillis() + "-" + System.nanoTime() + ";";
+    }
+
+    /** Returns the ids of the tools that have put their marks into an environment, as their labels show them. */
+    static List<String> markingTools(Map<String, String> environment) {
+        return Pattern.compile("lock-(\\d+)-\\d")
+                .matcher(environment.getOrDefault(MARK_VARIABLE, ""))
+                .results()
+                .map(mark -> mark.group(1))
+                .toList();
     }
 
     /** Searches again and returns the processes that run now, parents before their children. */
-    List<ProcessHandle> running() {
-        for (ProcessHandle member : List.copyOf(seen)) {
-            // The system gives the children of an ended process to another parent.
-            if (member.isAlive()) {
-                member.descendants().forEach(seen::add);
+    synchronized List<ProcessHandle> running() {
+        // The system gives the children of an ended process to another parent.
+        seen.removeIf(member -> !member.isAlive());
+        Set<ProcessHandle> descendants = new LinkedHashSet<>();
+        for (ProcessHandle member : seen) {
+            // Each call reads the list of all processes.
+            if (!descendants.contains(member)) {
+                member.descendants().forEach(descendants::add);
             }
         }
+        seen.addAll(descendants);
         seen.addAll(ProcFsReader.withEnvironment(mark));
         return seen.stream().filter(ProcessTree::isRunning).toList();
     }

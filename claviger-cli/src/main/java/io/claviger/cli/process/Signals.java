@@ -23,6 +23,10 @@ public final class Signals {
             this.number = number;
         }
 
+        int number() {
+            return number;
+        }
+
         /** Returns the exit status of a program that this signal ended. */
         public int status() {
             return 128 + number;
@@ -107,21 +111,5 @@ public final class Signals {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-    }
-
-    /**
-     * Returns whether a Ctrl-C at the terminal reaches the command directly.
-     *
-     * <p>The terminal sends INT to all processes of its foreground group. The command is in our process group. If that
-     * is the foreground group, the command has received its own INT. A second INT would make many programs skip their
-     * clean-up. In any other case, the INT was sent only to this process, as by {@code kill -INT}.
-     *
-     * <p>Java does not know the sender of a signal, so this method compares the groups. As a result, without a
-     * supervisor, a {@code kill -INT} does not reach the command if the tool runs in the foreground of a terminal.
-     */
-    static boolean terminalInterruptsCommand() {
-        return ProcFsReader.stat("self")
-                .map(s -> s.group() == s.foregroundGroup())
-                .orElse(false);
     }
 }

@@ -9,7 +9,9 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
@@ -25,7 +27,9 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
 
     private final Supervisor supervisor;
     private final String program;
+    private final String mark;
     private final IntConsumer onEnd;
+    private final StopRequests askedToStop = new StopRequests();
     private final CountDownLatch responded = new CountDownLatch(1);
 
     /** The uptime at which the watchdog kills the command; zero if there is none. */
@@ -33,15 +37,15 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
 
     private boolean expired;
 
-    private volatile boolean exists;
-    private volatile @Nullable ProcessHandle handle;
+    private volatile @Nullable ProcessTree tree;
     private volatile @Nullable CannotRunException failure;
     private volatile boolean ended;
     private volatile boolean signalled;
 
-    private SupervisedProcess(Supervisor supervisor, String program, IntConsumer onEnd) {
+    private SupervisedProcess(Supervisor supervisor, String program, String mark, IntConsumer onEnd) {
         this.supervisor = supervisor;
         this.program = program;
+        this.mark = mark;
         this.onEnd = onEnd;
     }
 
@@ -50,7 +54,7 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
             Supervisor supervisor, LockedCommand.LaunchSpec spec, Map<String, String> environment, String mark)
             throws CannotRunException, InterruptedException {
         SupervisedProcess process =
-                new SupervisedProcess(supervisor, spec.words().get(0), spec.onEnd());
+                new SupervisedProcess(supervisor, spec.words().get(0), mark, spec.onEnd());
         supervisor.listen(process);
         supervisor.send(words(spec.words(), supervisor.arguments())
                 + changes(environment)
@@ -101,7 +105,7 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
         if (refused != null) {
             throw refused;
         }
-        if (!exists) {
+        if (tree == null) {
             throw CannotRunException.notStarted(ended ? KILLED : CannotRunException.LOCK_ENDED);
         }
     }
@@ -109,10 +113,8 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
     @Override
     public void receive(List<String> message) {
         switch (message.get(0)) {
-            case "process" -> {
-                handle = ProcessHandle.of(Long.parseLong(message.get(1))).orElse(null);
-                exists = true;
-            }
+            case "process" -> tree = new ProcessTree(ProcessHandle.of(Long.parseLong(message.get(1))), mark);
+            case "reached" -> ProcessHandle.of(Long.parseLong(message.get(1))).ifPresent(askedToStop::add);
             case "running" -> responded.countDown();
             case "failed" -> {
                 String reason = new String(HexFormat.of().parseHex(message.get(2)), StandardCharsets.UTF_8);
@@ -147,8 +149,13 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
     }
 
     @Override
-    public Optional<ProcessHandle> handle() {
-        return Optional.ofNullable(handle);
+    public ProcessTree tree() {
+        return Objects.requireNonNull(tree);
+    }
+
+    @Override
+    public Set<ProcessHandle> askedToStop() {
+        return askedToStop.recent();
     }
 
     @Override

@@ -8,7 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 
 /**
  * A command that this JVM runs itself, on a system without the means for a {@link Supervisor}. The command gets only
@@ -36,11 +40,19 @@ final class UnsupervisedProcess implements CommandProcess {
     /** These would end the JVM, or crash it. */
     private static final List<String> USER_SIGNALS = List.of("USR1", "USR2");
 
+    /** Without {@code /proc}, a process is found only while its parent lives. So the search is repeated this often. */
+    private static final long SEARCH_MILLIS = 200;
+
     private final Process process;
+    private final ProcessTree tree;
+    private final GroupWitness witness;
+    private final StopRequests askedToStop = new StopRequests();
     private final Process guard;
     private volatile boolean signalled;
 
-    private UnsupervisedProcess(Process process, Process guard) {
+    private UnsupervisedProcess(Process process, Process guard, GroupWitness witness, String mark) {
+        this.witness = witness;
+        this.tree = new ProcessTree(Optional.of(process.toHandle()), mark);
         this.process = process;
         this.guard = guard;
     }
@@ -56,19 +68,28 @@ final class UnsupervisedProcess implements CommandProcess {
                 inherited.put(name, value);
             }
         });
+        GroupWitness witness = new GroupWitness();
+        witness.start();
         try {
-            UnsupervisedProcess child = startGuarded(builder, mark);
-            USER_SIGNALS.forEach(name -> Signals.handle(name, () -> child.send(name)));
+            UnsupervisedProcess child = startGuarded(builder, witness, mark);
+            witness.commandStarted();
+            USER_SIGNALS.forEach(name -> Signals.handle(name, () -> child.forward(name, UnsupervisedProcess::isOther)));
+            if (!ProcFsReader.exists()) {
+                Thread search = new Thread(child::searchUntilEnd, "search");
+                search.setDaemon(true);
+                search.start();
+            }
             // Without its guard, the command counts as ended by that signal. The tool then stops all of its processes.
             var unused = CompletableFuture.anyOf(child.process.onExit(), child.guard.onExit())
                     .thenAccept(ended -> spec.onEnd().accept(((Process) ended).exitValue()));
             return child;
         } catch (IOException e) {
+            witness.stop();
             throw CannotRunException.of(spec.words().get(0), e);
         }
     }
 
-    private static UnsupervisedProcess startGuarded(ProcessBuilder command, String mark) throws IOException {
+    private static UnsupervisedProcess startGuarded(ProcessBuilder command, GroupWitness witness, String mark) throws IOException {
         List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", GUARD, "lock-guard", mark));
         if (new File(SETSID).canExecute()) {
             words.add(0, SETSID);
@@ -78,7 +99,7 @@ final class UnsupervisedProcess implements CommandProcess {
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try {
-            UnsupervisedProcess child = new UnsupervisedProcess(command.start(), guard);
+            UnsupervisedProcess child = new UnsupervisedProcess(command.start(), guard, witness, mark);
             child.notifyGuard();
             return child;
         } catch (IOException e) {
@@ -97,9 +118,19 @@ final class UnsupervisedProcess implements CommandProcess {
         }
     }
 
+    private void searchUntilEnd() {
+        try {
+            do {
+                tree.running();
+            } while (!process.waitFor(SEARCH_MILLIS, TimeUnit.MILLISECONDS));
+        } catch (InterruptedException ended) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     @Override
-    public Optional<ProcessHandle> handle() {
-        return Optional.of(process.toHandle());
+    public ProcessTree tree() {
+        return tree;
     }
 
     @Override
@@ -109,17 +140,49 @@ final class UnsupervisedProcess implements CommandProcess {
 
     @Override
     public void forwardSignal(Signals.Kind kind) {
+        forward(kind.name(), number -> number == kind.number());
+    }
+
+    /** The numbers of the user's signals depend on the system. */
+    private static boolean isOther(int number) {
+        return Stream.of(Signals.Kind.values()).noneMatch(kind -> kind.number() == number);
+    }
+
+    private void forward(String signal, IntPredicate hasNumber) {
         signalled = true;
-        if (kind != Signals.Kind.INT || !Signals.terminalInterruptsCommand()) {
-            send(kind.name());
+        if (!reachedWithGroup(hasNumber).contains(process.toHandle()) && process.isAlive()) {
+            Signals.send(signal, process.toHandle());
         }
     }
 
-    private void send(String signal) {
-        signalled = true;
-        if (process.isAlive()) {
-            Signals.send(signal, process.toHandle());
+    /** Returns the processes that have just got a signal with the group. It searches first, because a signal makes orphans. */
+    private List<ProcessHandle> reachedWithGroup(IntPredicate hasNumber) {
+        List<ProcessHandle> running = tree.running();
+        int signal = witness.signal().orElse(0);
+        if (signal == 0 || !hasNumber.test(signal)) {
+            return List.of();
         }
+        List<ProcessHandle> reached = ProcessGroups.inOwnGroup(running);
+        if (askedToStop.recent().isEmpty()) {
+            reached.stream().filter(each -> isAskedToStop(each, signal)).forEach(askedToStop::add);
+        }
+        return reached;
+    }
+
+    /** The background processes of a shell ignore INT, and only {@code /proc} shows that. */
+    private static boolean isAskedToStop(ProcessHandle process, int signal) {
+        return signal == Signals.Kind.TERM.number()
+                || (signal == Signals.Kind.INT.number()
+                        && ProcFsReader.stat(Long.toString(process.pid()))
+                                .filter(stat -> !stat.ignores(signal))
+                                .isPresent());
+    }
+
+    @Override
+    public Set<ProcessHandle> askedToStop() {
+        // The command may die of the signal before this JVM handles it.
+        reachedWithGroup(any -> true);
+        return askedToStop.recent();
     }
 
     @Override
@@ -129,6 +192,7 @@ final class UnsupervisedProcess implements CommandProcess {
 
     @Override
     public void finish() {
+        witness.stop();
         guard.destroyForcibly(); // This sends KILL before it closes the guard's input.
     }
 }

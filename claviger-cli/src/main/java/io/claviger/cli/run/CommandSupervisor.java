@@ -161,6 +161,9 @@ final class CommandSupervisor {
     /** Stops the processes of the command, and waits until none of them runs. */
     private int stop(int status) throws InterruptedException {
         ProcessTerminator terminator = new ProcessTerminator(grace, KILL_LIMIT, reporter);
+        if (!command.isAlive()) {
+            terminator.skipTerm(command.askedToStop());
+        }
         boolean stoppable = true;
         while (true) {
             List<ProcessHandle> running = command.running();

@@ -6,7 +6,6 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.client.DetachedLockClient;
@@ -107,15 +106,10 @@ final class DetachedLockAcquirer {
             if (!goesOn || Thread.currentThread().isInterrupted()) {
                 return response;
             }
-            if (isFirst && response.stage() == Stage.QUEUED && isRead()) {
+            if (isFirst && response.stage() == Stage.QUEUED && WaitAudience.isPresent(context.environment())) {
                 reporter.accept(NotGrantedMessage.waiting(selection, connection, context.clientFactory(), null));
             }
         }
-    }
-
-    /** Returns whether the output goes to a person or into the log of a pipeline. Cron would mail it. */
-    private boolean isRead() {
-        return !context.environment().getOrDefault("CI", "").isEmpty() || Terminal.isInteractive();
     }
 
     /** Prints a failure, and returns its exit status. */

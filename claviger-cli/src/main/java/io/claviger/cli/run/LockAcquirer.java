@@ -31,6 +31,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +48,7 @@ final class LockAcquirer implements AutoCloseable {
 
     private static final Duration PAUSE_RETRY = Duration.ofMillis(500);
 
-    /** After this time without a grant, the holder of the lock is shown to a user at a terminal. */
+    /** After this time without a grant, the wait may be explained. */
     private static final Duration SILENT_WAIT = Duration.ofSeconds(1);
 
     /**
@@ -179,11 +180,16 @@ final class LockAcquirer implements AutoCloseable {
         requester.setDaemon(true);
         requester.start();
         RunLoopEvent event = events.poll(SILENT_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+        while (event == null && client == null) {
+            event = events.poll(SILENT_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+        }
         if (event == null) {
+            AtomicBoolean waits = new AtomicBoolean(true);
             if (!selection.skips() && !limit.equals(Optional.of(Duration.ZERO))) {
-                printWaiting();
+                explainWait(waits);
             }
             event = events.take();
+            waits.set(false);
         }
         if (event instanceof RunLoopEvent.SignalReceived signalled) {
             requester.interrupt();
@@ -219,17 +225,27 @@ final class LockAcquirer implements AutoCloseable {
         return granted;
     }
 
-    /** Shows a user at a terminal why the command waits. Without a terminal, for example under cron, prints nothing. */
-    private void printWaiting() {
-        LockClient connected = client;
-        if (connected == null || Terminal.size(context.environment()).isEmpty()) {
-            return;
+    /** Says who holds the lock. The lookups run in the background, so that they delay neither a grant nor a signal. */
+    private void explainWait(AtomicBoolean waits) {
+        Thread explainer =
+                new Thread(() -> explanation().filter(line -> waits.get()).ifPresent(reporter), "explain");
+        explainer.setDaemon(true);
+        explainer.start();
+    }
+
+    private Optional<String> explanation() {
+        Optional<String> own = WaitAudience.heldByCallers(selection.names(), client(), context.environment());
+        if (own.isEmpty() && !WaitAudience.isPresent(context.environment())) {
+            return Optional.empty();
         }
-        String line = NotGrantedMessage.waiting(selection, connection, context.clientFactory(), connected);
-        if (events.isEmpty()) {
-            // Otherwise the lock has been granted during the query, and the line names this process as its holder.
-            reporter.accept(line);
-        }
+        String line = NotGrantedMessage.waiting(selection, connection, context.clientFactory(), client());
+        // After a grant during the query, the line names this process as the holder.
+        return Optional.of(line
+                        + own.map(
+                                        name -> ". A caller of this command holds '" + TerminalText.of(name)
+                                                + "', so the wait cannot end before that caller does. Remove the nested call, or use another name")
+                                .orElse(""))
+                .filter(any -> events.isEmpty());
     }
 
     private void connectAndAcquire(Optional<Duration> wholeLimit) {
@@ -284,7 +300,7 @@ final class LockAcquirer implements AutoCloseable {
                         || limit.filter(time -> time.compareTo(waited) <= 0).isPresent()) {
                     throw failed;
                 }
-                if (pause.isZero() && Terminal.size(context.environment()).isPresent()) {
+                if (pause.isZero() && WaitAudience.isPresent(context.environment())) {
                     reporter.accept("waiting, because the database pauses its locks after a failover or a restore");
                 }
                 Thread.sleep(PAUSE_RETRY.toMillis());

@@ -48,7 +48,7 @@ final class NotGrantedMessage {
                         : "one of " + selection.quoted() + " is " + taken);
     }
 
-    /** Returns the message for a user at a terminal while the request waits. <b>Blocks</b> for 5 s at most. */
+    /** Returns the message for a person while the request waits. <b>Blocks</b> for 5 s at most. */
     static String waiting(
             LockSelection selection,
             ConnectionSettings connection,

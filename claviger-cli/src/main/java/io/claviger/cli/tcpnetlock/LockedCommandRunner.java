@@ -140,6 +140,7 @@ final class LockedCommandRunner {
      */
     private boolean stop(boolean alreadyLost) throws InterruptedException {
         boolean lost = alreadyLost;
+        boolean skipped = false;
         ProcessTerminator terminator = new ProcessTerminator(GRACE, KILL_LIMIT, stderr::line);
         while (true) {
             // This check comes first. If the command has ended, the processes found below are those that it left
@@ -148,6 +149,10 @@ final class LockedCommandRunner {
             List<ProcessHandle> running = command.running();
             if (running.isEmpty()) {
                 return lost;
+            }
+            if (commandEnded && !skipped) {
+                skipped = true;
+                terminator.skipTerm(command.askedToStop());
             }
             if ((lost || commandEnded) && !terminator.step(running)) {
                 return lost;

@@ -24,9 +24,9 @@ public final class ProcessReaper implements AfterEachCallback {
         Runtime.getRuntime().addShutdownHook(new Thread(ProcessReaper::endAll));
     }
 
-    /** Returns the variable with which a process ends with the current test. */
+    /** Returns the variable with which a process ends with the current test. It is not the mark of a job. */
     public static Map<String, String> mark() {
-        return Map.of(ProcessTree.MARK_VARIABLE, ProcessTree.newMark());
+        return Map.of(ProcessTree.MARK_VARIABLE, OURS + "test;");
     }
 
     @Override

@@ -1,0 +1,59 @@
+# Tells which signals went to the supervisor's whole process group. The sender of a signal does not show that. So a child in
+# the group blocks all signals, and those that it has got stay pending.
+package GroupWitness;
+
+use strict;
+use warnings;
+
+use POSIX ();
+use Watchdog;
+
+my ($witness, $reads, $writes, @to_close);
+
+# Call this with all signals blocked. The witness closes the given handles, and ends with its parent at the latest.
+sub start {
+    @to_close = @_;
+    pipe $reads, $writes or return;
+    return replace();
+}
+
+# Without a witness, no signal counts as one to the group.
+sub replace {
+    my $next = fork;
+    if (defined $next && !$next) {
+        local $0 = 'lock witness';    # `pkill -f claviger` and `pkill perl` are not meant for the group.
+        close $_ for $writes, @to_close;
+        sysread $reads, my $nothing, 1;
+        POSIX::_exit(0);
+    }
+    stop();
+    $witness = $next;
+    return;
+}
+
+sub stop {
+    return if !$witness;
+    kill KILL => $witness;
+    waitpid $witness, 0;
+    undef $witness;
+    return;
+}
+
+# Notes that the supervisor has collected a child, whose id the system may now reuse.
+sub collected {
+    my ($child) = @_;
+    undef $witness if $witness && $child == $witness;
+    return;
+}
+
+# Returns the numbers of the signals that the group has got since the last call.
+sub take_signals {
+    return if !$witness;
+    my ($mask) = Watchdog::slurp("/proc/$witness/status") =~ /^ShdPnd:\s*([[:xdigit:]]+)$/m or return;
+    my @bits    = reverse split //, unpack 'B*', pack 'H*', $mask;
+    my @signals = grep { $bits[ $_ - 1 ] } 1 .. @bits;
+    replace() if @signals;
+    return @signals;
+}
+
+1;
