@@ -67,6 +67,16 @@ class ConfigFileNamesTest {
         assertStartsFrom(folder, key, name);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "\uFEFF\r\n", "# the defaults\n"})
+    void anEmptyFileCausesAWarning_butOneWithACommentDoesNot(String content) throws Exception {
+        Path file = Files.writeString(folder.resolve("server.yaml"), content);
+        InProcessCli serve = InProcessCli.start(
+                connection -> LockClient.connect("local:"), "serve", "--config", file.toString(), "--print-config");
+        assertThat(serve.status()).isZero();
+        assertThat(serve.err().contains("is empty, so the defaults apply")).isEqualTo(!content.startsWith("#"));
+    }
+
     @Test
     void theDirectoryOfTheSocketDecides() throws Exception {
         Path name = relative("admin.sock");

@@ -32,6 +32,8 @@ class DeliveryFaultTest {
             logger.setAdditive(true);
             logger.detachAppender(log);
         }
-        assertThat(log.list).map(event -> event.getThrowableProxy().getMessage()).contains("a fault");
+        assertThat(log.list)
+                .map(event -> event.getThrowableProxy().getMessage())
+                .contains("a fault");
     }
 }

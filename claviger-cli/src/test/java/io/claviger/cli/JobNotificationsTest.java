@@ -104,7 +104,7 @@ class JobNotificationsTest {
 
     @Test
     void O25_aNewAttemptIsNoRecovery_andNoJobAtAllIsReported() throws Exception {
-        assertThat(hosts.check(1)).contains("no periodic job");
+        assertThat(hosts.check(1)).contains("no periodic job", "--with-keys");
         Once job = others.oncePer("job", CalendarPeriod.MONTH).withCurrentKey();
         try (Lease lease = job.lock().acquire()) {
             ((Attempt) job.begin(lease).join()).failed().join();
@@ -114,6 +114,13 @@ class JobNotificationsTest {
             second.failed().join();
             assertThat(hosts.check(1)).isEmpty();
         }
+    }
+
+    @Test
+    void O25_aJobWithTheNameOfAllJobsIsReportedOnce() throws Exception {
+        hosts.job(1, "(all jobs)", "false");
+        assertThat(hosts.check(1)).containsPattern("all jobs\\) +failed");
+        assertThat(hosts.check(1)).isEmpty();
     }
 
     @Test

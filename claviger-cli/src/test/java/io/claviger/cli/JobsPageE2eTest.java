@@ -48,6 +48,7 @@ class JobsPageE2eTest {
                     "PATH",
                     home + ":" + JobLauncher.HOME.resolve("bin") + ":" + System.getenv("PATH"));
             new NotifiedHosts(new BackendClientFactory(), environment, home).job(127, "nightly", "./\"backup\".sh");
+            new NotifiedHosts(new BackendClientFactory(), environment, home).job(127, "~! <!channel> @all", "./none");
             String local = "http://127.0.0.1:" + web.getAddress().getPort();
             for (String line : Files.readAllLines(Path.of("../docs/jobs.md"))) {
                 if (line.startsWith("*/5 * * * *  claviger once check")) {
@@ -62,12 +63,14 @@ class JobsPageE2eTest {
         }
         assertThat(Files.readString(home.resolve("inbox")))
                 .contains("ops@example.org")
-                .containsOnlyOnce("nightly");
+                .containsOnlyOnce("nightly")
+                .contains("\n ~! <!channel>");
         assertThat(received).containsOnlyKeys("/hooks/TOKEN", "/ping/TOKEN");
         assertThat(JsonParser.parseString(received.get("/hooks/TOKEN"))
                         .getAsJsonObject()
                         .get("text")
                         .getAsString())
-                .containsPattern("nightly +failed .*\"backup\"");
+                .containsPattern("nightly +failed .*\"backup\"")
+                .contains("< !channel> @ all");
     }
 }

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code claviger kv} as separate processes, with real streams. */
@@ -76,7 +77,7 @@ class KvE2eTest {
 
     @Test
     void onATerminalALineEndFollows() throws Exception {
-        assumeTrue(Files.isExecutable(SCRIPT), "skipped: there is no " + SCRIPT);
+        assumeTrue(OS.LINUX.isCurrentOs() && Files.isExecutable(SCRIPT), "needs script(1) of util-linux");
         try (LockClient client = LockClient.connect(url)) {
             client.keyValues().put("k", Value.text("value"));
         }

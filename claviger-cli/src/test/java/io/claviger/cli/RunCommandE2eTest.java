@@ -233,6 +233,9 @@ class RunCommandE2eTest {
         InProcessCli missing = run("n", "--", "no-such-command-here");
         assertThat(missing.status()).isEqualTo(127);
         assertThat(missing.err()).isEqualTo("claviger run: command not found: 'no-such-command-here'\n");
+        InProcessCli line = run("n", "--", "a | b");
+        assertThat(line.status()).isEqualTo(127);
+        assertThat(line.err()).contains("'a | b'", "sh -c");
         InProcessCli folder = run("n", "--", directory.toString());
         assertThat(folder.status()).isEqualTo(126);
         assertThat(folder.err()).isEqualTo("claviger run: cannot execute: '" + directory + "': Is a directory\n");

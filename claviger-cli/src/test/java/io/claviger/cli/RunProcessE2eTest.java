@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -89,7 +90,9 @@ class RunProcessE2eTest {
 
     @Test
     void ctrlCAtTheTerminalReachesTheCommandOnce_andItsStatusStands() throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/bin/script")), "needs script(1) of util-linux");
+        assumeTrue(
+                OS.LINUX.isCurrentOs() && Files.isExecutable(Path.of("/usr/bin/script")),
+                "needs script(1) of util-linux");
         Path log = file("log");
         Path script = Files.writeString(
                 file("command.sh"),

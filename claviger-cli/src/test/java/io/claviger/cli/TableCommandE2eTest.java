@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -166,7 +167,9 @@ class TableCommandE2eTest {
 
     @Test
     void delete_asksAtATerminal() throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/bin/script")), "skipped: no script, which makes a terminal");
+        assumeTrue(
+                OS.LINUX.isCurrentOs() && Files.isExecutable(Path.of("/usr/bin/script")),
+                "needs script(1) of util-linux");
         claviger("table", "create", table);
         assertThat(deleteAtTerminal("n").out())
                 .contains("Delete the table '" + table + "' and all that is in it? [y/N] ", "was not deleted");

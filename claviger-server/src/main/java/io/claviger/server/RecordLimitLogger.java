@@ -1,7 +1,7 @@
 package io.claviger.server;
 
-import io.claviger.server.net.FaultLogger;
 import io.claviger.engine.LockMachine;
+import io.claviger.server.net.FaultLogger;
 import io.claviger.wire.RecordLimit;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.HashSet;

@@ -36,7 +36,8 @@ import java.util.stream.Stream;
  */
 final class JobAlertNotifier {
     static final String NO_JOB =
-            "no periodic job was found. Check the server's URL and your permissions, or name a job";
+            "no periodic job was found. To check a job with keys of its own, name it or use --with-keys."
+                    + " If you expect a periodic one, check the server's URL and your permissions";
 
     private static final Duration COMMAND_LIMIT = Duration.ofMinutes(1);
 
@@ -46,7 +47,7 @@ final class JobAlertNotifier {
     /** The names of the lines that are about no single job. */
     private static final String STORE = "(store)";
 
-    private static final String ALL_JOBS = "(all jobs)";
+    private static final String ALL_JOBS = ReportedAlertStore.ALL_JOBS;
 
     private static final int FAILED = 1;
 
@@ -120,12 +121,10 @@ final class JobAlertNotifier {
     }
 
     private int reportChanges(ReportedAlertStore reported, Findings found) throws InterruptedException {
-        List<JobCheckResult> lines = new ArrayList<>(found.jobs());
-        lines.add(
-                !found.hasAnyJob()
-                        ? JobCheckResult.missing(ALL_JOBS, NO_JOB)
-                        : JobCheckResult.fine(ALL_JOBS, "a job was found"));
-        List<JobCheckResult> changes = new ArrayList<>(reported.update(lines));
+        JobCheckResult all = found.hasAnyJob()
+                ? JobCheckResult.fine(ALL_JOBS, "a job was found")
+                : JobCheckResult.missing(ALL_JOBS, NO_JOB);
+        List<JobCheckResult> changes = new ArrayList<>(reported.update(found.jobs(), all));
         reported.requireRoom();
         Optional<Path> outage = outageFile().filter(Files::exists);
         outage.ifPresent(file -> changes.add(
@@ -198,7 +197,9 @@ final class JobAlertNotifier {
     private boolean send(List<JobCheckResult> changes) throws InterruptedException {
         StringWriter text = new StringWriter();
         JobCheckResult.print(new PrintWriter(text), changes, subscription.asJson());
-        Optional<String> failure = ShellCommandRunner.run(subscription.command(), text.toString(), COMMAND_LIMIT);
+        // Some programs for mail take a line that begins with ~ for a command, and each line begins with a job's name.
+        String input = text.toString().replaceAll("(?m)^~", " ~");
+        Optional<String> failure = ShellCommandRunner.run(subscription.command(), input, COMMAND_LIMIT);
         failure.ifPresent(why -> reporter.accept(
                 "the command of --on-change " + TerminalText.of(why) + ". The next check repeats the message"));
         return failure.isEmpty();

@@ -28,6 +28,9 @@ import java.util.TreeMap;
  * names, and are divided into parts, so that no number or length of names can exceed the size of a value.
  */
 final class ReportedAlertStore {
+    /** The name of the line that says whether there is any job. */
+    static final String ALL_JOBS = "(all jobs)";
+
     private static final int FORMAT = 1;
     private static final String JOB = "job";
     private static final String TIME = "checked_ms";
@@ -90,32 +93,39 @@ final class ReportedAlertStore {
 
     /** Returns whether an earlier check has reported a job that has not recovered since. */
     boolean contains(String job) {
-        return !before.isEmpty() && before.containsKey(digest(List.of(job)));
+        return !before.isEmpty() && before.containsKey(digestOfJob(job));
+    }
+
+    /** A job can have the name of the line about all jobs. */
+    private static String digestOfJob(String name) {
+        return digest(name.equals(ALL_JOBS) ? List.of(name, JOB) : List.of(name));
     }
 
     /**
      * Returns the jobs that have gone wrong, are still wrong after a mute, or have recovered. A retired job leaves
      * without a message.
      */
-    List<JobCheckResult> update(List<JobCheckResult> jobs) {
+    List<JobCheckResult> update(List<JobCheckResult> jobs, JobCheckResult allJobs) {
         List<JobCheckResult> changes = new ArrayList<>();
-        for (JobCheckResult job : jobs) {
-            String name = digest(List.of(job.name()));
-            String success = digest(List.of(job.status()
-                    .flatMap(JobStatus::lastSuccess)
-                    .map(Instant::toString)
-                    .orElse("")));
-            String reported = before.get(name);
-            if ((reported == null || reported.endsWith(MUTED)) && job.needsAttention()) {
-                after.put(name, success);
-                changes.add(job);
-            } else if (reported != null && hasRecovered(job, !reported.startsWith(success))) {
-                changes.add(job.recovered());
-            } else if (reported != null) {
-                after.put(name, job.isMuted() && !reported.endsWith(MUTED) ? reported + MUTED : reported);
-            }
-        }
+        jobs.forEach(job -> update(digestOfJob(job.name()), job, changes));
+        update(digest(List.of(ALL_JOBS)), allJobs, changes);
         return changes;
+    }
+
+    private void update(String name, JobCheckResult job, List<JobCheckResult> changes) {
+        String success = digest(List.of(job.status()
+                .flatMap(JobStatus::lastSuccess)
+                .map(Instant::toString)
+                .orElse("")));
+        String reported = before.get(name);
+        if ((reported == null || reported.endsWith(MUTED)) && job.needsAttention()) {
+            after.put(name, success);
+            changes.add(job);
+        } else if (reported != null && hasRecovered(job, !reported.startsWith(success))) {
+            changes.add(job.recovered());
+        } else if (reported != null) {
+            after.put(name, job.isMuted() && !reported.endsWith(MUTED) ? reported + MUTED : reported);
+        }
     }
 
     /** A new attempt is no recovery. But a job may be running at each check, so a new success is one. */

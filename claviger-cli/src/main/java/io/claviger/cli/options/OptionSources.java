@@ -5,7 +5,9 @@ import io.claviger.internal.BooleanParser;
 import io.claviger.internal.FilePathParser;
 import io.claviger.internal.PlaceholderDetector;
 import io.claviger.internal.StrayCharacters;
+import java.io.IOException;
 import java.lang.reflect.Field;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -91,7 +93,22 @@ public final class OptionSources implements IDefaultValueProvider {
 
     /** Returns the warnings about the sources that have been read. */
     public List<String> warnings() {
-        return clientFiles.warnings();
+        Stream<String> ofEmptyFiles = files.keySet().stream()
+                .filter(name -> isBlank(Path.of(configFile(name))))
+                .map(name ->
+                        "the configuration file " + TerminalText.of(name) + " is empty, so the defaults apply, also for"
+                                + " the data directory. Restore the file, or write a comment into it");
+        return Stream.concat(clientFiles.warnings().stream(), ofEmptyFiles).toList();
+    }
+
+    /** A template or a redirection that has failed leaves such a file. */
+    private static boolean isBlank(Path file) {
+        try {
+            return Files.isRegularFile(file)
+                    && StrayCharacters.remove(Files.readString(file)).isBlank();
+        } catch (IOException notUtf8) {
+            return false;
+        }
     }
 
     /** Returns a warning for each password of a command that is a placeholder, from any source. Its arguments must be parsed. */

@@ -89,7 +89,8 @@ final class UnsupervisedProcess implements CommandProcess {
         }
     }
 
-    private static UnsupervisedProcess startGuarded(ProcessBuilder command, GroupWitness witness, String mark) throws IOException {
+    private static UnsupervisedProcess startGuarded(ProcessBuilder command, GroupWitness witness, String mark)
+            throws IOException {
         List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", GUARD, "lock-guard", mark));
         if (new File(SETSID).canExecute()) {
             words.add(0, SETSID);

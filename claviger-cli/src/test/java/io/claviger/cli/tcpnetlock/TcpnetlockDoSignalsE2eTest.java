@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -211,7 +212,9 @@ class TcpnetlockDoSignalsE2eTest {
 
     @Test
     void ctrlCAtTheTerminalReachesTheCommandOnce() throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/bin/script")), "needs script(1) of util-linux");
+        assumeTrue(
+                OS.LINUX.isCurrentOs() && Files.isExecutable(Path.of("/usr/bin/script")),
+                "needs script(1) of util-linux");
         Path log = file("log");
         Path command = Files.writeString(
                 file("command.sh"),

@@ -1,6 +1,5 @@
 package io.claviger.server.cluster;
 
-import io.claviger.server.net.FaultLogger;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
@@ -12,6 +11,7 @@ import io.claviger.server.durable.LogRecovery;
 import io.claviger.server.durable.ReplicatedEngineState;
 import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.log.NodeDataDirectory;
+import io.claviger.server.net.FaultLogger;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -105,7 +105,10 @@ final class ClusterBootstrapper {
         movedMembers = tracker;
         tracker.requireNoDuplicate();
         var unused = announcer.scheduleWithFixedDelay(
-                FaultLogger.around(() -> announce(tracker)), 0, MovedMembers.ANNOUNCE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                FaultLogger.around(() -> announce(tracker)),
+                0,
+                MovedMembers.ANNOUNCE_INTERVAL_MILLIS,
+                TimeUnit.MILLISECONDS);
     }
 
     private void announce(MovedMembers tracker) {

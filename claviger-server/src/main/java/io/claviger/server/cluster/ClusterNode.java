@@ -1,6 +1,5 @@
 package io.claviger.server.cluster;
 
-import io.claviger.server.net.FaultLogger;
 import io.claviger.ServerAddress;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.ClusterConfig;
@@ -20,6 +19,7 @@ import io.claviger.server.history.HistoryReplicator;
 import io.claviger.server.history.LockEventHistory;
 import io.claviger.server.log.NodeDataDirectory;
 import io.claviger.server.log.SynchronousWal;
+import io.claviger.server.net.FaultLogger;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.EventExecutor;

@@ -1,6 +1,5 @@
 package io.claviger.server.gate;
 
-import io.claviger.server.net.FaultLogger;
 import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.ChangeCursor;
 import io.claviger.engine.ChangeLog;
@@ -11,6 +10,7 @@ import io.claviger.engine.WatchSnapshotLimiter;
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.WatchSnapshotCache.SnapshotKey;
 import io.claviger.server.limits.MemoryPlan;
+import io.claviger.server.net.FaultLogger;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -95,7 +95,8 @@ public final class WatchRegistry {
     /** Starts the periodic work on the engine's thread. Must be called before the fronts open. Cancel the result at the end. */
     public Future<?> start(ScheduledExecutorService loop) {
         timers = loop;
-        return loop.scheduleWithFixedDelay(FaultLogger.around(this::endPeriod), PROGRESS_SECONDS, PROGRESS_SECONDS, TimeUnit.SECONDS);
+        return loop.scheduleWithFixedDelay(
+                FaultLogger.around(this::endPeriod), PROGRESS_SECONDS, PROGRESS_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Opens a watch, which wakes its owner when it can be read or is refused. The owner must close it in any case. */

@@ -18,7 +18,9 @@ public final class FaultLogger {
             } catch (RejectedExecutionException serverStops) {
                 throw serverStops;
             } catch (RuntimeException | Error fault) {
-                log.error("A task of the server has ended with a fault. If that recurs or calls hang, restart the server", fault);
+                log.error(
+                        "A task of the server has ended with a fault. If that recurs or calls hang, restart the server",
+                        fault);
                 throw fault;
             }
         };

@@ -1,11 +1,11 @@
 package io.claviger.server.security;
 
-import io.claviger.server.net.FaultLogger;
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.RelayedClientRegistry;
+import io.claviger.server.net.FaultLogger;
 import io.claviger.tls.BadSecurityFileException;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.buffer.ByteBufAllocator;
@@ -255,7 +255,7 @@ public final class ConnectionSecurityGuard implements AutoCloseable {
     }
 
     private static void schedule(ScheduledExecutorService reloader, Runnable task, Duration interval) {
-        var unused =
-                reloader.scheduleWithFixedDelay(FaultLogger.around(task), interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+        var unused = reloader.scheduleWithFixedDelay(
+                FaultLogger.around(task), interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 }

@@ -1,9 +1,9 @@
 package io.claviger.server.sequencer;
 
-import io.claviger.server.net.FaultLogger;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
+import io.claviger.server.net.FaultLogger;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,11 +1,11 @@
 package io.claviger.server.sequencer;
 
-import io.claviger.server.net.FaultLogger;
 import io.claviger.engine.Command;
 import io.claviger.engine.EngineObserver;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.limits.MemoryPlan;
+import io.claviger.server.net.FaultLogger;
 import io.netty.util.concurrent.EventExecutor;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
@@ -81,7 +81,10 @@ public final class InMemorySequencer implements CommandSequencer {
         this.clock = new StateMachineClock(monotonic, 0);
         this.machine = new LockMachine(wallClockMicros(), new SecureRandom().nextLong(), plan.records(), plan.state());
         this.clockTimer = executor.scheduleAtFixedRate(
-                FaultLogger.around(this::readClock), CLOCK_READ_INTERVAL_NANOS, CLOCK_READ_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
+                FaultLogger.around(this::readClock),
+                CLOCK_READ_INTERVAL_NANOS,
+                CLOCK_READ_INTERVAL_NANOS,
+                TimeUnit.NANOSECONDS);
     }
 
     @Override

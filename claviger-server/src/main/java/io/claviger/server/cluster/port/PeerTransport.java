@@ -2,8 +2,8 @@ package io.claviger.server.cluster.port;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.claviger.server.net.FaultLogger;
 import io.claviger.ServerAddress;
+import io.claviger.server.net.FaultLogger;
 import io.claviger.server.security.NodeTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -103,7 +103,10 @@ public final class PeerTransport {
     public void listen(UnaryOperator<String> queryHandler, RpcReceiver receiver) throws IOException {
         channels.listen(channel -> accept(channel, new InboundPeerHandler(queryHandler, receiver)));
         channels.loop.scheduleWithFixedDelay(
-                FaultLogger.around(this::expire), EXPIRE_INTERVAL_MILLIS, EXPIRE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                FaultLogger.around(this::expire),
+                EXPIRE_INTERVAL_MILLIS,
+                EXPIRE_INTERVAL_MILLIS,
+                TimeUnit.MILLISECONDS);
     }
 
     /** Accepts the calls of this group from now on. */

@@ -2,11 +2,11 @@ package io.claviger.server.cluster.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.claviger.server.net.FaultLogger;
 import io.claviger.internal.UrlEncodedFields;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerQuery;
 import io.claviger.server.cluster.port.PeerQuery.TextCodec;
+import io.claviger.server.net.FaultLogger;
 import io.claviger.wire.Response;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -114,7 +114,10 @@ public final class ConsistencyCheckScheduler {
 
     public void start() {
         var unused = thread.scheduleWithFixedDelay(
-                FaultLogger.around(this::compareIfDue), POLL_INTERVAL_MILLIS, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                FaultLogger.around(this::compareIfDue),
+                POLL_INTERVAL_MILLIS,
+                POLL_INTERVAL_MILLIS,
+                TimeUnit.MILLISECONDS);
     }
 
     private void compareIfDue() {

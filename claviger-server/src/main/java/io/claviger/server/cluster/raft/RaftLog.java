@@ -1,6 +1,5 @@
 package io.claviger.server.cluster.raft;
 
-import io.claviger.server.net.FaultLogger;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import com.alipay.sofa.jraft.core.NodeImpl;
@@ -19,6 +18,7 @@ import io.claviger.server.log.DamagedLogException;
 import io.claviger.server.log.ReplicatedLog;
 import io.claviger.server.log.SynchronousWal;
 import io.claviger.server.log.UserFacingIOException;
+import io.claviger.server.net.FaultLogger;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -287,7 +287,8 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
             }
             isStarted = true;
             members.update();
-            monitorThread.scheduleWithFixedDelay(FaultLogger.around(this::monitor), 0, MONITOR_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+            monitorThread.scheduleWithFixedDelay(
+                    FaultLogger.around(this::monitor), 0, MONITOR_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         }
         port.join(group.toString());
     }

@@ -1,6 +1,5 @@
 package io.claviger.server.cluster.survey;
 
-import io.claviger.server.net.FaultLogger;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
@@ -9,6 +8,7 @@ import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.PeerQueryDispatcher;
 import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.cluster.raft.RaftLogGauges;
+import io.claviger.server.net.FaultLogger;
 import io.claviger.wire.Version;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -112,7 +112,8 @@ public final class ClusterHealthMonitor {
 
     /** Keeps the responses up to date, and logs faults, until the log is closed. */
     public void start() {
-        var unused = pollThread.scheduleWithFixedDelay(FaultLogger.around(this::poll), 0, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = pollThread.scheduleWithFixedDelay(
+                FaultLogger.around(this::poll), 0, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void poll() {

@@ -1,6 +1,5 @@
 package io.claviger.server.http.ldlm;
 
-import io.claviger.server.net.FaultLogger;
 import io.claviger.engine.Event;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.FairShareReserve;
@@ -11,6 +10,7 @@ import io.claviger.server.ldlm.LdlmResponder;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessionRegistry;
 import io.claviger.server.limits.ClientNetworkKey;
+import io.claviger.server.net.FaultLogger;
 import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.wire.ProtocolTexts;
 import java.net.InetSocketAddress;
@@ -73,7 +73,8 @@ public final class LdlmRestSessionRegistry {
     public void start() {
         checks = loop.executor()
                 .scheduleWithFixedDelay(
-                        FaultLogger.around(() -> leastRecentlyUsed(any -> true, Integer.MAX_VALUE).forEach(this::endIfExpired)),
+                        FaultLogger.around(() -> leastRecentlyUsed(any -> true, Integer.MAX_VALUE)
+                                .forEach(this::endIfExpired)),
                         1,
                         1,
                         TimeUnit.SECONDS);

@@ -50,7 +50,8 @@ final class LockedFutureWrapper {
             Throwable reported = lossOr(lease, failure);
             // Inside of a stage, so that an exception still releases the lock and reaches the caller.
             CompletableFuture.completedFuture(job)
-                    .thenCompose(ended -> ended.map(attempt -> reported == null ? attempt.succeeded(value) : attempt.failed())
+                    .thenCompose(ended -> ended.map(
+                                    attempt -> reported == null ? attempt.succeeded(value) : attempt.failed())
                             .orElseGet(() -> CompletableFuture.completedFuture(null)))
                     .whenComplete((recorded, unrecorded) -> {
                         UserCallbacks.runHere(shared::close);

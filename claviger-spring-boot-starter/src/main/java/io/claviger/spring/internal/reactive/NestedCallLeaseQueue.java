@@ -1,6 +1,5 @@
 package io.claviger.spring.internal.reactive;
 
-import java.util.function.Function;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.backend.UserCallbacks;
@@ -12,6 +11,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
 
 /**
  * Queues inner calls for the leases on one name that a reactive transaction or an enclosing call holds, and that no
