@@ -19,7 +19,9 @@ class GeneratedPagesTest {
         assertThat(section(page, "table delete"))
                 .contains("--region", "--endpoint-url")
                 .containsPattern("Without a variable: .*`--yes`");
-        assertThat(section(page, "ls")).contains("(#connection)").doesNotContain("--tls-ca");
+        assertThat(section(page, "ls")).contains("(#connection)", "`--json`").doesNotContain("--tls-ca");
+        assertThat(section(page, "hold")).contains("as for [run](#run): `--wait`", "  --until-eof ");
+        assertThat(page).containsOnlyOnce("accept names that look like mistakes");
     }
 
     @Test
@@ -30,6 +32,8 @@ class GeneratedPagesTest {
         assertThat(section(page, "`GET /api/v1/requests/{id}`"))
                 .contains("`queued`")
                 .doesNotContain("`limit_reached`");
+        assertThat(section(page, "`GET /api/v1/locks`")).contains("clients, visibility, time", "400, 401, 503");
+        assertThat(page).containsOnlyOnce("`client` describes").containsOnlyOnce("Chosen by the client");
     }
 
     private static String section(String page, String heading) {

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -16,14 +17,26 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Builds {@code docs/reference/routes.md} from the server's three OpenAPI files. */
 final class RoutesPage {
     private static final Path FOLDER = Path.of("../claviger-server/src/main/resources/io/claviger/server/http");
 
-    /** A description up to this length is repeated, because a reference would be no shorter. */
-    private static final int MAX_REPEATED_LENGTH = 50;
+    /** A row of a status up to this length is repeated, because a reference would be no shorter. */
+    private static final int MAX_REPEATED_LENGTH = 100;
+
+    private static final String TIME_FIELD =
+            "`time_millis` | integer | The server's clock, in milliseconds since 1970.";
+
+    /** The texts that many routes of the administration share, each with the word that stands for it. */
+    private static final List<Map.Entry<String, String>> NOTES = List.of(
+            Map.entry(
+                    "clients",
+                    "`client` describes a client by its `label`, and has its `identity`, `program`, `host`, `user` and"
+                            + " `pid` if they are known."),
+            Map.entry("visibility", "Lists and counts cover only the names that the identity may see."));
 
     private final JsonObject requests = read("requests-openapi.json");
     private final JsonObject admin = read("admin-openapi.json");
@@ -33,7 +46,7 @@ final class RoutesPage {
     /** The named schemas of the current API's answers. */
     private final Map<String, JsonObject> bodies = new TreeMap<>();
 
-    /** The first route of each input, by its name and description. Later routes refer to it. */
+    /** The first route with each row of an input or a status. Later routes refer to it. */
     private final Map<String, String> firstUses = new HashMap<>();
 
     /** The rows that describe the headers of the current API's responses. */
@@ -53,14 +66,18 @@ final class RoutesPage {
                 [The guide](../http.md) has the rules for a client. [The list of error codes](http-details.md#errors) includes those
                 that belong to no route.
                 """);
-        addApi("Locks and records", requests.getAsJsonObject("paths"));
-        addApi("Administration", admin);
-        addApi("The REST API of LDLM", ldlm.getAsJsonObject("paths"));
+        addApi("Locks and records", "", requests.getAsJsonObject("paths"));
+        StringBuilder notes = new StringBuilder("\nThe routes below refer to these notes:\n\n");
+        NOTES.forEach(note -> notes.append("* **" + note.getKey() + "**: " + note.getValue() + "\n"));
+        notes.append(
+                "* **time**: The response has the integer `time_millis`: the server's clock, in milliseconds since 1970.\n");
+        addApi("Administration", notes.toString(), admin);
+        addApi("The REST API of LDLM", "", ldlm.getAsJsonObject("paths"));
         return page.toString();
     }
 
-    private void addApi(String heading, JsonObject paths) {
-        page.append("\n## " + heading + "\n");
+    private void addApi(String heading, String introduction, JsonObject paths) {
+        page.append("\n## " + heading + "\n" + introduction);
         Map<String, String> shared = sharedRows(paths);
         for (String path : paths.keySet()) {
             JsonObject methods = paths.getAsJsonObject(path);
@@ -68,7 +85,7 @@ final class RoutesPage {
                 if (!method.equals("parameters")) {
                     String route = "`" + method.toUpperCase(Locale.ROOT) + " " + path + "`";
                     page.append("\n### " + route + "\n");
-                    addRoute(route, methods, methods.getAsJsonObject(method), shared);
+                    addRoute(heading, route, methods, methods.getAsJsonObject(method), shared);
                 }
             }
         }
@@ -106,44 +123,87 @@ final class RoutesPage {
         return rows;
     }
 
-    private void addRoute(String route, JsonObject path, JsonObject operation, Map<String, String> shared) {
-        page.append("\n" + (text(operation, "summary") + ". " + text(operation, "description")).strip() + "\n");
-        List<String> inputs = new ArrayList<>();
+    private void addRoute(String api, String route, JsonObject path, JsonObject operation, Map<String, String> shared) {
+        String description = (text(operation, "summary") + ". " + text(operation, "description")).strip();
+        List<String> notes = new ArrayList<>();
+        for (Map.Entry<String, String> note : NOTES) {
+            if (description.contains(" " + note.getValue())) {
+                description = description.replace(" " + note.getValue(), "");
+                notes.add(note.getKey());
+            }
+        }
+        JsonObject responses = child(operation, "responses");
+        Map<String, List<String>> fieldsByStatus = new TreeMap<>();
+        for (String status : responses.keySet()) {
+            JsonObject schema = bodyOf(child(responses, status));
+            if (parts(schema).noneMatch(part -> part.has("$ref"))) {
+                List<String> fields = fields("", schema);
+                if (fields.remove(TIME_FIELD)) {
+                    notes.add("time");
+                }
+                fieldsByStatus.put(status, fields);
+            }
+        }
+        page.append("\n" + description);
+        page.append(notes.isEmpty() ? "\n" : " " + link("Notes", api) + ": " + String.join(", ", notes) + ".\n");
+        addInputs(route, path, operation);
+
+        List<String> own = new ArrayList<>();
+        List<String> common = new ArrayList<>();
+        for (String status : responses.keySet()) {
+            String row = statusRow(status, child(responses, status));
+            // The table of its fields says more than this row.
+            boolean isDescribedByFields = row.equals(status + " |  | The response.")
+                    && !fieldsByStatus.getOrDefault(status, List.of()).isEmpty();
+            if (row.equals(shared.get(status))) {
+                common.add(status);
+            } else if (!isDescribedByFields) {
+                String first = row.length() > MAX_REPEATED_LENGTH ? firstUses.putIfAbsent(row, route) : null;
+                own.add(first == null ? row : status + " |  | As for " + link(first, first) + ".");
+            }
+        }
+        fieldsByStatus.forEach((status, fields) -> addTable("field of " + status + " | type | meaning", fields));
+        addTable("status | body | meaning", own);
+        if (!common.isEmpty()) {
+            page.append("\n" + link("Common statuses", api + ": common statuses") + ": " + String.join(", ", common)
+                    + ".\n");
+        }
+    }
+
+    /** Describes the new inputs of a route, and names those that an earlier route has. */
+    private void addInputs(String route, JsonObject path, JsonObject operation) {
+        List<String> rows = new ArrayList<>();
         for (JsonObject owner : List.of(path, operation)) {
             for (JsonElement element :
                     Objects.requireNonNullElse(owner.getAsJsonArray("parameters"), new JsonArray())) {
                 JsonObject parameter = resolve(element);
-                inputs.add(input(
-                        route, text(parameter, "name"), text(parameter, "in"), child(parameter, "schema"), parameter));
+                rows.add(input(text(parameter, "name"), text(parameter, "in"), child(parameter, "schema"), parameter));
             }
         }
         JsonObject fields = child(operation, "requestBody", "content", "application/json", "schema", "properties");
         for (String name : fields.keySet()) {
-            inputs.add(input(route, name, "body", child(fields, name), fields.getAsJsonObject(name)));
+            rows.add(input(name, "body", child(fields, name), fields.getAsJsonObject(name)));
         }
-        addTable("input | in | values | meaning", inputs);
-
         List<String> own = new ArrayList<>();
-        List<String> common = new ArrayList<>();
-        JsonObject responses = child(operation, "responses");
-        for (String status : responses.keySet()) {
-            String row = statusRow(status, child(responses, status));
-            if (row.equals(shared.get(status))) {
-                common.add(status);
-            } else {
+        Map<String, List<String>> namesByFirstUse = new LinkedHashMap<>();
+        for (String row : rows) {
+            String first = firstUses.putIfAbsent(row, route);
+            if (first == null) {
                 own.add(row);
+            } else {
+                namesByFirstUse
+                        .computeIfAbsent(first, unused -> new ArrayList<>())
+                        .add(cells(row).get(0));
             }
         }
-        if (!common.isEmpty()) {
-            own.add(String.join(", ", common) + " | | See the common statuses below.");
-        }
-        addTable("status | body | meaning", own);
-        for (String status : responses.keySet()) {
-            JsonObject schema = bodyOf(child(responses, status));
-            if (parts(schema).noneMatch(part -> part.has("$ref"))) {
-                addTable("field of " + status + " | type | meaning", fields("", schema));
-            }
-        }
+        namesByFirstUse.forEach((first, names) ->
+                page.append("\nTakes " + String.join(", ", names) + " as " + link(first, first) + " does.\n"));
+        addTable("input | in | values | meaning", own);
+    }
+
+    private static String link(String text, String heading) {
+        return "[" + text + "](#"
+                + heading.toLowerCase(Locale.ROOT).replace(' ', '-').replaceAll("[^\\w-]", "") + ")";
     }
 
     private String statusRow(String status, JsonObject response) {
@@ -196,8 +256,15 @@ final class RoutesPage {
         for (String name : child(schema, "properties").keySet()) {
             JsonObject field = child(schema, "properties", name);
             List<String> types = choices(field).isEmpty() ? words(field, "type").toList() : choices(field);
-            rows.add(String.join(
-                    " | ", "`" + prefix + name + "`", String.join(", ", types), text(field, "description")));
+            String meaning = text(field, "description");
+            String rest = " | " + String.join(", ", types) + " | " + meaning;
+            int last = rows.size() - 1;
+            if (!meaning.isEmpty() && last >= 0 && rows.get(last).endsWith(rest)) {
+                // Neighbours with the same description share a row.
+                rows.set(last, cells(rows.get(last)).get(0) + ", `" + prefix + name + "`" + rest);
+            } else {
+                rows.add("`" + prefix + name + "`" + rest);
+            }
             rows.addAll(fields(prefix + name + ".", field));
             JsonObject items = child(field, "items");
             String first = items.has("properties") ? arrays.putIfAbsent(items, prefix + name) : null;
@@ -223,7 +290,7 @@ final class RoutesPage {
         return values.filter(value -> !value.isJsonNull()).map(JsonElement::getAsString);
     }
 
-    private String input(String route, String name, String place, JsonObject schema, JsonObject described) {
+    private String input(String name, String place, JsonObject schema, JsonObject described) {
         List<String> values = new ArrayList<>(choices(schema));
         if (schema.has("minimum") && schema.has("maximum")) {
             values.add(schema.get("minimum") + " to " + schema.get("maximum"));
@@ -235,20 +302,29 @@ final class RoutesPage {
         if (schema.has("default")) {
             values.add("default " + schema.get("default"));
         }
-        String meaning = text(described, "description");
-        String first = firstUses.putIfAbsent(name + meaning, route);
-        if (first != null && meaning.length() > MAX_REPEATED_LENGTH) {
-            String anchor = first.toLowerCase(Locale.ROOT).replace(' ', '-').replaceAll("[^\\w-]", "");
-            meaning = "See [" + first + "](#" + anchor + ").";
-        }
-        return String.join(" | ", "`" + name + "`", place, String.join(", ", values), meaning);
+        return String.join(" | ", "`" + name + "`", place, String.join(", ", values), text(described, "description"));
     }
 
+    /** Adds a table without the columns that are empty in all rows. */
     private void addTable(String header, List<String> rows) {
-        if (!rows.isEmpty()) {
-            page.append("\n| " + header + " |\n|" + "---|".repeat(header.split("\\|", -1).length) + "\n");
-            rows.forEach(row -> page.append("| " + row.replace('\n', ' ') + " |\n"));
+        if (rows.isEmpty()) {
+            return;
         }
+        List<Integer> columns = IntStream.range(0, cells(header).size())
+                .filter(column ->
+                        rows.stream().anyMatch(row -> !cells(row).get(column).isEmpty()))
+                .boxed()
+                .toList();
+        page.append("\n" + line(header, columns) + "|" + "---|".repeat(columns.size()) + "\n");
+        rows.forEach(row -> page.append(line(row, columns)));
+    }
+
+    private static String line(String row, List<Integer> columns) {
+        return "| " + String.join(" | ", columns.stream().map(cells(row)::get).toList()) + " |\n";
+    }
+
+    private static List<String> cells(String row) {
+        return List.of(row.replace('\n', ' ').split(" \\| ", -1));
     }
 
     /** Follows keys and references. A missing key leads to an empty object. */
