@@ -64,6 +64,9 @@ final class DatabaseConnection implements AutoCloseable {
 
     private volatile boolean aborted;
 
+    /** The id of the server's process; 0 before {@link #check}, and behind a pooler. */
+    private volatile int processId;
+
     /** When the running call began; 0 = there is none. */
     private volatile long callStartNanos;
 
@@ -114,6 +117,7 @@ final class DatabaseConnection implements AutoCloseable {
                     }
                     return row.getInt(1);
                 });
+        processId = pooled ? 0 : announced;
         int oldestClient = query("schema_version", row -> {
             version = row.next() ? row.getInt("version") : 0;
             return version == 0 ? 0 : row.getInt("oldest_client");
@@ -205,9 +209,30 @@ final class DatabaseConnection implements AutoCloseable {
     void reportTo(PooledConnectionReservation reservation, Duration connectTimeout) {
         long start = callStartNanos;
         if (start != 0 && System.nanoTime() - start >= SILENCE_NANOS) {
-            reservation.silent(connection, connectTimeout);
+            reservation.silent(connection, connectTimeout, this::isActiveAsSeenBy);
         } else {
             reservation.responds(connection);
+        }
+    }
+
+    /** Returns whether the server works on a call of this connection, as another connection sees it. <b>Blocks</b>. */
+    private boolean isActiveAsSeenBy(Connection other) {
+        try {
+            int timeoutMillis = other.getNetworkTimeout();
+            other.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
+            try (Statement statement = other.createStatement();
+                    ResultSet rows = statement.executeQuery(
+                            "SELECT 1 FROM pg_catalog.pg_stat_activity WHERE state = 'active' AND pid = "
+                                    + processId)) {
+                return rows.next();
+            } finally {
+                if (!other.getAutoCommit()) {
+                    other.rollback();
+                }
+                other.setNetworkTimeout(Runnable::run, timeoutMillis);
+            }
+        } catch (SQLException unknown) {
+            return false;
         }
     }
 

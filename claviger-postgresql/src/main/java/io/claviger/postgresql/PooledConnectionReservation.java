@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>For the same reason, the client asks for a spare connection as soon as its own is silent, long before it gives that
  * one up. If a firewall has forgotten the pool's idle connections too, the pool tests one of them for each request, for
  * seconds. So the requests double until one succeeds, and the pool tests its connections side by side.
+ * If the spare shows that the database is only slow, it goes back at once, because the application may have no other.
  */
 final class PooledConnectionReservation implements ConnectionSource, AutoCloseable {
     /** Enough for a pool with twice as many dead connections: after one round of tests, some requests get new ones. */
@@ -39,6 +41,7 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
     /** The requests for a spare connection since the one in use fell silent. */
     private int spareRequests;
 
+    private Predicate<Connection> showsSlowCall = spare -> false;
     private long attempts;
     private boolean closed;
 
@@ -75,9 +78,14 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
         return taken;
     }
 
-    /** Asks for a spare connection, with twice as many requests as before. Does not block. */
-    synchronized void silent(Connection connection, Duration timeout) {
+    /**
+     * Asks for a spare connection, with twice as many requests as before. Does not block.
+     *
+     * @param showsSlowCall asks on a spare connection whether the database works on the silent call
+     */
+    synchronized void silent(Connection connection, Duration timeout, Predicate<Connection> showsSlowCall) {
         if (inUse == connection && ready == null && !closed) {
+            this.showsSlowCall = showsSlowCall;
             int wanted = Math.min(MAX_SPARE_REQUESTS, Math.max(1, 2 * spareRequests));
             for (; spareRequests < wanted; spareRequests++) {
                 startBorrower(timeout);
@@ -123,10 +131,16 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
     private void borrow(Duration timeout) {
         try {
             Connection borrowed = pool.open(timeout);
+            Predicate<Connection> isNeedless;
             synchronized (this) {
                 borrowers.remove(Thread.currentThread());
+                isNeedless = spareRequests > 0 ? showsSlowCall : any -> false;
             }
-            keep(borrowed);
+            if (isNeedless.test(borrowed) && stopAsking()) {
+                giveBack(borrowed);
+            } else {
+                keep(borrowed);
+            }
         } catch (SQLException | RuntimeException | Error failed) {
             synchronized (this) {
                 if (borrowers.remove(Thread.currentThread())) {
@@ -135,6 +149,16 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
                 }
             }
         }
+    }
+
+    /** Makes no further request during this silence. Returns false if it has ended, since an attempt may wait now. */
+    private synchronized boolean stopAsking() {
+        if (spareRequests == 0) {
+            return false;
+        }
+        spareRequests = MAX_SPARE_REQUESTS;
+        dismissAllBut(0);
+        return true;
     }
 
     /** Keeps a connection for the next attempt. Returns it to the pool if the client has another one. */

@@ -44,6 +44,7 @@ class SilentConnectionTest {
     private LockClient connect(int poolSize) {
         pool.setJdbcUrl(server.jdbcUrl()
                 .replace(":" + address.getPort() + "/", ":" + network.address().getPort() + "/"));
+        pool.addDataSourceProperty("ApplicationName", schema);
         pool.setMaximumPoolSize(poolSize);
         pool.setConnectionTimeout(Duration.ofHours(1).toMillis());
         pool.setValidationTimeout(Duration.ofMinutes(10).toMillis());
@@ -60,6 +61,12 @@ class SilentConnectionTest {
 
     private HikariPoolMXBean state() {
         return pool.getHikariPoolMXBean();
+    }
+
+    /** Returns a connection of this pool whose last query has asked for the state of another; empty if there is none. */
+    private String probes() {
+        return server.sql("SELECT pid FROM pg_stat_activity WHERE application_name = '" + schema
+                + "' AND query LIKE '%pg_stat_activity%'");
     }
 
     /** Returns a transaction that holds up all requests for locks. */
@@ -99,18 +106,16 @@ class SilentConnectionTest {
 
     @Test
     void L16_callersThatQueueDuringTheSilenceDoNotGetAheadOfTheClient() throws Exception {
-        try (LockClient client = connect(2);
-                Connection blocking = blockingTransaction()) {
+        try (LockClient client = connect(2)) {
+            Connection ofApplication = pool.getConnection();
+            network.dropIdle(Duration.ZERO);
+            pool.evictConnection(ofApplication);
             CompletableFuture<Lease> request = client.lock("a").acquireAsync();
-            await("the spare connection").until(() -> state().getActiveConnections() == 2);
+            await("the spare connection").until(() -> !probes().isEmpty() && state().getActiveConnections() == 2);
             Future<Connection> caller = threads.submit(() -> pool.getConnection());
             await("the caller's wait").until(() -> state().getThreadsAwaitingConnection() > 0);
 
-            try (Statement statement = blocking.createStatement()) {
-                statement.execute("SELECT pg_terminate_backend(pid) FROM pg_locks WHERE NOT granted AND relation = '"
-                        + schema + ".gate'::regclass");
-            }
-            blocking.rollback();
+            network.heal();
 
             try (Connection ofCaller = caller.get();
                     Lease lease = request.get()) {
@@ -120,17 +125,20 @@ class SilentConnectionTest {
     }
 
     @Test
-    void aSlowCallKeepsItsConnection_andTheSpareOneIsReturned() throws Exception {
-        try (LockClient client = connect(3);
+    void aSlowCallKeepsItsConnection_andLeavesTheOtherToTheApplication() throws Exception {
+        try (LockClient client = connect(2);
                 Connection blocking = blockingTransaction()) {
             CompletableFuture<Lease> request = client.lock("a").acquireAsync();
-            await("the spare connection").until(() -> state().getActiveConnections() == 2);
+            await("the question on the spare connection").until(() -> !probes().isEmpty());
 
+            try (Connection ofApplication = pool.getConnection()) {
+                assertThat(ofApplication.isValid(0)).isTrue();
+                assertThat(request).isNotDone();
+            }
             blocking.rollback();
 
             request.get().close();
-            await("its return").until(() -> state().getActiveConnections() == 1);
-            assertThat(network.connections()).isEqualTo(3);
+            assertThat(network.connections()).isEqualTo(2);
         }
     }
 
