@@ -25,8 +25,9 @@ final class BackendAnnouncer {
                 + " server or a database");
     }
 
+    /** Leaves out the user, which can be a login with an encoded colon. */
     static void ofPostgres(String database, String schema) {
-        announce("in PostgreSQL, in the schema '" + schema + "' of " + database);
+        announce("in PostgreSQL, in the schema '" + schema + "' of " + database.replaceFirst("(?s)//.*@", "//"));
     }
 
     /** Any part of the address of an unknown backend could be a password, if the address has a login. */
@@ -34,23 +35,21 @@ final class BackendAnnouncer {
         announce("in " + StrayCharacters.remove(url).split(url.contains("@") ? ":" : "[?;#]", 2)[0]);
     }
 
-    /** Names the application's own clients. It creates no lazy one. */
+    /** Names the clients of the application or of a parent context. It creates no lazy one. */
     static void ofApplication(ConfigurableListableBeanFactory beans) {
-        announce("in the application's own client, so claviger.url has no effect: "
+        announce("in an existing client, so claviger.url has no effect here: "
                 + Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, LockClient.class, true, false))
                         .map(name -> "the bean '" + name + "'" + description(beans.getSingleton(name)))
                         .collect(Collectors.joining(", ")));
     }
 
-    /** Only the texts of Claviger's own classes are known to have no password. */
+    /** Only the texts of Claviger's own classes are known to have no password. A mock must get no call. */
     private static String description(@Nullable Object bean) {
-        return bean instanceof LockClient client && isOurs(client) && isOurs(client.backend())
+        return bean instanceof LockClient client
+                        && client.getClass().getName().equals("io.claviger.BackendLockClient")
+                        && client.backend().getClass().getName().matches("io\\.claviger\\.[^$]*")
                 ? " (" + client.backend() + ")"
                 : "";
-    }
-
-    private static boolean isOurs(@Nullable Object object) {
-        return object != null && object.getClass().getName().startsWith("io.claviger.");
     }
 
     private static void announce(String place) {

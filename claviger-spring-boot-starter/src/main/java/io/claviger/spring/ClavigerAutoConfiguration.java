@@ -15,7 +15,6 @@ import io.claviger.spring.internal.scheduling.StandByRegistry;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import net.javacrumbs.shedlock.core.LockProvider;
-import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -33,6 +32,8 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
@@ -40,6 +41,7 @@ import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.env.Environment;
 import org.springframework.core.io.ResourceLoader;
 import org.springframework.core.type.AnnotatedTypeMetadata;
@@ -103,13 +105,33 @@ class ClavigerAutoConfiguration {
     }
 
     @Bean
-    static SmartInitializingSingleton clavigerStartReport(
-            LockedPostProcessor locks, ConfigurableListableBeanFactory beans) {
+    static SmartInitializingSingleton clavigerBackendAnnouncement(ConfigurableListableBeanFactory beans) {
         return () -> {
-            if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, Client.class, true, false).length == 0) {
+            if (beans.getBeanNamesForType(Client.class, true, false).length == 0) {
                 BackendAnnouncer.ofApplication(beans);
             }
-            locks.warnOfUnproxiedBeans();
+        };
+    }
+
+    /** A post-processor sees neither the beans of a parent context nor those of a child, whose event arrives here too. */
+    @Bean
+    static ApplicationListener<ContextRefreshedEvent> clavigerUnproxiedBeans(
+            LockedPostProcessor locks, ConfigurableApplicationContext own) {
+        return new ApplicationListener<>() {
+            @Override
+            public void onApplicationEvent(ContextRefreshedEvent event) {
+                ApplicationContext next = event.getApplicationContext();
+                boolean isOwn = own.equals(next);
+                while (next instanceof ConfigurableApplicationContext context && context.isActive()) {
+                    locks.warnOfUnproxiedBeans(context.getBeanFactory());
+                    next = isOwn ? context.getParent() : null;
+                }
+            }
+
+            @Override
+            public boolean supportsAsyncExecution() {
+                return false;
+            }
         };
     }
 

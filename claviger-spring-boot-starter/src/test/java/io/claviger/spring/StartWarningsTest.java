@@ -18,6 +18,7 @@ import org.mockito.Mockito;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.BeanNameAware;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -28,12 +29,15 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.EventListener;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -73,6 +77,7 @@ class StartWarningsTest {
         start(runner.withBean("own", LockClient.class, () -> LockClient.connect("local:")));
         BackendAnnouncer.ofUrl("dynamodb:locks?endpoint=http://hunter2");
         BackendAnnouncer.ofUrl("other://app:hunter2?@host");
+        BackendAnnouncer.ofPostgres("postgresql://app:hunter2@db:5432/shop", "locks");
 
         assertThat(lines(log, "The locks are"))
                 .satisfiesExactly(
@@ -80,7 +85,8 @@ class StartWarningsTest {
                         line -> assertThat(line).endsWith("on the server 127.0.0.1:1"),
                         line -> assertThat(line).contains("the bean 'own'", "only within this JVM"),
                         line -> assertThat(line).endsWith("in dynamodb:locks"),
-                        line -> assertThat(line).endsWith("in other"));
+                        line -> assertThat(line).endsWith("in other"),
+                        line -> assertThat(line).endsWith("of postgresql://db:5432/shop"));
         assertThat(log).doesNotContain("hunter2");
     }
 
@@ -202,6 +208,49 @@ class StartWarningsTest {
         }
     }
 
+    interface Warming extends InitializingBean {
+        @Override
+        void afterPropertiesSet();
+
+        @PostConstruct
+        default void warm() {}
+    }
+
+    static class Service implements SmartLifecycle, Warming {
+        private boolean runs;
+
+        @Override
+        @Locked("a")
+        public void afterPropertiesSet() {
+            called("Service.afterPropertiesSet");
+        }
+
+        @Override
+        @Locked("a")
+        public void warm() {
+            called("Service.warm");
+        }
+
+        @Override
+        @Locked("a")
+        public void start() {
+            runs = true;
+            called("Service.start");
+        }
+
+        @Override
+        @Locked("a")
+        public void stop() {
+            runs = false;
+            called("Service.stop");
+        }
+
+        @Override
+        public boolean isRunning() {
+            return runs;
+        }
+    }
+
     static class Heir extends PackagePrivateJob {}
 
     @Configuration
@@ -234,6 +283,7 @@ class StartWarningsTest {
         runner.withUserConfiguration(Beans.class)
                 .withBean(Closing.class)
                 .withBean(Heir.class)
+                .withBean(Service.class)
                 .withInitializer(context -> context.getBeanFactory().registerSingleton("finished", new Finished()))
                 .run(context -> {
                     context.getBean(Early.class).work();
@@ -243,7 +293,7 @@ class StartWarningsTest {
                     LOCKED.put("PackagePrivateJob.work", PackagePrivateJob.isLockedIn(context.getBean(Heir.class)));
                 });
 
-        assertThat(LOCKED).hasSize(19).containsValues(true, false);
+        assertThat(LOCKED).hasSize(23).containsValues(true, false);
         assertThat(LOCKED)
                 .allSatisfy((method, isLocked) -> assertThat(lines(log, method + " takes no lock"))
                         .as(method)
@@ -251,7 +301,61 @@ class StartWarningsTest {
                         .allMatch(line -> line.contains("WARN") && line.matches(".*(runLocked|public)")));
     }
 
+    @Test
+    void beansOfAContextWithoutTheStarterAreNamed(CapturedOutput log) {
+        try (GenericApplicationContext parent = new AnnotationConfigApplicationContext(Early.class)) {
+            runner.withParent(parent)
+                    .run(context -> start(
+                            new ApplicationContextRunner().withParent(context).withBean(Pool.class)));
+        }
+        assertThat(log).contains("Early.work takes no lock", "Pool.shutdown takes no lock");
+    }
+
+    @Test
+    void aMockOfTheClientGetsNoCall() {
+        LockClient mock = Mockito.mock(LockClient.class);
+        runner.withBean(LockClient.class, () -> mock).run(context -> Mockito.verifyNoInteractions(mock));
+    }
+
+    static class Mail {
+        @Locked(value = "mail", once = "v1")
+        public String send() {
+            return "sent";
+        }
+    }
+
+    static class Alias {
+        @Bean
+        Object sender(Mail mail) {
+            return mail;
+        }
+    }
+
+    @Test
+    void aBeanWithASecondNameIsLockedOnce(CapturedOutput log) {
+        runner.withBean("mail", Mail.class)
+                .withUserConfiguration(Alias.class)
+                .run(context ->
+                        assertThat(context.getBean("sender", Mail.class).send()).isEqualTo("sent"));
+        assertThat(log).doesNotContain("count as one job");
+    }
+
     static class Harmless {
+        @Bean
+        FactoryBean<Closing> product() {
+            return new FactoryBean<>() {
+                @Override
+                public Closing getObject() {
+                    return new Closing();
+                }
+
+                @Override
+                public Class<?> getObjectType() {
+                    return Closing.class;
+                }
+            };
+        }
+
         @Bean(destroyMethod = "")
         Closing unmanaged() {
             return new Closing();
@@ -290,6 +394,7 @@ class StartWarningsTest {
                 .withInitializer(
                         context -> context.getBeanFactory().registerSingleton("mock", Mockito.mock(Finished.class)))
                 .run(context -> {
+                    assertThat(context.getBean("product")).isInstanceOf(Closing.class);
                     context.getBean("scoped", Pool.class).shutdown();
                     context.getBean(Early.class).work();
                 });
@@ -307,11 +412,19 @@ class StartWarningsTest {
         @Locked(value = "orders", oncePer = "schedule")
         public void archive() {}
 
-        @Locked(value = "mail", once = "{#invoice}")
+        @Locked(value = "mail/{#invoice}", once = "{#invoice}")
         public void sendInvoice(long invoice) {}
 
-        @Locked(value = "mail", once = "{#refund}")
+        @Locked(value = "mail/{#refund}", once = "{#refund}")
         public void sendRefund(long refund) {}
+
+        @Scheduled(fixedRate = 60_000)
+        @Locked(value = "poll", skip = true, atLeast = "30s")
+        public void pollShop() {}
+
+        @Scheduled(fixedRate = 60_000)
+        @Locked(value = "poll", skip = true, atLeast = "30s")
+        public void pollBank() {}
     }
 
     abstract static class Import {
@@ -335,7 +448,8 @@ class StartWarningsTest {
                 .allMatch(line -> line.contains("WARN") && line.contains("its own name"))
                 .satisfiesExactlyInAnyOrder(
                         line -> assertThat(line).contains("Orders.export", "Orders.archive", "'orders'"),
-                        line -> assertThat(line).contains("Orders.sendInvoice", "Orders.sendRefund", "'mail'"),
+                        line -> assertThat(line).contains("Orders.sendInvoice", "Orders.sendRefund", "'mail/{#"),
+                        line -> assertThat(line).contains("Orders.pollShop", "Orders.pollBank", "'poll'"),
                         line -> assertThat(line).contains("Prices.run", "Stock.run", "'import/{#tenant}'"),
                         line -> assertThat(line).contains("'prices'", "'morePrices'"));
     }

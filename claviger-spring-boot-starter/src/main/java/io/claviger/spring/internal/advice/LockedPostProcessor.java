@@ -76,30 +76,34 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
+        if (bean instanceof Advised known && known.indexOf(advisor()) >= 0) {
+            // A factory method has returned another bean. With a second advisor, a job would wait for itself.
+            return bean;
+        }
         Object processed = super.postProcessAfterInitialization(bean, name);
         if (processed instanceof Advised proxy && proxy.indexOf(advisor()) >= 0) {
             innermost.ifPresent(proxy::addAdvisor);
             addJobTasks(processed);
-            warnOfMistakes(name, ClassUtils.getUserClass(AopUtils.getTargetClass(processed)));
+            warnOfMistakes(name, bean, ClassUtils.getUserClass(AopUtils.getTargetClass(processed)));
         }
         return processed;
     }
 
-    private void warnOfMistakes(String bean, Class<?> type) {
+    private void warnOfMistakes(String bean, Object target, Class<?> type) {
         if (beans.containsBeanDefinition(bean)) {
             proxiedBeans.add(bean);
         }
         Map<Method, LockedMethod> locked = methodsOf(type);
-        unlockedCalls.checkProxied(bean, type, locked.keySet());
-        locked.forEach(
-                (method, settings) -> settings.jobIdentity().ifPresent(job -> sharedJobs.add(job, bean, type, method)));
+        unlockedCalls.checkProxied(bean, target, type, locked.keySet());
+        locked.forEach((method, settings) -> settings.jobIdentity()
+                .ifPresent(job -> sharedJobs.add(job, settings.nameTemplate(), bean, type, method)));
     }
 
     /** Warns of the singletons with locked methods that this post-processor has not seen, or could not proxy. */
-    public void warnOfUnproxiedBeans() {
-        for (String name : beans.getSingletonNames()) {
-            Object bean = beans.getSingleton(name);
-            if (bean == null || proxiedBeans.contains(name) || hasLocks(bean)) {
+    public void warnOfUnproxiedBeans(ConfigurableListableBeanFactory factory) {
+        for (String name : factory.getSingletonNames()) {
+            Object bean = factory.getSingleton(name);
+            if (bean == null || (factory.equals(beans) && proxiedBeans.contains(name)) || hasLocks(bean)) {
                 continue;
             }
             try {
@@ -112,14 +116,11 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         }
     }
 
-    /** Returns whether a bean is a proxy that takes locks, or one that does not show its advice. */
-    private static boolean hasLocks(Object bean) {
+    private static boolean hasLocks(@Nullable Object bean) {
         return AopUtils.isAopProxy(bean)
-                && (!(bean instanceof Advised proxy)
-                        || Stream.of(proxy.getAdvisors())
-                                .anyMatch(each -> each.getAdvice() instanceof LockedInterceptor)
-                        || Stream.ofNullable(AopProxyUtils.getSingletonTarget(proxy))
-                                .anyMatch(LockedPostProcessor::hasLocks));
+                && bean instanceof Advised proxy
+                && (Stream.of(proxy.getAdvisors()).anyMatch(each -> each.getAdvice() instanceof LockedInterceptor)
+                        || hasLocks(AopProxyUtils.getSingletonTarget(proxy)));
     }
 
     /** Unlike {@link #methodsOf}, this refuses no setting, and declares no job. */

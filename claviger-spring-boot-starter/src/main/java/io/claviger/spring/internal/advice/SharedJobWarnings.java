@@ -12,7 +12,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.util.ClassUtils;
 
-/** Warns of run-once methods that count as one job, so that the success of one suppresses the other. Thread-safe. */
+/** Warns of methods that count as one job, so that the run of one suppresses the other. Thread-safe. */
 final class SharedJobWarnings {
     private static final Log LOG = LogFactory.getLog(Locked.class);
 
@@ -28,13 +28,13 @@ final class SharedJobWarnings {
     /** Has no names of beans, of which an application can make any number. */
     private final Set<List<Object>> reported = new HashSet<>();
 
-    synchronized void add(JobIdentity job, String bean, Class<?> type, Method method) {
+    synchronized void add(JobIdentity job, String name, String bean, Class<?> type, Method method) {
         BeanMethod added = new BeanMethod(bean, type, method);
         BeanMethod earlier = first.putIfAbsent(job, added);
         if (earlier != null && !earlier.equals(added) && reported.add(List.of(type, method))) {
-            LOG.warn(earlier + " and " + added + " count as one job, because both have the name '" + job.name() + "'. "
+            LOG.warn(earlier + " and " + added + " count as one job, because both have the name '" + name + "'. "
                     + (job.isPeriodic()
-                            ? "In each period, the success of one can keep the other from running. Give each job its"
+                            ? "The run of one can keep the other from running. Give each job its"
                                     + " own name. For a later try of one job, give one method a second @Scheduled"
                             : "For equal keys, only one of them runs. Give each job its own name, or its own text in"
                                     + " the key"));

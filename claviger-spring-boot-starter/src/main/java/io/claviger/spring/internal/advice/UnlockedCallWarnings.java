@@ -14,10 +14,12 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.Aware;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -48,45 +50,51 @@ final class UnlockedCallWarnings {
     }
 
     /** Checks a bean that has its proxy. Spring creates and destroys the object behind that. */
-    void checkProxied(String bean, Class<?> type, Collection<Method> locked) {
-        AbstractBeanDefinition definition = beans.containsBeanDefinition(bean)
-                        && beans.getMergedBeanDefinition(bean) instanceof AbstractBeanDefinition merged
-                ? merged
-                : new RootBeanDefinition();
+    void checkProxied(String name, Object bean, Class<?> type, Collection<Method> locked) {
+        boolean isDeclared = beans.containsBeanDefinition(name);
+        // Spring neither sets up nor destroys the product of a FactoryBean.
+        boolean isManaged = !isDeclared || bean instanceof FactoryBean || !beans.isFactoryBean(name);
+        AbstractBeanDefinition definition =
+                isDeclared && beans.getMergedBeanDefinition(name) instanceof AbstractBeanDefinition merged
+                        ? merged
+                        : new RootBeanDefinition();
         for (Method method : locked) {
-            if (isCalledAtCreation(method, type, definition)) {
-                warn(method, type, "when Spring calls it to set up the bean '" + bean + "'" + CALLBACK_REMEDY);
-            } else if (!definition.isPrototype() && isCalledAtDestruction(method, type, definition)) {
-                warn(method, type, "when Spring calls it to destroy the bean '" + bean + "'" + CALLBACK_REMEDY);
+            String circumstance;
+            if (isManaged && isCalledAtCreation(method, type, definition)) {
+                circumstance = "when Spring calls it to set up the bean '" + name + "'" + CALLBACK_REMEDY;
+            } else if (isManaged && !definition.isPrototype() && isCalledAtDestruction(method, type, definition)) {
+                circumstance = "when Spring calls it to destroy the bean '" + name + "'" + CALLBACK_REMEDY;
+            } else if (isCalledByDefaultStop(method, type)) {
+                circumstance = "when Spring calls it to stop the bean '" + name + "'" + CALLBACK_REMEDY;
             } else if (!isVisibleTo(type, method)) {
-                warn(
-                        method,
-                        type,
-                        "in the bean '" + bean + "', which inherits this package-private method from another package."
-                                + " Make the method public");
+                circumstance = "in the bean '" + name + "', which inherits this package-private method from another"
+                        + " package. Make the method public";
+            } else {
+                continue;
             }
+            warn(method, bean, type, circumstance);
         }
     }
 
     /** Reports the methods of a bean that has no proxy. */
     void checkUnproxied(String name, Object bean, Class<?> type, Collection<Method> locked) {
-        if (locked.isEmpty() || isMock(bean)) {
-            return;
-        }
         for (Method method : locked) {
             warn(
                     method,
+                    bean,
                     type,
-                    "in the bean '" + name + "', which has no proxy: a post-processor has needed it too early, or it"
-                            + " was registered as a finished object. Declare it as an ordinary bean and inject it into"
-                            + " post-processors with @Lazy, or call LockClient.runLocked");
+                    "in the bean '" + name
+                            + "', which has no proxy of Claviger: a post-processor has needed it too early,"
+                            + " it was registered as a finished object, or its context has no auto-configuration. Declare it as an"
+                            + " ordinary bean and inject it into post-processors with @Lazy, or call LockClient.runLocked");
         }
     }
 
     private static boolean isCalledAtCreation(Method method, Class<?> type, AbstractBeanDefinition definition) {
-        Class<?> declaring = declaringInterface(method, type);
+        Class<?> declaring =
+                ClassUtils.getInterfaceMethodIfPossible(method, type).getDeclaringClass();
         return hasAny(method, AT_CREATION)
-                || declaring == InitializingBean.class
+                || (InitializingBean.class.isAssignableFrom(type) && isNamed(method, "afterPropertiesSet"))
                 || (declaring.isInterface()
                         && List.of(declaring.getInterfaces()).contains(Aware.class))
                 || isNamed(method, definition.getInitMethodNames());
@@ -99,24 +107,27 @@ final class UnlockedCallWarnings {
                         ? AutoCloseable.class.isAssignableFrom(type)
                         : name.equals(AbstractBeanDefinition.INFER_METHOD));
         return hasAny(method, AT_DESTRUCTION)
-                || declaringInterface(method, type) == DisposableBean.class
+                || (DisposableBean.class.isAssignableFrom(type) && isNamed(method, "destroy"))
                 || isNamed(method, definition.getDestroyMethodNames())
                 || (isInferred
                         && Modifier.isPublic(method.getModifiers())
-                        && isNamed(method, new String[] {ClassUtils.hasMethod(type, "close") ? "close" : "shutdown"}));
+                        && isNamed(method, ClassUtils.hasMethod(type, "close") ? "close" : "shutdown"));
     }
 
-    private static Class<?> declaringInterface(Method method, Class<?> type) {
-        return ClassUtils.getInterfaceMethodIfPossible(method, type).getDeclaringClass();
+    /** Spring calls {@code stop(Runnable)}, whose default calls {@code stop()} through {@code this}. */
+    private static boolean isCalledByDefaultStop(Method method, Class<?> type) {
+        return SmartLifecycle.class.isAssignableFrom(type)
+                && isNamed(method, "stop")
+                && ClassUtils.getMethod(type, "stop", Runnable.class).getDeclaringClass() == SmartLifecycle.class;
     }
 
     /** An overriding method is called in the place of the annotated one. */
     private static boolean hasAny(Method method, List<String> annotations) {
-        MergedAnnotations present = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.SUPERCLASS);
+        MergedAnnotations present = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
         return annotations.stream().anyMatch(present::isPresent);
     }
 
-    private static boolean isNamed(Method method, String @Nullable [] names) {
+    private static boolean isNamed(Method method, String @Nullable ... names) {
         return names != null
                 && method.getParameterCount() == 0
                 && Stream.of(names).anyMatch(method.getName()::equals);
@@ -128,7 +139,7 @@ final class UnlockedCallWarnings {
                 || method.getDeclaringClass().getPackageName().equals(type.getPackageName());
     }
 
-    /** Tests register their mocks as finished objects. A mock needs no lock. */
+    /** A mock of a test needs no lock. */
     private static boolean isMock(Object bean) {
         ClassLoader loader = ClassUtils.getDefaultClassLoader();
         if (!ClassUtils.isPresent("org.mockito.Mockito", loader)) {
@@ -141,8 +152,8 @@ final class UnlockedCallWarnings {
                 ReflectionUtils.invokeMethod(ClassUtils.getMethod(detailsOf.getReturnType(), "isMock"), details));
     }
 
-    private void warn(Method method, Class<?> type, String circumstance) {
-        if (reported.add(List.of(type, method))) {
+    private void warn(Method method, Object bean, Class<?> type, String circumstance) {
+        if (reported.add(List.of(type, method)) && !isMock(bean)) {
             LOG.warn(LockedMethod.location(method) + " takes no lock " + circumstance);
         }
     }

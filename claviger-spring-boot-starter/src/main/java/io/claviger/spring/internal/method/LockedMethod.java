@@ -190,10 +190,19 @@ public final class LockedMethod {
         return job.isPresent();
     }
 
-    /** Returns what selects the records of the job; empty if the method is no job, or if its schedule is disabled. */
+    /** Returns what selects the runs of the job; empty if the method is no job, or if its schedule is disabled. */
     public Optional<JobIdentity> jobIdentity() {
+        if (!isJob() && settings.skip() && options.atLeast().isPresent() && MethodCronSchedule.isScheduled(method)) {
+            // As with ShedLock, the minimum hold time lets one call run in the place of all.
+            return Optional.of(new JobIdentity(name.pattern(), Optional.empty()));
+        }
         return job.filter(once -> once.isExpected() || !hasPeriod() || !isScheduledJob())
                 .map(once -> once.identity(name));
+    }
+
+    /** Returns the name of the lock, with its expressions. */
+    public String nameTemplate() {
+        return name.template();
     }
 
     /** Returns whether the calendar gives the job its keys. */

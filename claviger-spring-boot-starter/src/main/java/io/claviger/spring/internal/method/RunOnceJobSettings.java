@@ -124,7 +124,7 @@ final class RunOnceJobSettings {
     }
 
     JobIdentity identity(LockNameTemplate name) {
-        return new JobIdentity(name.template(), keyPattern);
+        return new JobIdentity(name.pattern(), keyPattern);
     }
 
     private static LockNameTemplate key(String template, Method method, BeanFactory beans) {
