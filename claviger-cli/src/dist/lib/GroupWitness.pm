@@ -1,5 +1,6 @@
 # Tells which signals went to the supervisor's whole process group. The sender of a signal does not show that. So a child in
-# the group blocks all signals, and those that it has got stay pending.
+# the group blocks all signals, and those that it has got stay pending. The watchdog is outside of the group, and
+# blocks them too. If it has a signal as well, the sender has picked processes, as `pkill -P` does, and may have left some out.
 package GroupWitness;
 
 use strict;
@@ -8,11 +9,12 @@ use warnings;
 use POSIX ();
 use Watchdog;
 
-my ($witness, $reads, $writes, @to_close);
+my ($witness, $outsider, $reads, $writes, @to_close);
 
-# Call this with all signals blocked. The witness closes the given handles, and ends with its parent at the latest.
+# Call this with all signals blocked. The witness closes the handles that follow the id of the watchdog,
+# and ends with its parent at the latest.
 sub start {
-    @to_close = @_;
+    ($outsider, @to_close) = @_;
     pipe $reads, $writes or return;
     return replace();
 }
@@ -49,11 +51,17 @@ sub collected {
 # Returns the numbers of the signals that the group has got since the last call.
 sub take_signals {
     return if !$witness;
-    my ($mask) = Watchdog::slurp("/proc/$witness/status") =~ /^ShdPnd:\s*([[:xdigit:]]+)$/m or return;
-    my @bits    = reverse split //, unpack 'B*', pack 'H*', $mask;
-    my @signals = grep { $bits[ $_ - 1 ] } 1 .. @bits;
-    replace() if @signals;
-    return @signals;
+    my @signals = pending($witness) or return;
+    replace();
+    my %picked = map { $_ => 1 } pending($outsider);
+    return grep { !$picked{$_} } @signals;
+}
+
+sub pending {
+    my ($pid)  = @_;
+    my ($mask) = Watchdog::slurp("/proc/$pid/status") =~ /^ShdPnd:\s*([[:xdigit:]]+)$/m or return;
+    my @bits   = reverse split //, unpack 'B*', pack 'H*', $mask;
+    return grep { $bits[ $_ - 1 ] } 1 .. @bits;
 }
 
 1;

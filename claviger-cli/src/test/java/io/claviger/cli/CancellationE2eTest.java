@@ -141,6 +141,48 @@ class CancellationE2eTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"supervisor", "no Perl"})
+    void aSignalToTheDirectChildrenIsNoSignalToTheGroup(String system) throws Exception {
+        try (Program step = step(on(system), wrapper(server, "run", "n"), "perl tool grandchild; true")) {
+            assertThat(cancel(step, 1, "kill -TERM PID $(ps -o pid= --ppid PID)"))
+                    .containsExactly("grandchild TERM", "grandchild clean");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"supervisor", "no Perl"})
+    void aChildThatBeginsAfterTheSignalGetsTerm(String system) throws Exception {
+        String late = "trap 'perl tool late & until grep -q late log; do sleep 0.1; done; exit 1' TERM";
+        try (Program step = step(on(system), wrapper(server, "run", "n"), late + "; perl tool early & wait")) {
+            assertThat(cancel(step, 1, "kill -TERM -- -PID"))
+                    .containsExactlyInAnyOrder("early TERM", "early clean", "late TERM", "late clean");
+        }
+    }
+
+    @Test
+    void anInterruptEndsANestedWaitInTheBackground() throws Exception {
+        String nested = "'" + String.join("' '", wrapper(server, "run", "busy")) + "' true & wait";
+        try (Lease busy = others.lock("busy").acquire();
+                Program step = step(List.of(), wrapper(server, "run", "n", "--grace=20s"), nested)) {
+            await("its wait").until(() -> server.waiters(busy.name()) == 1);
+            CliPrograms.start(Map.of(), List.of("bash", "-c", "kill -INT -- -" + step.pid()))
+                    .await();
+            assertThat(step.status()).isEqualTo(130);
+            assertThat(step.err()).isEmpty();
+        }
+    }
+
+    @Test
+    void anAcquireThatWaitsForItsOwnCallerSaysSo() throws Exception {
+        String acquire = "exec '" + JobLauncher.HOME.resolve("bin/claviger") + "' acquire --lease 1m --handle handle n";
+        try (Program step = step(List.of(), wrapper(server, "run", "n"), acquire)) {
+            await("the explanation").until(() -> step.err().contains("A caller of this command holds 'n'"));
+            step.handle().destroy();
+            assertThat(step.status()).isEqualTo(143);
+        }
+    }
+
     @Test
     void withoutProcTheLabelStillNamesTheHost() throws Exception {
         List<String> variables = new ArrayList<>(List.of("env", "-u", "HOSTNAME"));

@@ -154,13 +154,13 @@ class HandleFileTest {
     }
 
     @Test
-    void anotherServerDoesNotPassForASuccessfulRelease() throws Exception {
+    void anotherAddressThatDoesNotKnowTheHandleIsNamed() throws Exception {
         first.held();
         try (TestServer other = TestServer.start()) {
             HandleCommands elsewhere = first.with("CLAVIGER_URL", other.url());
             String message = "the handle is from 127.0.0.1:" + server.text().getPort();
 
-            assertFails(elsewhere.release(), 125, "may still be held", message);
+            assertFails(elsewhere.release(), 0, "WARNING", "may still be held", message);
             assertFails(elsewhere.renew("1h"), 122, message);
             assertFails(elsewhere.acquire(), 2, "may still be held", message);
         }

@@ -187,7 +187,8 @@ class PipelinesPageE2eTest {
                 "https://gitlab.example.com/acme/shop/-/pipelines/7");
         Path working = home.resolve("working");
         // Like a runner's script, this one goes on after its lines. So bash does not replace itself unless they say so.
-        try (Program step = CliPrograms.isolated(List.of("setsid", "env", "--default-signal", "bash", "-ec", lines + "\nexit"))
+        try (Program step = CliPrograms.isolated(
+                        List.of("setsid", "env", "--default-signal", "bash", "-ec", lines + "\nexit"))
                 .environment(environment)
                 .directory(home)
                 .start()) {

@@ -1,7 +1,6 @@
 package io.claviger.cli.handle;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
@@ -34,8 +33,9 @@ public final class ReleaseCommand extends HandleCommand {
         String name = LockFormatter.quoted(handle.name());
         Optional<String> other = handle.otherServer(server);
         if (other.isPresent()) {
-            printError(name + " may still be held: " + TerminalText.of(other.get()) + ". Check --url");
-            return ExitCodes.NO_SERVER;
+            // It may be a second release, from a runner that has another address for the same server.
+            printError("WARNING: " + name + " may still be held: " + TerminalText.of(other.get()) + ". Check --url");
+            return 0;
         }
         printError(name + " was not held: its lease has ended, or it was released, revoked or never granted");
         return 0;

@@ -2,31 +2,48 @@ package io.claviger.cli.process;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.OptionalInt;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells whether a signal went to the whole process group, for a JVM without a {@link Supervisor}. A shell in the group
+ * Tells whether a signal went to the whole process group, for a JVM without a {@link Supervisor}. A process in the group
  * dies of such a signal. Thread-safe.
  */
 final class GroupWitness {
-    /** The time in which a sender may go on to the other processes. {@code timeout} and systemd signal this one first. */
+    /** The witness is {@code cat}. A shell stands between, so that a signal to this JVM's children does not reach it. */
+    private static final String SCRIPT = "trap : HUP INT TERM USR1 USR2; PATH=/usr/bin:/bin:$PATH; cat; exit $?";
+
+    /** The time in which a sender may go on to the other processes. {@code timeout} signals this one first. */
     private static final Duration SETTLE = Duration.ofMillis(50);
 
-    /** A signal to this JVM within this time of the death of a witness is the same signal. */
-    private static final Duration SAME_SIGNAL = Duration.ofMillis(300);
+    /** How long this JVM may take to handle a signal that the witness has got. */
+    private static final Duration UNTIL_HANDLED = Duration.ofSeconds(5);
+
+    /** After that, a further signal within this time is the same one, as from {@code timeout}. */
+    private static final Duration AFTER_HANDLED = Duration.ofMillis(300);
+
+    /** How long the start of the next witness may take. */
+    private static final Duration RESTART = Duration.ofMillis(300);
 
     private static final int SIGNAL_BASE = 128;
 
+    /**
+     * A signal to the group.
+     *
+     * @param notBefore a time before the signal, by the clock of {@link ProcessHandle.Info#startInstant}
+     */
+    record GroupSignal(int number, Instant notBefore) {}
+
     private @Nullable Process shell;
-    private int lastSignal;
-    private long lastSignalNanos;
+    private Optional<GroupSignal> last = Optional.empty();
+    private long lastEndsNanos;
 
     /** Starts the witness. Without one, no signal counts as one to the group. */
     synchronized void start() {
         try {
-            Process started = new ProcessBuilder("/bin/sh", "-c", "while read -r line; do echo; done", "lock-witness")
+            Process started = new ProcessBuilder("/bin/sh", "-c", SCRIPT)
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             shell = started;
@@ -37,10 +54,14 @@ final class GroupWitness {
     }
 
     synchronized void stop() {
-        Process last = shell;
+        Process stopped = shell;
         shell = null;
-        if (last != null) {
-            last.destroyForcibly();
+        try {
+            if (stopped != null) {
+                stopped.getOutputStream().close();
+            }
+        } catch (IOException ended) {
+            // There is nothing left to stop.
         }
     }
 
@@ -49,33 +70,35 @@ final class GroupWitness {
      * second one would make many programs skip their clean-up.
      */
     synchronized void commandStarted() {
-        if (signal(Duration.ZERO).orElse(0) != Signals.Kind.INT.number()) {
-            lastSignal = 0;
-        }
+        last = signal(Duration.ZERO).filter(signal -> signal.number() == Signals.Kind.INT.number());
     }
 
-    /** Returns the number of the signal that the group has got just now. <b>Blocks</b> for a moment. */
-    OptionalInt signal() {
-        return signal(SETTLE);
+    /** Returns the signal that the group has got just now. <b>Blocks</b> for a moment. */
+    synchronized Optional<GroupSignal> signal() {
+        return signal(recent().isPresent() ? Duration.ZERO : SETTLE);
     }
 
-    private synchronized OptionalInt signal(Duration wait) {
+    /** Notes that this JVM has handled its own copy of that signal. */
+    synchronized void handled() {
+        lastEndsNanos = System.nanoTime() + AFTER_HANDLED.toNanos();
+    }
+
+    private Optional<GroupSignal> signal(Duration wait) {
         try {
-            Process probed = shell;
-            if (!isRecent() && probed != null && hasEnded(probed, wait)) {
+            if (shell != null && hasEnded(shell, wait)) {
                 replaceIfEnded();
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
-        return isRecent() ? OptionalInt.of(lastSignal) : OptionalInt.empty();
+        return recent();
     }
 
-    private boolean isRecent() {
-        return lastSignal > 0 && System.nanoTime() - lastSignalNanos < SAME_SIGNAL.toNanos();
+    private Optional<GroupSignal> recent() {
+        return last.filter(any -> System.nanoTime() - lastEndsNanos < 0);
     }
 
-    /** A shell with a pending signal dies before it responds, however busy the machine is. */
+    /** A process with a pending signal dies before it responds, however busy the machine is. */
     private static boolean hasEnded(Process shell, Duration wait) throws InterruptedException {
         if (shell.waitFor(wait.toMillis(), TimeUnit.MILLISECONDS)) {
             return true;
@@ -96,14 +119,20 @@ final class GroupWitness {
     }
 
     private synchronized void replaceIfEnded() {
-        if (shell != null && !shell.isAlive()) {
-            lastSignal = shell.exitValue() - SIGNAL_BASE;
-            lastSignalNanos = System.nanoTime();
-            shell = null;
-            // A shell that has failed by itself would fail again.
-            if (lastSignal > 0) {
-                start();
-            }
+        if (shell == null || shell.isAlive()) {
+            return;
+        }
+        int number = shell.exitValue() - SIGNAL_BASE;
+        shell = null;
+        // A shell that has failed by itself would fail again.
+        if (number > 0) {
+            start();
+            Instant notBefore = Optional.ofNullable(shell)
+                    .flatMap(next -> next.info().startInstant())
+                    .map(started -> started.minus(RESTART))
+                    .orElse(Instant.EPOCH);
+            last = Optional.of(new GroupSignal(number, notBefore));
+            lastEndsNanos = System.nanoTime() + UNTIL_HANDLED.toNanos();
         }
     }
 }

@@ -151,23 +151,27 @@ final class UnsupervisedProcess implements CommandProcess {
 
     private void forward(String signal, IntPredicate hasNumber) {
         signalled = true;
-        if (!reachedWithGroup(hasNumber).contains(process.toHandle()) && process.isAlive()) {
+        Optional<GroupWitness.GroupSignal> toGroup = witness.signal().filter(got -> hasNumber.test(got.number()));
+        // The search comes first, because the signal makes orphans.
+        List<ProcessHandle> running = tree.running();
+        boolean hasIt = toGroup.isPresent() && reached(toGroup.get(), running).contains(process.toHandle());
+        if (!hasIt && process.isAlive()) {
             Signals.send(signal, process.toHandle());
         }
+        toGroup.ifPresent(any -> witness.handled());
     }
 
-    /** Returns the processes that have just got a signal with the group. It searches first, because a signal makes orphans. */
-    private List<ProcessHandle> reachedWithGroup(IntPredicate hasNumber) {
-        List<ProcessHandle> running = tree.running();
-        int signal = witness.signal().orElse(0);
-        if (signal == 0 || !hasNumber.test(signal)) {
-            return List.of();
-        }
-        List<ProcessHandle> reached = ProcessGroups.inOwnGroup(running);
-        if (askedToStop.recent().isEmpty()) {
-            reached.stream().filter(each -> isAskedToStop(each, signal)).forEach(askedToStop::add);
-        }
-        return reached;
+    /** Returns the processes in the group, and notes those that its signal has asked to stop. */
+    private List<ProcessHandle> reached(GroupWitness.GroupSignal signal, List<ProcessHandle> running) {
+        List<ProcessHandle> members = ProcessGroups.inOwnGroup(running);
+        members.stream()
+                .filter(each -> each.info()
+                        .startInstant()
+                        .filter(start -> start.isBefore(signal.notBefore()))
+                        .isPresent())
+                .filter(each -> isAskedToStop(each, signal.number()))
+                .forEach(askedToStop::add);
+        return members;
     }
 
     /** The background processes of a shell ignore INT, and only {@code /proc} shows that. */
@@ -182,7 +186,9 @@ final class UnsupervisedProcess implements CommandProcess {
     @Override
     public Set<ProcessHandle> askedToStop() {
         // The command may die of the signal before this JVM handles it.
-        reachedWithGroup(any -> true);
+        if (askedToStop.recent().isEmpty()) {
+            witness.signal().ifPresent(signal -> reached(signal, tree.running()));
+        }
         return askedToStop.recent();
     }
 

@@ -106,8 +106,8 @@ final class DetachedLockAcquirer {
             if (!goesOn || Thread.currentThread().isInterrupted()) {
                 return response;
             }
-            if (isFirst && response.stage() == Stage.QUEUED && WaitAudience.isPresent(context.environment())) {
-                reporter.accept(NotGrantedMessage.waiting(selection, connection, context.clientFactory(), null));
+            if (isFirst && response.stage() == Stage.QUEUED) {
+                WaitAudience.explanation(selection, connection, context, null).ifPresent(reporter);
             }
         }
     }

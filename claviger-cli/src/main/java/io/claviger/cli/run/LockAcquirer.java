@@ -227,25 +227,13 @@ final class LockAcquirer implements AutoCloseable {
 
     /** Says who holds the lock. The lookups run in the background, so that they delay neither a grant nor a signal. */
     private void explainWait(AtomicBoolean waits) {
-        Thread explainer =
-                new Thread(() -> explanation().filter(line -> waits.get()).ifPresent(reporter), "explain");
+        // After a grant during the lookup, the line would name this process as the holder.
+        Runnable explain = () -> WaitAudience.explanation(selection, connection, context, client())
+                .filter(line -> waits.get() && events.isEmpty())
+                .ifPresent(reporter);
+        Thread explainer = new Thread(explain, "explain");
         explainer.setDaemon(true);
         explainer.start();
-    }
-
-    private Optional<String> explanation() {
-        Optional<String> own = WaitAudience.heldByCallers(selection.names(), client(), context.environment());
-        if (own.isEmpty() && !WaitAudience.isPresent(context.environment())) {
-            return Optional.empty();
-        }
-        String line = NotGrantedMessage.waiting(selection, connection, context.clientFactory(), client());
-        // After a grant during the query, the line names this process as the holder.
-        return Optional.of(line
-                        + own.map(
-                                        name -> ". A caller of this command holds '" + TerminalText.of(name)
-                                                + "', so the wait cannot end before that caller does. Remove the nested call, or use another name")
-                                .orElse(""))
-                .filter(any -> events.isEmpty());
     }
 
     private void connectAndAcquire(Optional<Duration> wholeLimit) {

@@ -1,8 +1,10 @@
 package io.claviger.cli.run;
 
-import io.claviger.Holder;
 import io.claviger.LockClient;
+import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.output.Terminal;
+import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.LockedCommand;
 import io.claviger.internal.ClientLabel;
 import java.util.List;
@@ -11,9 +13,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether a wait for a lock needs an explanation. Cron mails all output, so its ordinary waits get none. */
+/** Explains a wait for a lock, if it needs that. Cron mails all output, so its ordinary waits get none. */
 final class WaitAudience {
     /** GitHub, GitLab and most others set the first. The rest are those of Jenkins, Azure Pipelines and TeamCity. */
     private static final List<String> CI_VARIABLES = List.of("CI", "JENKINS_URL", "TF_BUILD", "TEAMCITY_VERSION");
@@ -31,16 +34,42 @@ final class WaitAudience {
     }
 
     /**
-     * Returns a lock that only enclosing jobs hold. They wait for this command, so its wait cannot end.
-     * <b>Blocks</b> for 5 s at most.
+     * Returns the line that names the holder; empty for an ordinary wait without a reader. <b>Blocks</b> for 10 s at most.
+     *
+     * @param client the client that waits; null for a detached lock
      */
-    static Optional<String> heldByCallers(List<String> names, LockClient client, Map<String, String> environment) {
+    static Optional<String> explanation(
+            LockSelection selection, ConnectionSettings connection, CliContext context, @Nullable LockClient client) {
+        Function<String, List<Owner>> owners = name -> client != null
+                ? client.holders(name).stream()
+                        .map(holder -> new Owner(holder.label(), holder.token().value()))
+                        .toList()
+                : context.clientFactory().inspectLock(connection, name).stream()
+                        .flatMap(report -> report.lock().holders().stream())
+                        .map(claim -> new Owner(claim.label(), claim.token().orElse(0)))
+                        .toList();
+        Optional<String> nested = heldByCallers(selection.names(), owners, context.environment())
+                .map(
+                        name -> ". A caller of this command holds '" + TerminalText.of(name)
+                                + "', so the wait cannot end before that caller does. Remove the nested call, or use another name");
+        if (nested.isEmpty() && !isPresent(context.environment())) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                NotGrantedMessage.waiting(selection, connection, context.clientFactory(), client) + nested.orElse(""));
+    }
+
+    private record Owner(String label, long token) {}
+
+    /** Returns a lock that only enclosing jobs hold. They wait for this command, so its wait cannot end. */
+    private static Optional<String> heldByCallers(
+            List<String> names, Function<String, List<Owner>> owners, Map<String, String> environment) {
         if (LockedCommand.enclosingTools(environment).isEmpty()) {
             return Optional.empty();
         }
         return CompletableFuture.supplyAsync(() -> names.stream()
                         .filter(name -> {
-                            List<Holder> holders = client.holders(name);
+                            List<Owner> holders = owners.apply(name);
                             return !holders.isEmpty()
                                     && holders.stream().allMatch(holder -> isCaller(name, holder, environment));
                         })
@@ -51,11 +80,9 @@ final class WaitAudience {
     }
 
     /** The variables name the innermost job, whatever its label is. The usual label also shows the other callers. */
-    private static boolean isCaller(String name, Holder holder, Map<String, String> environment) {
+    private static boolean isCaller(String name, Owner holder, Map<String, String> environment) {
         if (lists(environment.get("CLAVIGER_LOCK"), name)
-                && lists(
-                        environment.get("CLAVIGER_TOKEN"),
-                        String.valueOf(holder.token().value()))) {
+                && lists(environment.get("CLAVIGER_TOKEN"), String.valueOf(holder.token()))) {
             return true;
         }
         String label = " " + holder.label().replace('@', ' ');
