@@ -30,6 +30,12 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
+      <!-- For @GuardedBy, in classes that users do not see. Error Prone checks it. -->
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <!-- The client is tested against the server that it talks to. -->
       <groupId>io.claviger</groupId>
       <artifactId>claviger-server</artifactId>

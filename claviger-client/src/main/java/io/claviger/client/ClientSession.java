@@ -1,19 +1,17 @@
 package io.claviger.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.claviger.LossReason;
 import io.claviger.ServerAddress;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.client.PendingRequest.FailureCause;
-import io.claviger.engine.ByteReader;
-import io.claviger.engine.CorruptDataException;
+import io.claviger.client.SessionConnection.Phase;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
-import io.claviger.wire.ServerFrame;
-import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client's session with the server. It continues over any number of connections.
  *
- * <p><b>Frames.</b> Any thread may add a request to a queue. The loop makes frames of the queued requests. Requests that arrive while a
- * frame is being sent leave together in the next frame. A request gets its number when it is first sent.
+ * <p><b>Requests.</b> Any thread may add a request to a queue, from which the {@link SessionConnection} sends it. A request gets its
+ * number when it is first sent.
  *
  * <p><b>Broken connections.</b> The next connection continues the session and queries which grants are still held. It
  * sends the pending requests again, in the same order and with the same numbers (S8). Waiting lock requests are sent
@@ -35,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * were lost meanwhile. If the session's validity ends without a confirmation, the client gives up the session and opens
  * another one, because its holders have already been notified that their locks are lost.
  *
- * <p>The state is guarded by this object's monitor. Connections are used on the loop. Listeners are called there too, outside the monitor.
+ * <p>The state is guarded by the monitor of the connection. Listeners are called on the loop, outside the monitor.
  */
 final class ClientSession implements RequestSender, ReconnectScheduler.ReconnectableSession {
     private final ClientSettings settings;
@@ -47,24 +45,25 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
     private final ServerPingMonitor pings;
     private final RemoteWatches watches;
     private final GrantVerificationTracker verification = new GrantVerificationTracker();
-    private final Runnable flushTask = this::flush;
+    private final SessionConnection connection;
     private final long ttlNanos;
 
-    /** All fields below are guarded by this. */
+    @GuardedBy("connection")
     private final SendQueue queue;
 
+    @GuardedBy("connection")
     private final OutageTimeoutPolicy outage;
-    private Connector.@Nullable Stream stream;
-    private @Nullable FrameReceiver incoming;
-    private boolean ready;
-    private boolean flushing;
+
+    @GuardedBy("connection")
     private long id;
+
+    @GuardedBy("connection")
     private OwnerKey secret = new OwnerKey(0, 0);
+
+    @GuardedBy("connection")
     private int attachment;
 
-    /** Whether the server has accepted this connection. */
-    private boolean attached;
-
+    @GuardedBy("connection")
     private PendingRequest.@Nullable Failure ended;
 
     ClientSession(ClientSettings settings, TimeSource time, Connector connector, SessionListener listener) {
@@ -79,6 +78,7 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
         this.pings = new ServerPingMonitor(settings, time, connector::execute, listener, timers);
         this.queue = new SendQueue(
                 heartbeats::sent, connector.framesUnderWay(), new RequestBatchingPolicy(time, connector::isShared));
+        this.connection = new SessionConnection(connector, time, queue, pings, new ConnectionHandler());
         this.outage = new OutageTimeoutPolicy(settings, time, queue);
         this.reconnector = new ReconnectScheduler(settings, time, connector::execute, this);
     }
@@ -115,20 +115,20 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
 
     private void enqueue(PendingRequest request) {
         PendingRequest.Failure refusal;
-        boolean flush;
-        synchronized (this) {
+        synchronized (connection) {
             refusal = ended != null ? ended : outage.add(request, id != 0);
-            flush = beginFlush();
         }
         if (refusal != null) {
             request.fail(refusal);
         }
-        flushIf(flush);
+        connection.flush();
     }
 
     @Override
-    public synchronized boolean removeUnsent(PendingRequest request) {
-        return outage.takeBack(request);
+    public boolean removeUnsent(PendingRequest request) {
+        synchronized (connection) {
+            return outage.takeBack(request);
+        }
     }
 
     @Override
@@ -138,188 +138,113 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
 
     /** Adds a request without a number to the next frame. Does nothing without a connection. */
     void sendUnnumbered(Request request) {
-        boolean flush;
-        synchronized (this) {
-            if (!ready) {
+        synchronized (connection) {
+            if (!connection.takesRequests()) {
                 return;
             }
             queue.addUnnumbered(request);
-            flush = beginFlush();
         }
-        flushIf(flush);
+        connection.flush();
     }
-
-    // ------------------------------------------------------------------------------------------ sending, on the loop
 
     @Override
     public void connect(ServerAddress server) {
-        FrameReceiver receiver = new FrameReceiver();
         boolean attaching;
-        boolean flush = false;
-        synchronized (this) {
-            if (ended != null || stream != null) {
+        synchronized (connection) {
+            if (ended != null || hasStream()) {
                 return;
             }
             attaching = id != 0;
-            incoming = receiver;
-            attached = false;
             outage.connecting();
-            stream = connector.open(server, receiver);
-            SendTime now = now();
-            stream.send(queue.opening(opening(), now));
-            if (pings.isEnabled()) {
-                stream.send(queue.ping());
-            }
+            SendTime now = connection.open(server, this::opening);
             List<OwnerKey> held = attaching ? listener.held() : List.of();
             verification.begin(now, held.size());
             if (attaching) {
-                queue.prepareResend(held);
-                ready = true;
-                flush = beginFlush();
+                connection.reattach(held);
             }
         }
-        flushIf(flush);
         if (attaching) {
+            connection.flush();
             listener.attached();
         }
     }
 
     private Request.Opening opening() {
-        String password = settings.password();
-        return id == 0
-                ? new Request.Open(password, ttlNanos, settings.label().get())
-                : new Request.Attach(password, id, secret, ++attachment);
-    }
-
-    /** Returns whether the caller must flush after it has left the monitor. */
-    private boolean beginFlush() {
-        if (ready && !flushing && queue.hasNext()) {
-            flushing = true;
-            return true;
+        synchronized (connection) {
+            String password = settings.password();
+            return id == 0
+                    ? new Request.Open(password, ttlNanos, settings.label().get())
+                    : new Request.Attach(password, id, secret, ++attachment);
         }
-        return false;
-    }
-
-    private void flushIf(boolean flushBegun) {
-        if (flushBegun) {
-            connector.execute(flushTask);
-        }
-    }
-
-    private void flush() {
-        while (true) {
-            Connector.Stream to;
-            ByteBuffer frame;
-            synchronized (this) {
-                to = stream;
-                if (!ready || to == null || !queue.hasNext()) {
-                    flushing = false;
-                    return;
-                }
-                if (queue.awaitsCallers()) {
-                    break;
-                }
-                frame = queue.next(now());
-            }
-            // Outside the monitor, so that no caller waits meanwhile. Frames are made on the loop only, so the buffer
-            // stays unchanged.
-            to.send(frame);
-            pings.sent();
-        }
-        // The requests arrive as tasks of the loop, so this task must not wait for them.
-        SpinWaitPolicy.yieldCore();
-        connector.execute(flushTask);
     }
 
     // ------------------------------------------------------------------------------------------ receiving, on the loop
 
-    /** Receives the frames of one connection. Ignores them after a newer connection has replaced it. */
-    private final class FrameReceiver implements Connector.Listener {
+    private final class ConnectionHandler implements SessionConnection.Listener {
         @Override
-        public void received(ByteReader bytes) {
-            ServerFrame frame;
-            SendTime before;
-            try {
-                synchronized (ClientSession.this) {
-                    if (incoming != this) {
-                        return;
-                    }
-                    frame = ServerFrame.read(bytes, id);
-                    before = queue.timeOf(frame.applied());
-                    queue.forgetTimesBefore(frame.applied());
-                }
-            } catch (CorruptDataException invalid) {
-                dropStream(new Connector.Ending(
-                        false, "the server sent what the protocol does not allow: " + invalid.getMessage()));
-                return;
+        public long sessionId() {
+            synchronized (connection) {
+                return id;
             }
-            pings.received(frame.responses().isEmpty());
-            if (frame.responses().isEmpty()) {
-                heartbeats.onPingResponse();
-                reconnector.onPingResponse();
-            }
-            for (Response response : ResponseDeliveryOrder.of(frame.responses())) {
-                if (!isCurrent()) {
-                    return;
-                }
-                if (response.sequence() != 0) {
-                    handleResponse(response);
-                } else {
-                    handleUnnumbered(response, before);
-                }
-            }
+        }
+
+        @Override
+        public void detached() {
+            watches.disconnected();
         }
 
         @Override
         public void ended(Connector.Ending ending) {
-            synchronized (ClientSession.this) {
-                if (incoming != this) {
-                    return;
-                }
-                detach();
+            heartbeats.streamEnded();
+            if (ttlNanos == 0 && sessionId() != 0) {
+                // The server has ended this session, or will end it as soon as it notices the broken connection.
+                resetAndNotify(LossReason.SESSION_LOST);
             }
-            streamEnded(ending);
+            reconnector.failed(ending);
+        }
+
+        @Override
+        public void pingAnswered() {
+            heartbeats.onPingResponse();
+            reconnector.onPingResponse();
+        }
+
+        @Override
+        public void received(Response response, @Nullable SendTime before) {
+            if (response.sequence() != 0) {
+                handleResponse(response);
+            } else {
+                handleUnnumbered(response, before);
+            }
         }
 
         @Override
         public void waiterEnded() {
-            if (isCurrent()) {
-                listener.attached();
-            }
+            listener.attached();
         }
 
         @Override
         public void requestsFailed(String message) {
-            if (isCurrent()) {
-                List<PendingRequest> failed;
-                synchronized (ClientSession.this) {
-                    failed = queue.inFlight();
-                }
-                PendingRequest.fail(failed, FailureCause.UNREACHABLE, message);
-                endAndReopen(LossReason.SESSION_LOST);
+            List<PendingRequest> failed;
+            synchronized (connection) {
+                failed = queue.inFlight();
             }
-        }
-
-        private boolean isCurrent() {
-            synchronized (ClientSession.this) {
-                return incoming == this;
-            }
+            PendingRequest.fail(failed, FailureCause.UNREACHABLE, message);
+            endAndReopen(LossReason.SESSION_LOST);
         }
     }
 
     private void handleResponse(Response response) {
         PendingRequest request;
         SendTime sent;
-        boolean flush;
-        synchronized (this) {
+        synchronized (connection) {
             request = queue.complete(response);
             if (request == null) {
                 return;
             }
             sent = request.sent == null ? now() : request.sent;
-            flush = beginFlush();
         }
-        flushIf(flush);
+        connection.flush();
         if (!request.completed) {
             request.completed = true;
             try {
@@ -347,7 +272,8 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
         } else if (response instanceof Response.Verified verified) {
             verified(verified);
         } else if (response instanceof Response.Closed closed) {
-            closed(closed);
+            connection.refused();
+            connection.drop(ConnectionErrors.announced(closed));
         }
     }
 
@@ -369,20 +295,16 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
 
     private void opened(Response.Opened opened) {
         SendTime base;
-        boolean flush;
-        synchronized (this) {
+        synchronized (connection) {
             id = opened.session();
             secret = opened.secret();
             attachment = 1;
-            attached = true;
-            ready = true;
             outage.connected();
             base = verification.takeRenewal();
-            pings.start();
-            flush = beginFlush();
+            connection.accepted();
         }
         heartbeats.start(base == null ? now() : base);
-        flushIf(flush);
+        connection.flush();
         // Validity counts from the frame that opened the session. If the response was slow, much of it has already
         // passed.
         heartbeat();
@@ -391,14 +313,11 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
     }
 
     private void reattached(int level) {
-        boolean flush;
-        synchronized (this) {
-            attached = true;
+        synchronized (connection) {
             outage.connected();
-            pings.start();
-            flush = beginFlush();
+            connection.accepted();
         }
-        flushIf(flush);
+        connection.flush();
         watches.connected(level);
         reconnector.succeeded();
         heartbeats.resume();
@@ -413,7 +332,7 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
 
     private void confirmed(long clientFrame) {
         heartbeats.acknowledged(clientFrame);
-        synchronized (this) {
+        synchronized (connection) {
             SendTime sent = queue.timeOf(clientFrame);
             if (sent != null) {
                 verification.renewed(sent);
@@ -432,11 +351,9 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
     /** Handles the server's refusal to open or to continue the session. */
     private void refused(Event.Rejected refusal) {
         boolean open;
-        synchronized (this) {
+        synchronized (connection) {
             open = id == 0;
-            if (!attached) {
-                queue.connectionRefused();
-            }
+            connection.refused();
         }
         if (open) {
             reconnector.refused(refusal);
@@ -445,77 +362,23 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
         }
     }
 
-    private void closed(Response.Closed closed) {
-        Connector.Stream last;
-        synchronized (this) {
-            last = stream;
-            if (!attached) {
-                queue.connectionRefused();
-            }
-            detach();
-        }
-        if (last != null) {
-            last.end();
-            streamEnded(ConnectionErrors.announced(closed));
-        }
-    }
-
-    private void streamEnded(Connector.Ending ending) {
-        boolean bound;
-        synchronized (this) {
-            bound = ttlNanos == 0 && id != 0;
-        }
-        heartbeats.streamEnded();
-        if (bound) {
-            // The server has ended this session, or will end it as soon as it notices the broken connection.
-            resetAndNotify(LossReason.SESSION_LOST);
-        }
-        reconnector.failed(ending);
-    }
-
     // ------------------------------------------------------------------------------------------ the end
 
     @Override
     public void dropStream(Connector.Ending reason) {
-        Connector.Stream dropped;
-        synchronized (this) {
-            dropped = stream;
-            if (dropped == null) {
-                return;
-            }
-            detach();
-        }
-        dropped.end();
-        streamEnded(reason);
-    }
-
-    private void detach() {
-        stream = null;
-        incoming = null;
-        ready = false;
-        pings.stop();
-        watches.disconnected();
-        // If sending has failed with an exception, this is still set.
-        flushing = false;
+        connection.drop(reason);
     }
 
     /** Ends the session, notifies the server if there is a connection, and opens another session. */
     private void endAndReopen(LossReason reason) {
-        Connector.Stream last;
-        synchronized (this) {
+        synchronized (connection) {
             if (id == 0) {
                 return;
             }
-            last = stream;
-            if (last != null && reason != LossReason.SESSION_LOST) {
-                last.send(queue.endSessionFrame());
-            }
         }
-        if (last != null) {
-            last.end();
-        }
+        boolean wasConnected = connection.closeStream(reason != LossReason.SESSION_LOST);
         resetAndNotify(reason);
-        if (last == null) {
+        if (!wasConnected) {
             listener.unreachable(new PendingRequest.Failure(FailureCause.UNREACHABLE, true, reconnector.lastError()));
         }
         reconnector.reopenSession();
@@ -523,20 +386,21 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
 
     private void resetAndNotify(LossReason reason) {
         List<PendingRequest> dropped;
-        synchronized (this) {
+        synchronized (connection) {
             dropped = resetSession();
+            connection.detach();
         }
         heartbeats.stop();
         PendingRequest.fail(dropped, FailureCause.SESSION_ENDED, "the session has ended: " + reason);
         listener.sessionEnded(reason);
     }
 
+    @GuardedBy("connection")
     private List<PendingRequest> resetSession() {
         List<PendingRequest> dropped = queue.clear();
         id = 0;
         attachment = 0;
         verification.clear();
-        detach();
         return dropped;
     }
 
@@ -544,7 +408,7 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
     public void failStale(Connector.Ending lastError) {
         Map<PendingRequest, PendingRequest.Failure> stale = new LinkedHashMap<>();
         boolean beginsToFailAtOnce;
-        synchronized (this) {
+        synchronized (connection) {
             boolean failedAtOnce = outage.failsAtOnce();
             for (PendingRequest request : outage.takeStale(lastError, id != 0)) {
                 stale.put(request, outage.failure(request, id != 0, lastError.trouble()));
@@ -562,13 +426,13 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
     public void end(FailureCause cause, String message) {
         List<PendingRequest> dropped;
         Connector.Stream last;
-        synchronized (this) {
+        synchronized (connection) {
             if (ended != null) {
                 return;
             }
             ended = new PendingRequest.Failure(cause, false, message);
-            last = stream;
             dropped = resetSession();
+            last = connection.detach();
         }
         heartbeats.stop();
         reconnector.stop();
@@ -588,23 +452,25 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
     }
 
     @Override
-    public synchronized boolean hasStream() {
-        return stream != null;
+    public boolean hasStream() {
+        return connection.phase() != Phase.DISCONNECTED;
     }
 
     @Override
-    public synchronized boolean isConnecting() {
-        return stream != null && stream.isConnecting();
+    public boolean isConnecting() {
+        return connection.isConnecting();
     }
 
     @Override
-    public synchronized boolean isReady() {
-        return ready && !queue.holdsBack();
+    public boolean isReady() {
+        synchronized (connection) {
+            return connection.takesRequests() && !queue.holdsBack();
+        }
     }
 
     /** Returns whether there is a session, and a connection that has it or is about to continue it. */
-    synchronized boolean isOpenOrAttaching() {
-        return ready;
+    boolean isOpenOrAttaching() {
+        return connection.takesRequests();
     }
 
     @Override
@@ -612,8 +478,10 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
         return listener.awaitsGrant() || hasRequests();
     }
 
-    private synchronized boolean hasRequests() {
-        return queue.hasRequests();
+    private boolean hasRequests() {
+        synchronized (connection) {
+            return queue.hasRequests();
+        }
     }
 
     @Override
@@ -630,8 +498,8 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
         /** An older server refuses a client that sends an unknown request, so this needs the level of the current connection. */
         @Override
         public void send(Request request) {
-            synchronized (ClientSession.this) {
-                if (!attached || !watches.arePushed()) {
+            synchronized (connection) {
+                if (connection.phase() != Phase.OPEN || !watches.arePushed()) {
                     return;
                 }
             }
@@ -664,11 +532,7 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
 
         @Override
         public void ping() {
-            synchronized (ClientSession.this) {
-                if (stream != null) {
-                    stream.send(queue.ping());
-                }
-            }
+            connection.ping();
         }
 
         @Override
