@@ -10,13 +10,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import org.aspectj.lang.ProceedingJoinPoint;
 import org.aspectj.lang.annotation.Around;
 import org.aspectj.lang.annotation.Aspect;
 import org.springframework.boot.SpringApplication;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CachePut;
@@ -143,8 +143,8 @@ public class Neighbours {
         try (ConfigurableApplicationContext context = SpringApplication.run(
                 Neighbours.class,
                 "--claviger.url=" + url,
-                // The server still has the runs of the other versions of Spring Boot.
-                "--job.key=" + SpringBootVersion.getVersion(),
+                // The server still has the runs of earlier starts.
+                "--job.key=" + UUID.randomUUID(),
                 "--spring.lifecycle.timeout-per-shutdown-phase=1h",
                 "--spring.main.banner-mode=off",
                 "--spring.main.web-application-type=none",
