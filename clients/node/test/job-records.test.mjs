@@ -15,7 +15,7 @@ const STATUSES = {
   not_holding: 412,
 };
 
-const daily = (client, name, options, start = Date.now() - (Date.now() % 1000)) =>
+const daily = (client, name, options, start = new Date().setMilliseconds(0)) =>
   client.onceAt(name, new Date(start), new Date(start + DAY), options);
 const fail = () => JSON.parse('{');
 

@@ -12,7 +12,7 @@ const python = (code, ...words) =>
 const startOf = name => `.claviger/once/${name}/  `;
 const fieldsOf = async (client, key) => Object.fromEntries(new URLSearchParams((await client.records.get(key)).text));
 const HOUR = 3_600_000;
-const hourly = (client, name, options, start = Date.now() - (Date.now() % 1000)) =>
+const hourly = (client, name, options, start = new Date().setMilliseconds(0)) =>
   client.onceAt(name, new Date(start), new Date(start + HOUR), options);
 
 test('O1 one caller runs a job, and Python and Java see its success', async ({ client, open, name }) => {
@@ -172,7 +172,7 @@ test('O12 a start that cannot be written keeps no job from running', async ({ op
 });
 
 test('O11 a tolerance delays the time at which a job is overdue', async ({ client, name }) => {
-  const start = Date.now() - (Date.now() % 1000) - 2 * HOUR;
+  const start = new Date().setMilliseconds(0) - 2 * HOUR;
   const states = [];
   for (const toleranceMs of [undefined, 2 * HOUR]) {
     await hourly(client, `${name}/${toleranceMs}`, { toleranceMs }, start).run(() => {});
