@@ -7,6 +7,8 @@ import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.LockedCommand;
 import io.claviger.internal.ClientLabel;
+import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
+import io.claviger.wire.ProtocolTexts.ProcessLabel;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -85,9 +87,12 @@ final class WaitAudience {
                 && lists(environment.get("CLAVIGER_TOKEN"), String.valueOf(holder.token()))) {
             return true;
         }
-        String label = " " + holder.label().replace('@', ' ');
-        return LockedCommand.enclosingTools(environment).stream()
-                .anyMatch(pid -> label.contains(" " + ClientLabel.host() + " pid " + pid + " "));
+        String own =
+                IdentifiedLabel.parse(holder.label()).map(IdentifiedLabel::own).orElse(holder.label());
+        return ProcessLabel.parse(own)
+                .filter(process -> process.host().equals(ClientLabel.host()))
+                .filter(process -> LockedCommand.enclosingTools(environment).contains(String.valueOf(process.pid())))
+                .isPresent();
     }
 
     private static boolean lists(@Nullable String list, String element) {
