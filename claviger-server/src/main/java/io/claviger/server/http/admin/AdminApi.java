@@ -67,7 +67,7 @@ public final class AdminApi implements HttpApi {
         this.json = new JsonResponseWriter(guard.backlog());
         this.console = console;
         this.hasAccessFile = guard.access().isPresent();
-        this.node = new NodeStatusEndpoints(console, guard);
+        this.node = new NodeStatusEndpoints(console.node(), guard);
     }
 
     @Override
@@ -107,13 +107,13 @@ public final class AdminApi implements HttpApi {
         }
         JsonObject body = new JsonObject();
         body.addProperty("error", reason);
-        body.add("nodes", new Gson().toJsonTree(console.nodeStates(caller(context))));
+        body.add("nodes", new Gson().toJsonTree(console.node().nodeStates(caller(context))));
         return Optional.of(new ApiResponse(503, ApiResponse.JSON, body.toString()));
     }
 
     @Override
     public List<Route> routes() {
-        HealthCheckHandler health = new HealthCheckHandler(console);
+        HealthCheckHandler health = new HealthCheckHandler(console.node());
         Handler ready = probe(health::ready, HealthCheckHandler.NOT_READY);
         Handler serving = probe(health::serving, HealthCheckHandler.NOT_SERVING);
         List<Route> routes = new ArrayList<>(List.of(
@@ -141,22 +141,25 @@ public final class AdminApi implements HttpApi {
                 get("identity", context -> respond(context, 200, console.identity(caller(context)))),
                 get(
                         "server",
-                        queryHandler(context ->
-                                console.server(caller(context), number(context, "rates_after", 0), threads(context)))),
+                        queryHandler(context -> console.node()
+                                .server(caller(context), number(context, "rates_after", 0), threads(context)))),
                 get(
                         "overview",
-                        queryHandler(context -> console.overview(
-                                caller(context), number(context, "rates_after", 0), threads(context)))),
+                        queryHandler(context -> console.locks()
+                                .overview(caller(context), number(context, "rates_after", 0), threads(context)))),
                 get(
                         "locks",
-                        queryHandler(context -> console.locks(
-                                caller(context),
-                                text(context, "q"),
-                                constant(context, "show", LockFilter.ALL),
-                                constant(context, "sort", LockSortOrder.WAITERS),
-                                page(context),
-                                threads(context)))),
-                get("lock", queryHandler(context -> console.lock(caller(context), required(context, "name")))),
+                        queryHandler(context -> console.locks()
+                                .search(
+                                        caller(context),
+                                        text(context, "q"),
+                                        constant(context, "show", LockFilter.ALL),
+                                        constant(context, "sort", LockSortOrder.WAITERS),
+                                        page(context),
+                                        threads(context)))),
+                get(
+                        "lock",
+                        queryHandler(context -> console.locks().details(caller(context), required(context, "name")))),
                 new Route(
                         POST,
                         API + "unlock",
@@ -168,12 +171,13 @@ public final class AdminApi implements HttpApi {
                                 "the console at " + HttpCallContext.of(context).ip()))),
                 get(
                         "sessions",
-                        queryHandler(context -> console.sessions(
-                                caller(context),
-                                text(context, "q"),
-                                isSet(context, "waiting"),
-                                page(context),
-                                threads(context)))),
+                        queryHandler(context -> console.sessions()
+                                .search(
+                                        caller(context),
+                                        text(context, "q"),
+                                        isSet(context, "waiting"),
+                                        page(context),
+                                        threads(context)))),
                 get(
                         "jobs",
                         scanHandler(
@@ -183,7 +187,7 @@ public final class AdminApi implements HttpApi {
                         "records",
                         scanHandler(context ->
                                 console.records(caller(context), text(context, "q"), text(context, "after")))),
-                get("record-warnings", queryHandler(context -> console.recordWarnings(caller(context)))),
+                get("record-warnings", queryHandler(context -> console.node().recordWarnings(caller(context)))),
                 get(
                         "events",
                         context -> respond(
@@ -221,7 +225,7 @@ public final class AdminApi implements HttpApi {
         String accepted = Objects.requireNonNullElse(context.header("Accept"), "");
         String type = accepted.contains("application/openmetrics-text") ? OPEN_METRICS : PROMETHEUS;
         Executor threads = threads(context);
-        CompletionStage<String> page = console.metrics(caller(context), type, threads);
+        CompletionStage<String> page = console.node().metrics(caller(context), type, threads);
         // The thread that has written a page also sends it, so that no pages pile up in a queue.
         context.future(() -> withTimeout(page).thenAccept(text -> new ApiResponse(200, type, text).send(context)));
     }
@@ -230,13 +234,13 @@ public final class AdminApi implements HttpApi {
 
     /** A query to the console service. */
     private interface ConsoleQuery {
-        CompletionStage<Object> run(Context context);
+        CompletionStage<?> run(Context context);
     }
 
     /** Returns an endpoint that waits for the engine without a thread. */
     private Handler queryHandler(ConsoleQuery query) {
         return context -> {
-            CompletionStage<Object> pending = query.run(context);
+            CompletionStage<?> pending = query.run(context);
             context.future(() -> withTimeout(pending)
                     .handleAsync(
                             (found, failure) -> {

@@ -6,7 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
-import io.claviger.server.admin.AdminConsoleService;
+import io.claviger.server.admin.NodeStatusService;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.wire.ResourceShortage;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Handles the health checks. They need no password, so a response names no client and no lock. */
-record HealthCheckHandler(AdminConsoleService console) {
+record HealthCheckHandler(NodeStatusService node) {
     static final ApiResponse LIVE = response(200, "live", List.of());
     static final ApiResponse READY = response(200, "ready", List.of());
     static final ApiResponse NOT_READY = response(503, "not ready", List.of());
@@ -22,15 +22,15 @@ record HealthCheckHandler(AdminConsoleService console) {
 
     /** Reports whether the server accepts new work: nothing is full for all hosts, and it confirms a change. */
     CompletionStage<ApiResponse> ready() {
-        return console.shortages()
+        return node.shortages()
                 .thenCompose(full -> full.stream().noneMatch(ResourceShortage::affectsAllHosts)
-                        ? console.confirmChange().thenApply(confirmed -> response(200, "ready", full))
+                        ? node.confirmChange().thenApply(confirmed -> response(200, "ready", full))
                         : CompletableFuture.completedFuture(response(503, "not ready", full)));
     }
 
     /** Reports whether the server serves clients. A full server does, so that holders can renew and release. */
     CompletionStage<ApiResponse> serving() {
-        return console.shortages().thenApply(full -> response(200, "serving", full));
+        return node.shortages().thenApply(full -> response(200, "serving", full));
     }
 
     /** Adds a message to the response of a health check. */

@@ -1,6 +1,6 @@
 package io.claviger.server.http.admin;
 
-import io.claviger.server.admin.AdminConsoleService;
+import io.claviger.server.admin.NodeStatusService;
 import io.claviger.server.http.node.NodeJettyConnector;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.http.route.HttpCallContext;
@@ -16,7 +16,7 @@ import java.util.function.Function;
  * The readiness and metrics endpoints of the node that a client has connected to. They need neither a leader nor the
  * engine.
  */
-record NodeStatusEndpoints(AdminConsoleService console, ConnectionSecurityGuard guard) {
+record NodeStatusEndpoints(NodeStatusService node, ConnectionSecurityGuard guard) {
     static final String READY = "/node/ready";
     static final String METRICS = "/node/metrics";
 
@@ -45,15 +45,15 @@ record NodeStatusEndpoints(AdminConsoleService console, ConnectionSecurityGuard 
     }
 
     private ApiResponse ready() {
-        return console.nodeNotReadyReason()
+        return node.nodeNotReadyReason()
                 .map(reason -> HealthCheckHandler.withMessage(HealthCheckHandler.NOT_READY, reason))
-                .orElseGet(() -> console.isNodeDiskFull() ? DISK_FULL : HealthCheckHandler.READY);
+                .orElseGet(() -> node.isNodeDiskFull() ? DISK_FULL : HealthCheckHandler.READY);
     }
 
     private ApiResponse metrics(Context context) {
         return new ApiResponse(
                 200,
                 AdminApi.PROMETHEUS,
-                console.nodeMetrics(HttpCallContext.of(context).caller(), guard.certificateExpiry()));
+                node.nodeMetrics(HttpCallContext.of(context).caller(), guard.certificateExpiry()));
     }
 }
