@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 
 /**
  * The SQL that installs Claviger's tables and functions in a database. It is one statement, for {@code psql}, a migration tool or
@@ -22,6 +24,10 @@ public final class PostgresSchema {
     /** PostgreSQL cuts longer identifiers. */
     private static final int MAX_NAME_BYTES = 63;
 
+    /** The files in {@code schema/}, in the order of the text. The first opens the statement, and the last ends it. */
+    private static final List<String> PARTS = List.of(
+            "install", "tables", "helpers", "recovery", "commands", "sessions", "transactions", "queries", "rights");
+
     private PostgresSchema() {}
 
     /** Returns the SQL for the schema {@value #DEFAULT_NAME}. */
@@ -37,8 +43,16 @@ public final class PostgresSchema {
      */
     public static String sql(String name) {
         String identifier = identifier(name);
-        try (InputStream in = Objects.requireNonNull(PostgresSchema.class.getResourceAsStream("schema.sql"))) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8).replace(identifier(DEFAULT_NAME), identifier);
+        return PARTS.stream()
+                .map(PostgresSchema::read)
+                .collect(Collectors.joining("\n"))
+                .replace(identifier(DEFAULT_NAME), identifier);
+    }
+
+    private static String read(String part) {
+        try (InputStream in =
+                Objects.requireNonNull(PostgresSchema.class.getResourceAsStream("schema/" + part + ".sql"))) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
