@@ -3,8 +3,9 @@
 import os
 import re
 
+from support import ROOT
 from versions import coordinates, library, write_applications
-from workspace import JAVA, ROOT, Workspace, check, pom_value
+from workspace import JAVA, Workspace, check, pom_value
 
 TOO_OLD = "2.25.70"
 

@@ -4,12 +4,13 @@ import shutil
 import time
 from pathlib import Path
 
-from workspace import JAVA, Database, Workspace, await_that, check
+from support import Postgres, wait_until
+from workspace import JAVA, Workspace, check
 
 CHARGES_OF_AN_INSTANCE = 26
 
 
-def build(work: Workspace, example: str) -> Database:
+def build(work: Workspace, example: str) -> Postgres:
     """Adds the checks and a further backend to an example, and builds it with its tests."""
     project = work.folder / example
     for source in ("Checks.java", f"{example}/Start.java"):
@@ -24,7 +25,7 @@ def build(work: Workspace, example: str) -> Database:
     return database
 
 
-def run_instances(work: Workspace, database: Database, jars: list[Path], reports_first: int) -> None:
+def run_instances(work: Workspace, database: Postgres, jars: list[Path], reports_first: int) -> None:
     """Lets the instances write some reports, and stops them during the next one."""
     logs = [database.folder.with_suffix(f".{number}.log") for number in range(len(jars))]
 
@@ -35,7 +36,7 @@ def run_instances(work: Workspace, database: Database, jars: list[Path], reports
     def count(rows: str) -> int:
         return int(database.sql(f"SELECT count(*) FROM {rows}"))
 
-    blocker = work.start(database.folder.with_suffix(".psql.log"), database.psql)
+    blocker = work.start(database.folder.with_suffix(".psql.log"), database.psql())
 
     def tell_blocker(statements: str) -> None:
         assert blocker.stdin
@@ -44,7 +45,7 @@ def run_instances(work: Workspace, database: Database, jars: list[Path], reports
 
     def block_reports() -> None:
         tell_blocker("BEGIN; LOCK TABLE report IN EXCLUSIVE MODE;")
-        await_that(lambda: count("pg_locks WHERE relation = 'report'::regclass AND mode = 'ExclusiveLock' AND granted"), "psql locks")
+        wait_until(lambda: count("pg_locks WHERE relation = 'report'::regclass AND mode = 'ExclusiveLock' AND granted"), "psql locks")
 
     if not reports_first:
         block_reports()
@@ -53,24 +54,24 @@ def run_instances(work: Workspace, database: Database, jars: list[Path], reports
         work.start(log, [*JAVA, "-Dreport.cron=0/3 * * * * ?", "-jar", jar], **variables) for jar, log in zip(jars, logs)
     ]
     for instance, log in zip(instances, logs):
-        await_that(lambda: instance.poll() is not None or "checked" in log.read_text().split(), "it starts", seen)  # noqa: B023
+        wait_until(lambda: instance.poll() is not None or "checked" in log.read_text().split(), "it starts", seen)  # noqa: B023
         check(instance.poll() is None, "an instance passes its checks", seen())
     cents = int(database.sql("SELECT cents FROM account WHERE id = 1"))
     check(cents == 1000 - CHARGES_OF_AN_INSTANCE * len(jars), "no charge is lost", cents)
 
     if reports_first:
         wanted = count("report") + reports_first
-        await_that(lambda: count("report") >= wanted, "the job runs", seen)
+        wait_until(lambda: count("report") >= wanted, "the job runs", seen)
         block_reports()
-    await_that(lambda: count("pg_locks WHERE relation = 'report'::regclass AND NOT granted"), "a job has begun", seen)
-    await_that(lambda: count("claviger.locks WHERE name LIKE '%report' AND state = 'waits'"), "an instance stands by", seen)
+    wait_until(lambda: count("pg_locks WHERE relation = 'report'::regclass AND NOT granted"), "a job has begun", seen)
+    wait_until(lambda: count("claviger.locks WHERE name LIKE '%report' AND state = 'waits'"), "an instance stands by", seen)
     written = count("report")
     for instance in instances:
         instance.terminate()
     time.sleep(2)
     check(count("claviger.locks WHERE name LIKE '%report' AND state = 'holds'"), "a job keeps its lock at shutdown", seen())
     tell_blocker("COMMIT;")
-    await_that(lambda: all(instance.poll() is not None for instance in instances), "the instances end", seen)
+    wait_until(lambda: all(instance.poll() is not None for instance in instances), "the instances end", seen)
 
     check(count("report") > written, "the running job has ended", seen())
     runs = database.sql("SELECT key FROM claviger.runs WHERE state = 'succeeded' AND attempts = 1 ORDER BY key")

@@ -3,7 +3,8 @@
 import re
 import shutil
 
-from workspace import CLAVIGER, JAVA, ROOT, Workspace, await_that, check
+from support import ROOT, wait_until
+from workspace import CLAVIGER, JAVA, Workspace, check
 
 MANUAL = ROOT / "docs/reference/java-builds.md"
 MAIN = ["-m", "probe/probe.Main"]
@@ -85,7 +86,7 @@ def secured_addresses(work: Workspace) -> list[str]:
         shutil.chown(data / name, data.stat().st_uid)
         (data / name).chmod(0o600)
     database.sql("ALTER SYSTEM SET ssl = on; SELECT pg_reload_conf();")
-    await_that(lambda: database.sql("SHOW ssl") == "on", "PostgreSQL has TLS")
+    wait_until(lambda: database.sql("SHOW ssl") == "on", "PostgreSQL has TLS")
     ca = files / "ca.pem"
     return [
         f"claviger://localhost:{server['text'].split(':')[-1]}?ca={ca}",

@@ -5,7 +5,8 @@ import re
 import shutil
 from pathlib import Path
 
-from workspace import JAVA, ROOT, Workspace, check, pom_value
+from support import ROOT
+from workspace import JAVA, Workspace, check, pom_value
 
 GROUPS = ("org.springframework", "io.micrometer", "net.javacrumbs.shedlock")
 AGENT = "io.opentelemetry.javaagent:opentelemetry-javaagent:2.34.0"

@@ -7,12 +7,14 @@ import re
 import shutil
 import subprocess
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import ExitStack
 from functools import cached_property
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+from support import ROOT, Failure, Missing, Postgres
+from support.programs import MISSING_STATUS
+
 CLAVIGER = ROOT / "claviger"
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
 # Only ends what hangs.
@@ -32,25 +34,9 @@ ENVIRONMENT = {
 }
 
 
-class Failed(Exception):
-    """A check has failed."""
-
-
-class Skipped(Exception):
-    """A program that a check needs is missing."""
-
-
 def check(holds: object, promise: str, seen: object = "") -> None:
     if not holds:
-        raise Failed(f"not true: {promise}\n{seen}")
-
-
-def await_that(holds: Callable[[], object], promise: str, seen: Callable[[], object] = str) -> None:
-    end = time.monotonic() + TIMEOUT_SECONDS / 5
-    while not holds():
-        if time.monotonic() > end:
-            check(False, promise, seen())
-        time.sleep(0.2)
+        raise Failure(f"not true: {promise}\n{seen}")
 
 
 def pom_value(element: str) -> str:
@@ -119,8 +105,8 @@ class Workspace:
             text=True,
             timeout=TIMEOUT_SECONDS,
         )
-        if done.returncode == 3 and Path(words[0]).parent == ROOT / "lab":
-            raise Skipped(done.stdout.strip())
+        if done.returncode == MISSING_STATUS and Path(words[0]).parent == ROOT / "lab":
+            raise Missing(done.stdout.strip())
         check(done.returncode == status, f"this ends with {status}: {' '.join(words)[:300]}", done.stdout[-8000:])
         return done.stdout.strip()
 
@@ -155,7 +141,7 @@ class Workspace:
     def gradle(self, tasks: Iterable[str]) -> None:
         program = shutil.which("gradle") or shutil.which(str(ROOT / "target/tools/bin/gradle"))
         if not program:
-            raise Skipped("there is no gradle")
+            raise Missing("there is no gradle")
         of_pom = {
             "claviger": "version",
             "bootRequired": "spring-boot.required",
@@ -188,11 +174,8 @@ class Workspace:
             time.sleep(0.1)
         return dict(re.findall(r"^(text|grpc) (\S+)$", log.read_text(), re.MULTILINE))
 
-    def start_database(self, name: str) -> Database:
-        folder = self.folder / name
-        url = self.run([ROOT / "lab/database", "start", "postgresql", folder])
-        self.cleanup.callback(self.run, [ROOT / "lab/database", "stop", folder])
-        database = Database(self, folder, url)
+    def start_database(self, name: str) -> Postgres:
+        database = self.cleanup.enter_context(Postgres(self.folder / name))
         database.sql(self._schema)
         return database
 
@@ -237,14 +220,3 @@ class Workspace:
     def check_locks(self, start: Sequence[object], addresses: Iterable[str], subject: str) -> None:
         failures = [f"{address}: {result}" for address, result in self.probe(start, addresses).items() if result != "ok"]
         check(not failures, f"{subject} takes a lock at each address", "\n".join(failures))
-
-
-class Database:
-    def __init__(self, workspace: Workspace, folder: Path, url: str) -> None:
-        self.workspace = workspace
-        self.folder = folder
-        self.url = url
-        self.psql = [folder / "bin/psql", "-XqAt", "-v", "ON_ERROR_STOP=1", url.removeprefix("jdbc:")]
-
-    def sql(self, statements: str) -> str:
-        return self.workspace.run(self.psql, text=statements)

@@ -1,4 +1,4 @@
-"""The application's PostgreSQL, which lab/database runs."""
+"""The application's PostgreSQL."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import secrets
 from pathlib import Path
 
 from record import Write
-from tools import run
+from support import Postgres, run
 
 # As docs/fencing.md advises, a paused transaction blocks the next holder only for a limited time.
 SCHEMA = """
@@ -16,30 +16,26 @@ ALTER ROLE app SET idle_in_transaction_session_timeout = '10s';
 """
 
 
-class Database:
+class Database(Postgres):
     """The database `app`. Its owner `app` needs a password, and the superuser `test` does not."""
 
     def __init__(self, folder: Path) -> None:
-        self._first = self.folder = folder
+        super().__init__(folder)
+        self._first = folder
         self._standbys = 0
-        self.port = 0
         self.password = ""
 
     def start(self) -> None:
-        run("lab/database", "start", "postgresql", self.folder)
-        self.port = int((self.folder / "port").read_text())
+        super().start()
         access = self.folder / "data/pg_hba.conf"
         access.write_text("host all app 127.0.0.1/32 scram-sha-256\n" + access.read_text())
-        self._psql("postgres", "CREATE ROLE app LOGIN; CREATE DATABASE app OWNER app; SELECT pg_reload_conf()")
+        super().sql("CREATE ROLE app LOGIN; CREATE DATABASE app OWNER app; SELECT pg_reload_conf()")
         self.change_password()
         self.sql(SCHEMA)
 
-    def sql(self, text: str) -> str:
-        return self._psql("app", "SET ROLE app;\n" + text)
-
-    def _psql(self, database: str, text: str) -> str:
-        url = f"postgresql://test@127.0.0.1:{self.port}/{database}"
-        return run(self.folder / "bin/psql", "-XqAt", "-v", "ON_ERROR_STOP=1", url, stdin=text)
+    def sql(self, statements: str) -> str:
+        """Runs statements as the owner."""
+        return run(*self.psql("app"), stdin="SET ROLE app;\n" + statements)
 
     def change_password(self) -> None:
         self.password = secrets.token_hex(16)
@@ -48,9 +44,6 @@ class Database:
     def writes(self) -> list[Write]:
         rows = (row.rpartition("|") for row in self.sql("SELECT lock, token FROM fenced_write ORDER BY id").splitlines())
         return [Write(lock, int(token)) for lock, _, token in rows]
-
-    def command(self, verb: str) -> None:
-        run("lab/database", verb, self.folder)
 
     def start_standby(self) -> Path:
         self._standbys += 1

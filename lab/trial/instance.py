@@ -14,7 +14,7 @@ from pathlib import Path
 
 from host import Host
 from record import NEVER, Life
-from tools import PATIENCE_SECONDS, TrialError, free_port
+from support import PATIENCE_SECONDS, Failure, free_port
 
 
 def processes_of(session: int) -> list[int]:
@@ -83,7 +83,7 @@ class Instance:
                 self.life.ready = time.time()
                 return True
             if time.time() - self.life.started > PATIENCE_SECONDS:
-                raise TrialError(f"instance {self.name} has not started within {PATIENCE_SECONDS} s")
+                raise Failure(f"instance {self.name} has not started within {PATIENCE_SECONDS} s")
             time.sleep(0.1)
         return False
 

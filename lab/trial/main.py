@@ -21,6 +21,8 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+
 from events import EVENTS, MOMENTS, Event, await_moment, events_of, plan, sleep_until
 from facts import Facts
 from host import ROOT, Host
@@ -28,7 +30,8 @@ from judge import RULES
 from notifications import one_for_each_change
 from record import Record
 from stores import STORES
-from tools import Tools, TrialError
+from support import Failure
+from tools import Tools
 from trial import Trial
 
 SHOWN_KINDS = 8
@@ -106,7 +109,7 @@ def play(trial: Trial, chosen: list[tuple[Event, str]], seed: str, deadline: flo
         if deadline == math.inf or count == len(trial.record.spans):
             break
     if not happened:
-        raise TrialError("the time is too short for any event. Raise --minutes, or name fewer hosts and stores")
+        raise Failure("the time is too short for any event. Raise --minutes, or name fewer hosts and stores")
     if missed := [event.name for event in [event for event, _ in chosen] or events_of(host) if event.name not in happened]:
         print(f"  no time for: {', '.join(missed)}")
     if deadline != math.inf:
@@ -183,7 +186,7 @@ def side_by_side(trials: list[Callable[[], bool]]) -> list[bool]:
         for process in processes:
             process.join()
     if any(process.exitcode not in (0, 1) for process in processes):
-        raise TrialError("a trial could not run")
+        raise Failure("a trial could not run")
     return [process.exitcode == 0 for process in processes]
 
 
@@ -214,7 +217,7 @@ def run_trials(options: argparse.Namespace) -> bool:
 def status_of(trials: Callable[[], bool]) -> int:
     try:
         return 0 if trials() else 1
-    except (TrialError, subprocess.SubprocessError) as failure:
+    except (Failure, subprocess.SubprocessError) as failure:
         print(f"lab/applications: {failure}", file=sys.stderr)
         return 3
 

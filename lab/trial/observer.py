@@ -14,7 +14,7 @@ from pathlib import Path
 from host import Host
 from record import Check, Delay, Line, Record
 from stores import Store
-from tools import PATIENCE_SECONDS
+from support import PATIENCE_SECONDS
 
 POLL_SECONDS = 0.1
 

@@ -15,7 +15,8 @@ from pathlib import Path
 
 from database import Database
 from host import Host
-from tools import Proxies, Tools, free_port, run
+from support import free_port, run
+from tools import Proxies, Tools
 
 # A server follows its access file within this time.
 ACCESS_FILE_SECONDS = 5

@@ -7,32 +7,7 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-from host import ROOT
-
-# Only a step that hangs needs this long.
-PATIENCE_SECONDS = 180
-
-
-class TrialError(Exception):
-    """The trial cannot go on, so there is no verdict."""
-
-
-def run(*command: object, variables: dict[str, str] | None = None, stdin: str = "", timeout: float = PATIENCE_SECONDS) -> str:
-    """Runs a program that must succeed, and returns its output."""
-    words = [str(word) for word in command]
-    try:
-        ran = subprocess.run(
-            words, cwd=ROOT, env={**os.environ, **(variables or {})}, input=stdin, capture_output=True, text=True, timeout=timeout
-        )
-    except subprocess.TimeoutExpired as late:
-        raise TrialError(f"'{' '.join(words)}' has not ended within {timeout} s") from late
-    if ran.returncode != 0:
-        raise TrialError(f"'{' '.join(words)}' has ended with status {ran.returncode}: {ran.stderr}{ran.stdout}")
-    return ran.stdout.strip()
-
-
-def free_port() -> int:
-    return int(run("lab/free-port"))
+from support import PATIENCE_SECONDS, ROOT, Failure, run
 
 
 @dataclass(frozen=True)
@@ -76,7 +51,7 @@ class Proxies:
         print(*words, file=self._driver.stdin, flush=True)
         answer = self._driver.stdout.readline()
         if not answer:
-            raise TrialError(f"the proxy has ended at the command {words}")
+            raise Failure(f"the proxy has ended at the command {words}")
         return int(answer)
 
     def close(self) -> None:

@@ -18,7 +18,8 @@ from machine import Clock, start_probe
 from observer import Observer
 from record import NEVER, Record, Span, Work
 from stores import STORES
-from tools import Proxies, Tools, TrialError, free_port
+from support import Failure, free_port
+from tools import Proxies, Tools
 
 INSTANCES = 3
 DRAIN_SECONDS = 1
@@ -78,7 +79,7 @@ class Trial:
         self._observer.start_checks()
         self.record.begin = time.time()
         if self._not_recovered(self.record.begin):
-            raise TrialError("the application does not answer its requests, although nothing has happened to it")
+            raise Failure("the application does not answer its requests, although nothing has happened to it")
 
     def _warm_up(self) -> None:
         """Sends each request once. All instances are cold, so the whole load at once would overload a small machine."""
