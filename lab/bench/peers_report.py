@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from statistics import median
 from typing import Any
 
-from peers_settings import Row
+from peers_settings import CLUSTERS, Row
 
 Turn = dict[str, Any]
 Results = dict[Row, dict[str, list[Turn]]]
@@ -64,28 +64,57 @@ def details(results: Results) -> str:
     )
 
 
+def sync_millis(row: Row, turn: Turn) -> float:
+    return float(1000 / turn["syncs_per_s"] + row.spec.sync)
+
+
+def limit_millis(row: Row, turns: list[Turn]) -> float:
+    """No acquire can be faster than a round trip and a sync, and in a cluster one more round trip."""
+    return row.spec.distance + CLUSTERS.get(row.setting, 0) + median(sync_millis(row, turn) for turn in turns)
+
+
+def acquire_millis(turns: list[Turn], percentile: int) -> float:
+    """Of all rounds together."""
+    times = sorted(micros for turn in turns for micros in turn["acquires_us"])
+    return times[math.ceil(len(times) * percentile / 100) - 1] / 1000 if times else math.nan
+
+
+def times(results: Results) -> str:
+    lines = [["row", "limit ms", "service", "acquires", "p50 ms", "p99 ms", "p50 / limit", "claviger's p50 / this"]]
+    for row, services in results.items():
+        limit, ours = limit_millis(row, services["claviger"]), acquire_millis(services["claviger"], 50)
+        for name, turns in services.items():
+            count, p50 = sum(len(turn["acquires_us"]) for turn in turns), acquire_millis(turns, 50)
+            figures = (p50, acquire_millis(turns, 99), p50 / limit, ours / p50)
+            lines.append([str(row), number(limit), name, str(count), *map(number, figures)])
+    return f"{table(lines)}\nThe limit is a round trip and a sync, and in a cluster one more round trip."
+
+
 def disk_share(row: Row, turns: list[Turn]) -> str:
     """A thread's cycle waits for two syncs in a row, and so does a hand-off for one. At best, all threads share each sync."""
     most = 1 if rate_of(row) == "handoffs_per_s" else row.threads / 2
-    shares = [turn[rate_of(row)] / (most * turn["syncs_per_s"]) for turn in turns if "syncs_per_s" in turn]
+    shares = [turn[rate_of(row)] / most * sync_millis(row, turn) / 1000 for turn in turns if "syncs_per_s" in turn]
     return f"{100 * median(shares):.0f} %" if shares else "-"
 
 
 def summary(results: Results, idle: dict[str, float]) -> str:
     lines = [["row", "claviger/s", "of the disk's limit", "peer", "peer/s", "claviger / peer: median [min..max] of the rounds"]]
-    for row, services in results.items():
+    timed = {row: services for row, services in results.items() if row.spec.pause}
+    rated = {row: services for row, services in results.items() if row not in timed}
+    for row, services in rated.items():
         key, ours = rate_of(row), services["claviger"]
         rivals = [
             [name, middle(turns, key), spread(ratios(ours, turns, key))] for name, turns in services.items() if name != "claviger"
         ]
         lines += [[str(row), middle(ours, key), disk_share(row, ours), *rival] for rival in rivals or [["-", "-", "-"]]]
-    text = ["", table(lines)] if results else []
+    text = ["", times(timed)] if timed else []
+    text += ["", table(lines)] if rated else []
     shared = [turn for row, services in results.items() if row.load == "one" for turns in services.values() for turn in turns]
     if shared:
         violations = sum(turn["violations"] for turn in shared)
         text.append(f"On one name, the rates are hand-offs to a waiting thread. Two holders at once: {violations} times.")
     if syncs := [turn["syncs_per_s"] for services in results.values() for turn in services["claviger"] if "syncs_per_s" in turn]:
-        text.append(f"The disk allows {spread(syncs)} syncs a second. Its limit is reached if all threads share each sync.")
+        text.append(f"The disk itself allows {spread(syncs)} syncs a second. Its limit is reached if all threads share each sync.")
     if idle:
         text.append("resident memory of an idle durable server: " + ", ".join(f"{name} {mb:.0f} MB" for name, mb in idle.items()))
     return "\n".join(text)

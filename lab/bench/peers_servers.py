@@ -11,10 +11,12 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
+from peers_disk import SlowDisk
 from peers_processes import ROOT, Failure, Processes, free_ports, shell, without_claviger_settings
-from peers_settings import Settings
+from peers_settings import CLUSTERS, Settings
 
 VERSION_COMMANDS = {"redis": "redis-server --version", "postgres": "initdb --version", "etcd": "etcd --version"}
+RELAY_FLAGS = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmn256m"]
 QUIET_LOGGING = "-Dslf4j.internal.verbosity=ERROR"
 
 
@@ -68,14 +70,31 @@ def ask(port: int, request: bytes) -> bytes:
 
 
 class Servers:
-    def __init__(self, settings: Settings, programs: Programs, processes: Processes) -> None:
+    def __init__(self, settings: Settings, programs: Programs, processes: Processes, disk: SlowDisk | None = None) -> None:
         self.settings, self.programs, self.processes = settings, programs, processes
-        self.folder = processes.folder
+        self.folder, self.disk = processes.folder, disk
+        self.disk_variables = disk.variables if disk else {}
+
+    def delay_syncs(self, millis: int) -> None:
+        if self.disk:
+            self.disk.delay(millis)
+
+    def relayed(self, name: str, setting: str, ports: list[int]) -> list[int]:
+        """Returns the ports at which the nodes reach each other."""
+        if not CLUSTERS.get(setting):
+            return ports
+        command = [self.programs.java, *RELAY_FLAGS, "io.claviger.lab.bench.client.NodeRelays"]
+        command += [f"distance={CLUSTERS[setting]}", "ports=" + ",".join(map(str, ports))]
+        relays = self.processes.start(f"{name}-relays", command, {"CLASSPATH": self.programs.class_path}, piped=True)
+        assert relays.stdout
+        if not (line := relays.stdout.readline()):
+            raise Failure(f"the relays of {name} failed, see above")
+        return [int(port) for port in line.split()]
 
     def start(self, name: str, setting: str) -> Server:
         """Returns when the service accepts clients."""
         if name in self.programs.builds:
-            return self.claviger_cluster(name) if setting == "cluster" else self.claviger(name, setting)
+            return self.claviger_cluster(name, setting) if setting in CLUSTERS else self.claviger(name, setting)
         return {"redis": self.redis, "postgres": self.postgres, "etcd": self.etcd, "zookeeper": self.zookeeper}[name](setting)
 
     def start_client(self, name: str, server: Server) -> subprocess.Popen[bytes]:
@@ -96,7 +115,8 @@ class Servers:
             sockets = self.processes.endings.enter_context(tempfile.TemporaryDirectory())
             others = ["--grpc-port", "0", "--http-port", "0", "--ipc-socket", f"{sockets}/socket"]
         command = [self.programs.builds[build] / "bin/claviger", "serve", *options, *others]
-        return self.processes.start(name, command, {"CLAVIGER_JAVA_OPTS": self.settings.server_opts.replace("{name}", name)}).pid
+        variables = {"CLAVIGER_JAVA_OPTS": self.settings.server_opts.replace("{name}", name), **self.disk_variables}
+        return self.processes.start(name, command, variables).pid
 
     def claviger(self, build: str, setting: str) -> Server:
         name = f"{build}-{setting}"
@@ -106,14 +126,15 @@ class Servers:
         address = self.processes.wait_for(name, lambda: ready.search(self.processes.log(name).read_text()))[1]
         return Server(f"claviger://{address}", [pid], jvms=1)
 
-    def claviger_cluster(self, build: str) -> Server:
+    def claviger_cluster(self, build: str, setting: str) -> Server:
         ports = free_ports(6)
         urls = {node: f"claviger://127.0.0.1:{port}" for node, port in zip("abc", ports)}
-        members = ",".join(f"{node}=127.0.0.1:{port}" for node, port in zip("abc", ports[3:]))
+        members = ",".join(f"{node}=127.0.0.1:{port}" for node, port in zip("abc", self.relayed(build, setting, ports[3:])))
         pids = []
-        for node, port in zip("abc", ports):
+        for node, port, node_port in zip("abc", ports, ports[3:]):
             name = f"{build}-node-{node}"
             options = ["--node", node, "--cluster", members, "--data-dir", self.folder / name, "--text-port", port]
+            options += ["--node-listen", f"127.0.0.1:{node_port}"] if CLUSTERS[setting] else []
             pids.append(self.serve(build, name, options))
 
         def leader() -> str | None:
@@ -130,7 +151,7 @@ class Servers:
         [port] = free_ports(1)
         storage = ["no"] if setting == "memory" else ["yes", "--appendfsync", "always"]
         command = ["redis-server", "--port", port, "--bind", "127.0.0.1", "--dir", self.folder, "--save", "", "--appendonly"]
-        process = self.processes.start("redis", [*command, *storage], self.programs.variables["redis"])
+        process = self.processes.start("redis", [*command, *storage], {**self.programs.variables["redis"], **self.disk_variables})
         self.processes.wait_for("redis", lambda: b"PONG" in ask(port, b"PING\r\nQUIT\r\n"))
         return Server(str(port), [process.pid])
 
@@ -150,17 +171,17 @@ class Servers:
         return Server(url.strip(), [int((data / "pid").read_text())])
 
     def etcd(self, setting: str) -> Server:
-        nodes = "abc" if setting == "cluster" else "a"
+        nodes = "abc" if setting in CLUSTERS else "a"
         free = free_ports(2 * len(nodes))
-        ports = free[: len(nodes)]
-        peer_urls = {node: f"http://127.0.0.1:{port}" for node, port in zip(nodes, free[len(nodes) :])}
+        ports, node_ports = free[: len(nodes)], free[len(nodes) :]
+        peer_urls = {node: f"http://127.0.0.1:{port}" for node, port in zip(nodes, self.relayed("etcd", setting, node_ports))}
         members = ",".join(f"{node}={url}" for node, url in peer_urls.items())
         pids = []
-        for node, port in zip(nodes, ports):
+        for node, port, node_port in zip(nodes, ports, node_ports):
             url = f"http://127.0.0.1:{port}"
             command = ["etcd", "--name", node, "--data-dir", self.folder / f"etcd-{node}", "--initial-cluster", members]
             command += ["--listen-client-urls", url, "--advertise-client-urls", url]
-            command += ["--listen-peer-urls", peer_urls[node], "--initial-advertise-peer-urls", peer_urls[node]]
+            command += ["--listen-peer-urls", f"http://127.0.0.1:{node_port}", "--initial-advertise-peer-urls", peer_urls[node]]
             pids.append(self.processes.start(f"etcd-{node}", command, self.programs.variables["etcd"]).pid)
         leader = self.leader("etcd", ports, b"GET /metrics HTTP/1.0\r\n\r\n", b"\netcd_server_is_leader 1", b"_has_leader 1")
         return Server(str(leader), pids)

@@ -11,21 +11,46 @@ from typing import NamedTuple
 
 from peers_processes import ROOT
 
-SETTINGS = ("memory", "durable", "cluster")
 PEERS = ("redis", "postgres", "etcd", "zookeeper")
-# Redis has no queue, so it is no rival on one name.
-RIVALS = {
-    ("memory", "own"): ["redis"],
-    ("memory", "one"): ["postgres"],
-    ("durable", "own"): ["redis"],
-    ("durable", "one"): ["etcd"],
-    ("durable", "working"): ["redis"],
-    ("durable", "distant"): ["redis"],
-    ("cluster", "own"): ["etcd", "zookeeper"],
-    ("cluster", "one"): ["etcd", "zookeeper"],
+# The settings with three nodes, and the milliseconds that each round trip between them gains.
+CLUSTERS = {"cluster": 0, "zones": 1, "regions": 20}
+
+
+class Load(NamedTuple):
+    """Times are in milliseconds."""
+
+    peers: list[str]
+    threads: list[int]
+    names: str = "own"
+    work: int = 0
+    pause: int = 0  # the longest random pause before an acquire. Such rows report times, not rates
+    distance: int = 0  # added to each round trip of the client
+    sync: int = 0  # added to each sync
+
+    def turn(self) -> str:
+        """The settings of CycleLoad."""
+        return f"names={self.names} work={self.work} pause={self.pause} distance={self.distance}"
+
+
+# Redis has no queue, so it is no rival on one name. etcd syncs without the C library, so its disk cannot be slowed.
+LOADS = {
+    ("memory", "own"): Load(["redis"], [1, 4, 16, 64]),
+    ("memory", "one"): Load(["postgres"], [4, 16, 64], names="one"),
+    ("durable", "own"): Load(["redis"], [1, 4, 16, 64]),
+    ("durable", "one"): Load(["etcd"], [16], names="one"),
+    ("durable", "working"): Load(["redis"], [4], work=1),
+    ("durable", "distant"): Load(["redis"], [4, 16, 64], distance=1),
+    ("cluster", "own"): Load(["etcd", "zookeeper"], [1, 4, 16, 64]),
+    ("cluster", "one"): Load(["etcd", "zookeeper"], [16], names="one"),
+    ("cloud", "own"): Load(["redis"], [16], sync=2),
+    ("cloud", "zone"): Load(["redis"], [1, 16], pause=10, distance=1, sync=2),
+    ("cloud", "region"): Load(["redis"], [1, 4, 16, 64], pause=40, distance=20, sync=2),
+    ("zones", "fast"): Load(["etcd"], [1, 16], pause=40, distance=1),
+    ("zones", "slow"): Load([], [1, 16], pause=40, distance=1, sync=2),
+    ("regions", "fast"): Load(["etcd"], [1, 16], pause=80, distance=20),
+    ("regions", "slow"): Load([], [1, 16], pause=80, distance=20, sync=2),
 }
-# The settings of a turn of CycleLoad.
-LOADS = {"own": "names=own", "one": "names=one", "working": "names=own work=1", "distant": "names=own distance=1"}
+SETTINGS = tuple(dict.fromkeys(setting for setting, _ in LOADS))
 MAX_THREADS = 1000
 # PostgreSQL accepts 100 connections, and those of the last turn may not have ended yet.
 MAX_POSTGRES_THREADS = 64
@@ -43,22 +68,20 @@ class Row(NamedTuple):
     def __str__(self) -> str:
         return f"{self.setting}:{self.load}:{self.threads}"
 
+    @property
+    def spec(self) -> Load:
+        return LOADS[self.setting, self.load]
+
     def peers(self) -> list[str]:
-        return RIVALS[self.setting, self.load]
-
-
-def default_threads(setting: str, load: str) -> list[int]:
-    if load != "one":
-        return [1, 4, 16, 64] if load == "own" else [4]
-    return [4, 16, 64] if setting == "memory" else [16]
+        return self.spec.peers
 
 
 def rows_of(word: str) -> list[Row]:
-    match = re.fullmatch(rf"({'|'.join(SETTINGS)})(?::({'|'.join(LOADS)})(?::([0-9]{{1,9}}))?)?", word)
+    match = re.fullmatch(rf"({'|'.join(SETTINGS)})(?::([a-z]+)(?::([0-9]{{1,9}}))?)?", word)
     if not match:
         raise WrongSetting(f"WHAT has '{word}'. Expected idle, or {'|'.join(SETTINGS)}[:LOAD[:THREADS]], such as memory:own:4")
     setting, load, threads = match.groups()
-    loads = [known for owner, known in RIVALS if owner == setting]
+    loads = [known for owner, known in LOADS if owner == setting]
     if load and load not in loads:
         raise WrongSetting(f"WHAT has '{word}'. Expected one of these loads: {', '.join(loads)}")
     if threads and not 1 <= int(threads) <= MAX_THREADS:
@@ -66,7 +89,7 @@ def rows_of(word: str) -> list[Row]:
     return [
         Row(setting, kind, count)
         for kind in ([load] if load else loads)
-        for count in ([int(threads)] if threads else default_threads(setting, kind))
+        for count in ([int(threads)] if threads else LOADS[setting, kind].threads)
     ]
 
 

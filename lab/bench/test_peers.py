@@ -26,7 +26,7 @@ class SettingsTest(unittest.TestCase):
 
     def test_a_wrong_setting_is_named(self):
         wrong = {
-            "WHAT": ["own:4", "memory:4", "memory:own:0", "memory:own:", "memory:one:65", "idle:own", "memory:distant", "memory,durable"],
+            "WHAT": ["own:4", "memory:4", "memory:own:0", "memory:own:", "memory:one:65", "idle:own", "memory:distant", "memory:far", "memory,durable"],
             "PEERS": ["consul", "none redis"],
             "ROUNDS": ["0", "-1", "1.5", "ten", "9" * 5000],
             "MEASURE": ["1", "500ms"],
@@ -58,6 +58,20 @@ class ReportTest(unittest.TestCase):
         self.assertEqual(report.disk_share(Row("durable", "own", 4), rounds), "25 %")
         self.assertEqual(report.disk_share(Row("durable", "one", 4), rounds), "15 %")
         self.assertEqual(report.disk_share(Row("memory", "own", 4), turns("k", 1)), "-")
+
+    def test_a_slow_disk_has_a_lower_limit(self):
+        self.assertEqual(report.disk_share(Row("cloud", "own", 16), [{"cycles_per_s": 800, "syncs_per_s": 2000}]), "25 %")
+
+    def test_a_cluster_needs_one_more_round_trip(self):
+        rounds = [{"syncs_per_s": 2000}]
+        self.assertEqual(report.limit_millis(Row("cloud", "region", 1), rounds), 22.5)
+        self.assertEqual(report.limit_millis(Row("regions", "fast", 1), rounds), 40.5)
+        self.assertEqual(report.limit_millis(Row("zones", "slow", 1), rounds), 4.5)
+
+    def test_percentiles_are_those_of_all_rounds_together(self):
+        rounds = [{"acquires_us": [1000 * n for n in range(1, 99)]}, {"acquires_us": []}, {"acquires_us": [500_000, 200_000]}]
+        self.assertEqual(report.acquire_millis(rounds, 50), 50)
+        self.assertEqual(report.acquire_millis(rounds, 99), 200)
 
     def test_a_stall_of_either_side_stays_in_the_ratios(self):
         self.assertEqual(report.ratios(turns("k", 0, 5, 0), turns("k", 5, 0, 0), "k"), [0, math.inf])

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2153
 # Lets warm clients of Claviger and of its peers take turns; to be sourced after common.sh. The caller sets WORK, WHAT, ROUNDS, and
-# PEER: the peers for each kind of names. The peer 'base' is another build of Claviger.
+# PEER: the peers for each kind of names. The peer 'base' is another build of Claviger. TURN has more settings of CycleLoad.
 read -ra client_flags <<<"${CLIENT_FLAGS:--Xms512m -Xmx512m -XX:+UseSerialGC}"
 
 # Starts the client of a service: start_client SERVICE ADDRESS SERVER_PID
@@ -27,7 +27,7 @@ rounds() {
   for _ in $(seq "$1"); do
     for what in $WHAT; do
       for service in claviger ${PEER[${what%:*}]}; do
-        echo "names=${what%:*} threads=${what#*:} measure=${MEASURE:-500}" >&"${INPUT[$service]}"
+        echo "names=${what%:*} threads=${what#*:} measure=${MEASURE:-500} ${TURN:-}" >&"${INPUT[$service]}"
         read -r result <&"${OUTPUT[$service]}"
         [ "$service" != base ] || result=${result/\"claviger\"/\"base\"}
         echo "$result"

@@ -3,6 +3,7 @@ package io.claviger.lab;
 import com.google.gson.FormattingStyle;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.HdrHistogram.Histogram;
+import org.HdrHistogram.HistogramIterationValue;
 
 /** The figures of one measurement, in the order of the calls. Gson writes them as one line of JSON. */
 public final class BenchmarkResult {
@@ -44,6 +46,18 @@ public final class BenchmarkResult {
         return put(name + "_p50_us", latencies.getValueAtPercentile(50) / 1e3)
                 .put(name + "_p99_us", latencies.getValueAtPercentile(99) / 1e3)
                 .put(name + "_max_us", latencies.getMaxValue() / 1e3);
+    }
+
+    /** Adds a list of all values, in microseconds. */
+    public BenchmarkResult putAll(String name, Histogram latencies) {
+        JsonArray all = new JsonArray();
+        for (HistogramIterationValue each : latencies.recordedValues()) {
+            for (long i = 0; i < each.getCountAtValueIteratedTo(); i++) {
+                all.add(each.getValueIteratedTo() / 1_000);
+            }
+        }
+        figures.add(name, all);
+        return this;
     }
 
     /** Prints the line and appends it to a file, unless the file's name is empty. */

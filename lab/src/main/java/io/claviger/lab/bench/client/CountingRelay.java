@@ -3,6 +3,7 @@ package io.claviger.lab.bench.client;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -25,20 +26,22 @@ import java.util.regex.Pattern;
  * message. {@code FaultProxy} is no alternative for short delays: its timer has whole milliseconds, so it would join messages.
  */
 final class CountingRelay implements AutoCloseable {
-    private static final Pattern ADDRESS = Pattern.compile("(\\w+://)([^:/?,]+):(\\d+)([/?].*)?");
+    private static final Pattern ADDRESS = Pattern.compile("([\\w:]+://)([^:/?,]+):(\\d+)([/?].*)?");
     private static final int BUFFER = 1 << 16;
 
     private final AtomicLong messages = new AtomicLong();
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong responses = new AtomicLong();
     private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
-    private final ServerSocket listener = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
+    private final ServerSocket listener = new ServerSocket(0, 128, InetAddress.getLoopbackAddress());
     private final ScheduledExecutorService timer =
             new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
     private final Matcher address;
     private final Duration delay;
+    private final Duration delayBack;
 
-    private CountingRelay(Matcher address, Duration delay) throws IOException {
+    private CountingRelay(Matcher address, Duration delay, Duration delayBack) throws IOException {
+        this.delayBack = delayBack;
         this.address = address;
         this.delay = delay;
         daemon(this::accept);
@@ -55,11 +58,16 @@ final class CountingRelay implements AutoCloseable {
 
     /** Opens a relay that forwards each message of a client after a delay. Messages do not wait for each other. */
     static CountingRelay to(String uri, Duration delay) throws IOException {
+        return to(uri, delay, Duration.ZERO);
+    }
+
+    /** Opens a relay that also delays the messages of the server. */
+    static CountingRelay to(String uri, Duration delay, Duration delayBack) throws IOException {
         Matcher address = ADDRESS.matcher(uri);
         if (!address.matches()) {
             throw new IllegalArgumentException("to count, one host and port is needed, not '" + uri + "'");
         }
-        return new CountingRelay(address, delay);
+        return new CountingRelay(address, delay, delayBack);
     }
 
     /** Returns the server's URI with the relay's address. */
@@ -92,9 +100,14 @@ final class CountingRelay implements AutoCloseable {
         while (true) {
             Socket client = kept(listener.accept());
             Socket server = kept(new Socket());
-            server.connect(new InetSocketAddress(address.group(2), Integer.parseInt(address.group(3))));
+            try {
+                server.connect(new InetSocketAddress(address.group(2), Integer.parseInt(address.group(3))));
+            } catch (ConnectException notStarted) {
+                client.close();
+                continue;
+            }
             daemon(() -> copy(client, server, delay, messages, bytes));
-            daemon(() -> copy(server, client, Duration.ZERO, responses, responses));
+            daemon(() -> copy(server, client, delayBack, responses, responses));
         }
     }
 

@@ -96,7 +96,8 @@ public final class CycleLoad {
             throws IOException, InterruptedException {
         List<LockCycleThread> threads = new ArrayList<>();
         for (ThreadLock lock : locks) {
-            threads.add(new LockCycleThread(threads.size(), lock, handOffTracker, settings.workMillis()));
+            threads.add(new LockCycleThread(
+                    threads.size(), lock, handOffTracker, settings.workMillis(), settings.pauseMillis()));
         }
         MeasurementWindow window = MeasurementWindow.after(settings.settleMillis(), settings.measureMillis());
         CountDownLatch ended = new CountDownLatch(threads.size());
@@ -118,7 +119,11 @@ public final class CycleLoad {
             throw new IllegalStateException(
                     "two threads held the lock at once, " + handOffTracker.violations() + " times");
         }
-        return describe(threads, window, handOffTracker, used);
+        BenchmarkResult line = describe(threads, window, handOffTracker, used);
+        if (settings.pauseMillis() > 0) {
+            CycleStatistics.of(threads).listAcquires(line);
+        }
+        return line;
     }
 
     private static void start(

@@ -6,14 +6,21 @@ import io.claviger.lab.NameValueArguments;
  * The settings for one measurement of {@link CycleLoad}.
  *
  * @param workMillis how long a thread sleeps after each call, as if it did other work
+ * @param pauseMillis a thread sleeps for a random time up to this before each acquire
  * @param distanceMillis how much longer each round trip to the server takes
  * @param settleMillis how long the load runs before the measurement
  * @param measureMillis the length of the measurement
  */
 record CycleSettings(
-        LockNameMode names, int threads, long workMillis, long distanceMillis, long settleMillis, long measureMillis) {
+        LockNameMode names,
+        int threads,
+        long workMillis,
+        long pauseMillis,
+        long distanceMillis,
+        long settleMillis,
+        long measureMillis) {
     static final String USAGE =
-            "names=own|one [threads=16] [work=0] [distance=0] [settle=200] [measure=500]; times in ms";
+            "names=own|one [threads=16] [work=0] [pause=0] [distance=0] [settle=200] [measure=500]; times in ms";
 
     /** The lock names that the threads use. */
     enum LockNameMode {
@@ -34,6 +41,7 @@ record CycleSettings(
                 names(given.text("names")),
                 (int) given.number("threads", 16, 1, 10_000),
                 given.number("work", 0, 0, 1_000),
+                given.number("pause", 0, 0, 1_000),
                 given.number("distance", 0, 0, 1_000),
                 given.number("settle", 200, 0, 600_000),
                 given.number("measure", 500, 1, 600_000));

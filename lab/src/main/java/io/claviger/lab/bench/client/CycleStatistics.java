@@ -35,6 +35,11 @@ final class CycleStatistics {
         line.put("cycles_per_s", cycles() / seconds).put("acquire", acquires).put("release", releases);
     }
 
+    /** Adds the time of each acquire. With a distant server, one measurement has too few for percentiles. */
+    void listAcquires(BenchmarkResult line) {
+        line.putAll("acquires_us", acquires);
+    }
+
     /**
      * Adds the results that exist only if all threads use the same lock. Fairness is the largest number of cycles of any thread, divided by
      * the smallest.

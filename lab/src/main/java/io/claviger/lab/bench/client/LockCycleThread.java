@@ -2,6 +2,9 @@ package io.claviger.lab.bench.client;
 
 import io.claviger.lab.MeasurementWindow;
 import io.claviger.lab.bench.client.LockServiceAdapter.ThreadLock;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
@@ -14,8 +17,11 @@ final class LockCycleThread {
     private final ThreadLock lock;
     private final @Nullable HandOffTracker handOffTracker;
     private final long workMillis;
+    private final long pauseNanos;
 
-    LockCycleThread(int number, ThreadLock lock, @Nullable HandOffTracker handOffTracker, long workMillis) {
+    LockCycleThread(
+            int number, ThreadLock lock, @Nullable HandOffTracker handOffTracker, long workMillis, long pauseMillis) {
+        this.pauseNanos = TimeUnit.MILLISECONDS.toNanos(pauseMillis);
         this.workMillis = workMillis;
         this.number = number;
         this.lock = lock;
@@ -29,6 +35,10 @@ final class LockCycleThread {
     void run(MeasurementWindow window) throws InterruptedException {
         long end = System.nanoTime();
         while (!window.hasEnded(end)) {
+            if (pauseNanos > 0) {
+                // Thread.sleep has whole milliseconds.
+                LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(pauseNanos));
+            }
             long requestedNanos = System.nanoTime();
             lock.acquire();
             long grantedNanos = System.nanoTime();

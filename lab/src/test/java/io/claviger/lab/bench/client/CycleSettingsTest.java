@@ -9,13 +9,14 @@ import org.junit.jupiter.api.Test;
 class CycleSettingsTest {
     @Test
     void aMissingSettingHasItsDefault() {
-        assertThat(CycleSettings.parse("names=own")).isEqualTo(new CycleSettings(LockNameMode.OWN, 16, 0, 0, 200, 500));
+        assertThat(CycleSettings.parse("names=own"))
+                .isEqualTo(new CycleSettings(LockNameMode.OWN, 16, 0, 0, 0, 200, 500));
     }
 
     @Test
     void everySettingIsRead() {
-        assertThat(CycleSettings.parse("names=one threads=8 work=3 distance=4 settle=1 measure=2"))
-                .isEqualTo(new CycleSettings(LockNameMode.ONE, 8, 3, 4, 1, 2));
+        assertThat(CycleSettings.parse("names=one threads=8 work=3 pause=5 distance=4 settle=1 measure=2"))
+                .isEqualTo(new CycleSettings(LockNameMode.ONE, 8, 3, 5, 4, 1, 2));
     }
 
     @Test

@@ -49,7 +49,7 @@ class CycleStatisticsTest {
     void aThreadCyclesUntilTheWindowIsOver() throws InterruptedException {
         AtomicInteger held = new AtomicInteger();
         AtomicInteger cycles = new AtomicInteger();
-        LockCycleThread thread = new LockCycleThread(0, new CountedLock(held, cycles), new HandOffTracker(), 0);
+        LockCycleThread thread = new LockCycleThread(0, new CountedLock(held, cycles), new HandOffTracker(), 0, 0);
         thread.run(MeasurementWindow.after(0, 500));
         assertThat(held).hasValue(0);
         assertThat(thread.cycles()).isPositive().isLessThanOrEqualTo(cycles.get());
@@ -58,8 +58,8 @@ class CycleStatisticsTest {
 
     @Test
     void threadsAreAddedUpAndCompared() {
-        LockCycleThread slow = new LockCycleThread(0, new CountedLock(), null, 0);
-        LockCycleThread fast = new LockCycleThread(1, new CountedLock(), null, 0);
+        LockCycleThread slow = new LockCycleThread(0, new CountedLock(), null, 0, 0);
+        LockCycleThread fast = new LockCycleThread(1, new CountedLock(), null, 0, 0);
         slow.releases.recordValueWithCount(1_000, 10);
         fast.releases.recordValueWithCount(2_000, 15);
         CycleStatistics tally = CycleStatistics.of(List.of(slow, fast));
@@ -75,8 +75,8 @@ class CycleStatisticsTest {
 
     @Test
     void aThreadThatGotNothingMakesNoNumberOfFairness() {
-        LockCycleThread starved = new LockCycleThread(0, new CountedLock(), null, 0);
-        LockCycleThread fed = new LockCycleThread(1, new CountedLock(), null, 0);
+        LockCycleThread starved = new LockCycleThread(0, new CountedLock(), null, 0, 0);
+        LockCycleThread fed = new LockCycleThread(1, new CountedLock(), null, 0, 0);
         fed.releases.recordValue(1);
         BenchmarkResult line = new BenchmarkResult();
         CycleStatistics.of(List.of(starved, fed)).describeHandOffs(line, 1, new HandOffTracker());
