@@ -37,8 +37,11 @@ final class DatabaseConnection implements AutoCloseable {
     record Settings(
             ConnectionSource source, String schema, Optional<Boolean> listen, Duration connectTimeout, boolean reads) {}
 
-    /** An array of commands. It is bound as text, because a prepared statement would keep the id of its type over a restore. */
-    record CommandArray(String literal) {}
+    /**
+     * An argument that is bound as text, and that the database casts. A plain string leaves its type open, and then the driver
+     * needs a second round trip for each call.
+     */
+    record Cast(String literal, String type) {}
 
     /** Reads the result of a query. */
     interface ResultSetReader<T> {
@@ -155,6 +158,11 @@ final class DatabaseConnection implements AutoCloseable {
         return pooled;
     }
 
+    /** Returns an array of commands as an argument. A prepared statement would keep the id of its type over a restore. */
+    Cast commands(String literal) {
+        return new Cast(literal, schema + ".command[]");
+    }
+
     /** Calls a procedure, which commits, and returns its result. */
     String call(String procedure, @Nullable Object... arguments) throws SQLException {
         return run(
@@ -170,7 +178,7 @@ final class DatabaseConnection implements AutoCloseable {
     private String invocation(String routine, @Nullable Object[] arguments) {
         StringJoiner text = new StringJoiner(",", schema + "." + routine + "(", ")");
         for (Object argument : arguments) {
-            text.add(argument instanceof CommandArray ? "?::text::" + schema + ".command[]" : "?");
+            text.add(argument instanceof Cast cast ? "?::text::" + cast.type() : "?");
         }
         return text.toString();
     }
@@ -183,8 +191,8 @@ final class DatabaseConnection implements AutoCloseable {
                 statement.unwrap(PGStatement.class).setPrepareThreshold(0);
             }
             for (int i = 0; i < arguments.length; i++) {
-                if (arguments[i] instanceof CommandArray batch) {
-                    statement.setString(i + 1, batch.literal());
+                if (arguments[i] instanceof Cast cast) {
+                    statement.setString(i + 1, cast.literal());
                 } else if (arguments[i] instanceof String literal) {
                     // The routine determines the type.
                     statement.setObject(i + 1, literal, Types.OTHER);

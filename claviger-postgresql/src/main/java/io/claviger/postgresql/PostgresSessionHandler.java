@@ -5,6 +5,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.LossReason;
 import io.claviger.engine.OwnerKey;
 import io.claviger.internal.ConnectFailure;
+import io.claviger.postgresql.DatabaseConnection.Cast;
 import io.claviger.postgresql.SqlCommandCodec.ReplyRow;
 import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
@@ -273,13 +274,13 @@ final class PostgresSessionHandler implements AutoCloseable {
         return SqlCommandCodec.parseReplies(database.call(
                 "commit_exchange",
                 session,
-                secret.text(),
+                new Cast(secret.text(), "uuid"),
                 attachment,
                 acknowledged,
-                purpose,
-                new DatabaseConnection.CommandArray(SqlCommandCodec.encodeCommands(commands)),
-                SqlCommandCodec.encodeKeys(waiting),
-                SqlCommandCodec.encodeKeys(verifies ? holding.keySet() : Set.of())));
+                new Cast(purpose, "text"),
+                database.commands(SqlCommandCodec.encodeCommands(commands)),
+                new Cast(SqlCommandCodec.encodeKeys(waiting), "uuid[]"),
+                new Cast(SqlCommandCodec.encodeKeys(verifies ? holding.keySet() : Set.of()), "uuid[]")));
     }
 
     /** Records the new state of a key. If the client did not end its grant itself, it is notified of the loss. */
