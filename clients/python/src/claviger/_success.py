@@ -101,7 +101,8 @@ class SuccessWriter:
 def _is_program_ending() -> bool:
     """After Ctrl-C, `asyncio.run` and the block of an executor wait for their threads before the interpreter shuts down."""
     # The function exists since Python 3.10, and has returned no tuples since 3.12.
-    handled = getattr(sys, "_current_exceptions", dict)().get(threading.main_thread().ident)
+    exceptions: dict[int | None, object] = getattr(sys, "_current_exceptions", dict)()
+    handled = exceptions.get(threading.main_thread().ident)
     exception = handled[1] if isinstance(handled, tuple) else handled
     return isinstance(exception, (KeyboardInterrupt, SystemExit)) or getattr(threading, "_SHUTTING_DOWN", False)
 
