@@ -77,7 +77,9 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
         this.heartbeats = new HeartbeatScheduler(ttlNanos, time, connector::execute, timers);
         this.pings = new ServerPingMonitor(settings, time, connector::execute, listener, timers);
         this.queue = new SendQueue(
-                heartbeats::sent, connector.framesUnderWay(), new RequestBatchingPolicy(time, connector::isShared));
+                heartbeats::sent,
+                new FrameWindow(time, connector.framesUnderWay()),
+                new RequestBatchingPolicy(time, connector::isShared));
         this.connection = new SessionConnection(connector, time, queue, pings, new ConnectionHandler());
         this.outage = new OutageTimeoutPolicy(settings, time, queue);
         this.reconnector = new ReconnectScheduler(settings, time, connector::execute, this);

@@ -49,8 +49,8 @@ public interface Connector extends AutoCloseable {
     }
 
     /**
-     * Returns how many frames with new requests may be in flight at once. Meanwhile the client collects requests for
-     * the next frame, so many threads share a frame and its cost.
+     * Returns how many frames with new requests may always be in flight at once. {@link FrameWindow} allows more if the
+     * server is distant.
      */
     default int framesUnderWay() {
         return 2;

@@ -50,10 +50,7 @@ final class SendQueue {
 
     private final ByteWriter out = new ByteWriter();
 
-    /** The highest request number in each frame in flight. */
-    private final ArrayDeque<Long> framesInFlight = new ArrayDeque<>();
-
-    private final int maxFramesInFlight;
+    private final FrameWindow window;
     private final RequestBatchingPolicy batching;
 
     private long frame;
@@ -62,10 +59,9 @@ final class SendQueue {
     /** The number of the first request that was not sent on an earlier connection. */
     private long firstOfConnection = 1;
 
-    /** Creates a queue; see {@link Connector#framesUnderWay}. */
-    SendQueue(HeartbeatSentListener heartbeatSent, int maxFramesInFlight, RequestBatchingPolicy batching) {
+    SendQueue(HeartbeatSentListener heartbeatSent, FrameWindow window, RequestBatchingPolicy batching) {
         this.batching = batching;
-        this.maxFramesInFlight = maxFramesInFlight;
+        this.window = window;
         this.heartbeatSent = heartbeatSent;
     }
 
@@ -96,6 +92,7 @@ final class SendQueue {
 
     /** Makes the first frame of a connection. The buffer is valid until the next frame is made. */
     ByteBuffer opening(Request.Opening opening, SendTime now) {
+        window.reconnected();
         int begin = begin();
         times.put(frame, now);
         ClientFrame.write(opening, out);
@@ -165,7 +162,7 @@ final class SendQueue {
     }
 
     private boolean takesUnsent() {
-        return !heldBack && framesInFlight.size() < (batching.isActive() ? 1 : maxFramesInFlight) && !inFlight.isFull();
+        return !heldBack && (batching.isActive() ? window.isEmpty() : window.hasRoom()) && !inFlight.isFull();
     }
 
     /** Makes the next frame. The buffer is valid until another frame is made. */
@@ -190,7 +187,7 @@ final class SendQueue {
             times.put(frame, now);
         }
         if (inFlight.nextNumber() - 1 > newest) {
-            framesInFlight.add(inFlight.nextNumber() - 1);
+            window.sent(inFlight.nextNumber() - 1, now.nanos(), out.size());
         }
         return end(begin);
     }
@@ -229,10 +226,11 @@ final class SendQueue {
     @Nullable
     PendingRequest complete(Response response) {
         PendingRequest request = inFlight.remove(response.sequence());
-        while (!framesInFlight.isEmpty() && framesInFlight.getFirst() <= inFlight.floor()) {
-            framesInFlight.removeFirst();
-        }
+        window.completedUpTo(inFlight.floor());
         if (request != null && request.sent != null) {
+            if (request.command != null) {
+                window.commandCompleted(request.sent.nanos());
+            }
             batching.onResponse(request.sent.nanos(), unsent.size() + inFlight.span());
         }
         return request;
@@ -287,7 +285,7 @@ final class SendQueue {
         resend.clear();
         unnumbered.clear();
         inFlight.clear();
-        framesInFlight.clear();
+        window.completedUpTo(Long.MAX_VALUE);
         batching.stop();
         times.clear();
         frame = 0;

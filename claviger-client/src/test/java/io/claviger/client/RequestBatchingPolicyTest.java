@@ -99,8 +99,10 @@ class RequestBatchingPolicyTest {
         private int responses;
 
         Model(boolean gathers, int writeMicros, int distanceMicros) {
-            this.queue =
-                    new SendQueue((frame, sent) -> heartbeats++, 2, new RequestBatchingPolicy(time, () -> gathers));
+            this.queue = new SendQueue(
+                    (frame, sent) -> heartbeats++,
+                    new FrameWindow(time, 2),
+                    new RequestBatchingPolicy(time, () -> gathers));
             this.writeMicros = writeMicros;
             this.distanceMicros = distanceMicros;
         }

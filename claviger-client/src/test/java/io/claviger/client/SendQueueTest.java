@@ -25,8 +25,10 @@ import org.junit.jupiter.api.Test;
 class SendQueueTest {
     @Test
     void S7_aRequestOfARefusedConnectionCountsFromItsNextSending() {
-        SendQueue queue =
-                new SendQueue((frame, time) -> {}, 2, new RequestBatchingPolicy(new VirtualTime(), () -> false));
+        SendQueue queue = new SendQueue(
+                (frame, time) -> {},
+                new FrameWindow(new VirtualTime(), 2),
+                new RequestBatchingPolicy(new VirtualTime(), () -> false));
         SendTime first = SendTime.now(SystemTimeSource.INSTANCE);
         queue.opening(new Request.Open("", 1, ""), first);
         queue.prepareResend(List.of());
@@ -45,8 +47,10 @@ class SendQueueTest {
     @Test
     void aThirdFrameWaitsForTheAnswerToTheFirst() {
         VirtualTime time = new VirtualTime();
-        SendQueue queue =
-                new SendQueue((frame, sent) -> {}, 2, new RequestBatchingPolicy(new VirtualTime(), () -> false));
+        SendQueue queue = new SendQueue(
+                (frame, sent) -> {},
+                new FrameWindow(new VirtualTime(), 2),
+                new RequestBatchingPolicy(new VirtualTime(), () -> false));
         queue.opening(new Request.Open("", 1, ""), SendTime.now(time));
         PendingRequest first = send(queue, time);
         assertThat(send(queue, time).sent).isNotNull();
@@ -194,7 +198,10 @@ class SendQueueTest {
     }
 
     private static SendQueue newQueue() {
-        return new SendQueue((frame, sent) -> {}, 100, new RequestBatchingPolicy(new VirtualTime(), () -> false));
+        return new SendQueue(
+                (frame, sent) -> {},
+                new FrameWindow(new VirtualTime(), 100),
+                new RequestBatchingPolicy(new VirtualTime(), () -> false));
     }
 
     private static @Nullable PendingRequest complete(SendQueue queue, long sequence) {

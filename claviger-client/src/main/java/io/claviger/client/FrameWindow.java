@@ -1,0 +1,75 @@
+package io.claviger.client;
+
+import io.claviger.spi.TimeSource;
+import java.util.ArrayDeque;
+
+/**
+ * Decides whether another frame with new requests may be in flight. Otherwise the requests wait, and share the next frame and its
+ * cost.
+ *
+ * <p>A few frames keep a near server busy. With a distant one, requests would wait for each other's round trips. So the window has
+ * a frame for each 0.1 ms that the fastest command of this connection has taken. Guarded by its owner's lock.
+ */
+final class FrameWindow {
+    private static final long NANOS_PER_FRAME = 100_000;
+
+    /**
+     * The window is narrow while its oldest frame takes this many times as long as the fastest command. The server may be gone, and
+     * only a request that was not sent can time out.
+     */
+    private static final int OVERDUE_FACTOR = 4;
+
+    /** The window is also narrow with this many bytes in flight, because a heartbeat travels behind them. */
+    private static final int WIDE_BYTES = 32 * 1024;
+
+    private record Frame(long lastRequest, long sentNanos, int bytes) {}
+
+    private final TimeSource time;
+    private final int narrowFrames;
+    private final ArrayDeque<Frame> frames = new ArrayDeque<>();
+    private long bytes;
+
+    /** 0 = unknown. */
+    private long fastestNanos;
+
+    /** Creates a window that always allows {@code narrowFrames}; see {@link Connector#framesUnderWay}. */
+    FrameWindow(TimeSource time, int narrowFrames) {
+        this.time = time;
+        this.narrowFrames = narrowFrames;
+    }
+
+    boolean isEmpty() {
+        return frames.isEmpty();
+    }
+
+    boolean hasRoom() {
+        return frames.size() < narrowFrames
+                || (frames.size() < fastestNanos / NANOS_PER_FRAME
+                        && bytes < WIDE_BYTES
+                        && time.nanoTime() - frames.getFirst().sentNanos() < OVERDUE_FACTOR * fastestNanos);
+    }
+
+    /** Records a frame, with the number of its last request. */
+    void sent(long lastRequest, long sentNanos, int frameBytes) {
+        frames.add(new Frame(lastRequest, sentNanos, frameBytes));
+        bytes += frameBytes;
+    }
+
+    /** Records that all requests up to this number have their responses. */
+    void completedUpTo(long request) {
+        while (!frames.isEmpty() && frames.getFirst().lastRequest() <= request) {
+            bytes -= frames.removeFirst().bytes();
+        }
+    }
+
+    /** Records the response to a command that was sent at this time. Queries do not count, because they need no disk. */
+    void commandCompleted(long sentNanos) {
+        long nanos = Math.max(1, time.nanoTime() - sentNanos);
+        fastestNanos = fastestNanos == 0 ? nanos : Math.min(fastestNanos, nanos);
+    }
+
+    /** Forgets the distance, because the next connection may have another server. */
+    void reconnected() {
+        fastestNanos = 0;
+    }
+}
