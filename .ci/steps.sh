@@ -2,11 +2,13 @@
 # Runs the steps of a script, each within its own time budget, and collects their times and what they skip.
 # A line "skip: WHAT: REASON" in the output of a step enters the list of skips.
 # A script that includes this file calls `step` for each step, and then `finish`. It may define `clean_up`.
+# If it sets `resume_from`, `step` leaves out the steps before the first whose name begins with that text.
 
 work=$(mktemp -d) || exit 1
 : >"$work/times"
 : >"$work/skips"
 current=start
+resume_from=
 declare -A running budgets beginnings
 
 fail() {
@@ -64,11 +66,17 @@ await() { # NAME: shows the output of a step, and ends the script unless the ste
 }
 
 step() { # NAME SECONDS COMMAND...
+  if [[ $1 != "$resume_from"* ]]; then
+    echo "$1: the run resumes after this step" >>"$work/skips"
+    return
+  fi
+  resume_from=
   start "$@"
   await "$1"
 }
 
 finish() {
+  [ -z "$resume_from" ] || fail "no step begins with '$resume_from'. The steps are:"$'\n'"$(sed 's/: the run resumes.*//' "$work/skips")"
   for name in "${!running[@]}"; do await "$name"; done
   echo "=== times and budgets"
   cat "$work/times"

@@ -42,6 +42,16 @@ class StepsTest(unittest.TestCase):
     def test_a_step_cannot_hide_another_one_of_the_same_name(self):
         self.assert_fails("start a 60 false; start a 60 true", "two steps have the name 'a'")
 
+    def test_a_run_resumes_at_a_step_and_lists_those_that_it_left_out(self):
+        status, output = ci("resume_from='b c'; step a 60 false; step 'b c d' 60 echo second; step e 60 echo third")
+        self.assertEqual(status, 0, output)
+        self.assertRegex(output, r"(?s)\nsecond\n.*\nthird\n.*=== skipped\na: the run resumes after this step\n")
+
+    def test_an_unknown_step_to_resume_at_fails_ci(self):
+        status, output = ci("resume_from=x; step a 60 true; step b 60 true")
+        self.assertEqual(status, 1)
+        self.assertIn("no step begins with 'x'. The steps are:\na\nb\n", output)
+
     def test_the_last_lines_give_times_and_skips(self):
         status, output = ci("step one 60 echo 'skip: a: no tool'; step two 70 printf 'skip: a: no tool\\nskip: b: root\\n'")
         self.assertEqual(0, status)
