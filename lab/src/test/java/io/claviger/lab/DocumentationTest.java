@@ -148,6 +148,7 @@ class DocumentationTest {
             all.add(ROOT.resolve("README.md"));
             all.add(ROOT.resolve("CHANGELOG.md"));
             all.add(ROOT.resolve("CONTRIBUTING.md"));
+            all.add(ROOT.resolve("lab/README.md"));
             return all;
         }
     }
