@@ -13,6 +13,9 @@ import java.util.ArrayDeque;
 final class FrameWindow {
     private static final long NANOS_PER_FRAME = 100_000;
 
+    /** A command that takes longer has met a stall, and tells nothing about the distance. */
+    private static final long FARTHEST_NANOS = 400_000_000;
+
     /**
      * The window is narrow while its oldest frame takes this many times as long as the fastest command. The server may be gone, and
      * only a request that was not sent can time out.
@@ -65,7 +68,9 @@ final class FrameWindow {
     /** Records the response to a command that was sent at this time. Queries do not count, because they need no disk. */
     void commandCompleted(long sentNanos) {
         long nanos = Math.max(1, time.nanoTime() - sentNanos);
-        fastestNanos = fastestNanos == 0 ? nanos : Math.min(fastestNanos, nanos);
+        if (nanos < (fastestNanos == 0 ? FARTHEST_NANOS : fastestNanos)) {
+            fastestNanos = nanos;
+        }
     }
 
     /** Forgets the distance, because the next connection may have another server. */

@@ -228,7 +228,8 @@ final class SendQueue {
         PendingRequest request = inFlight.remove(response.sequence());
         window.completedUpTo(inFlight.floor());
         if (request != null && request.sent != null) {
-            if (request.command != null) {
+            // The time of a repeated request includes an outage.
+            if (request.command != null && request.sequence >= firstOfConnection) {
                 window.commandCompleted(request.sent.nanos());
             }
             batching.onResponse(request.sent.nanos(), unsent.size() + inFlight.span());
@@ -289,6 +290,7 @@ final class SendQueue {
         batching.stop();
         times.clear();
         frame = 0;
+        firstOfConnection = 1;
         return dropped;
     }
 }

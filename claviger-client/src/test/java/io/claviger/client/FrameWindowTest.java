@@ -11,6 +11,7 @@ import io.claviger.test.VirtualTime;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +57,26 @@ class FrameWindowTest {
     }
 
     @Test
+    void anOutageIsNoDistance() {
+        PendingRequest repeated = renewal();
+        send(repeated);
+        time.advance(Duration.ofMillis(100));
+        queue.opening(new Request.Attach("", 1, new OwnerKey(1, 2), 2), now());
+        queue.prepareResend(List.of());
+        queue.next(now());
+        answer(repeated);
+
+        assertThat(framesUntilFull()).isEqualTo(2);
+    }
+
+    @Test
+    void aStallIsNoDistance() {
+        roundTrip(renewal(), 500_000);
+
+        assertThat(framesUntilFull()).isEqualTo(2);
+    }
+
+    @Test
     void requestsToASilentServerStayUnsent_soThatTheyCanTimeOut() {
         roundTrip(renewal(), 20_000);
         PendingRequest first = renewal();
@@ -92,6 +113,17 @@ class FrameWindowTest {
         queue.clear();
 
         assertThat(framesUntilFull()).isEqualTo(2);
+    }
+
+    @Test
+    void theNextSessionMeasuresItsFirstCommand() {
+        roundTrip(renewal(), 40);
+        queue.prepareResend(List.of());
+        queue.clear();
+        queue.opening(new Request.Open("", 1, ""), now());
+        roundTrip(renewal(), 1_000);
+
+        assertThat(framesUntilFull()).isEqualTo(10);
     }
 
     private int framesUntilFull() {
