@@ -40,6 +40,8 @@ final class DatabaseConnection implements AutoCloseable {
     /**
      * An argument that is bound as text, and that the database casts. A plain string leaves its type open, and then the driver
      * needs a second round trip for each call.
+     *
+     * @param type with its schema, because the search path is the application's
      */
     record Cast(String literal, String type) {}
 
@@ -178,7 +180,7 @@ final class DatabaseConnection implements AutoCloseable {
     private String invocation(String routine, @Nullable Object[] arguments) {
         StringJoiner text = new StringJoiner(",", schema + "." + routine + "(", ")");
         for (Object argument : arguments) {
-            text.add(argument instanceof Cast cast ? "?::text::" + cast.type() : "?");
+            text.add(argument instanceof Cast cast ? "?::pg_catalog.text::" + cast.type() : "?");
         }
         return text.toString();
     }

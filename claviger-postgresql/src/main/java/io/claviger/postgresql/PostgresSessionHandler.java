@@ -274,13 +274,13 @@ final class PostgresSessionHandler implements AutoCloseable {
         return SqlCommandCodec.parseReplies(database.call(
                 "commit_exchange",
                 session,
-                new Cast(secret.text(), "uuid"),
+                new Cast(secret.text(), "pg_catalog.uuid"),
                 attachment,
                 acknowledged,
-                new Cast(purpose, "text"),
+                new Cast(purpose, "pg_catalog.text"),
                 database.commands(SqlCommandCodec.encodeCommands(commands)),
-                new Cast(SqlCommandCodec.encodeKeys(waiting), "uuid[]"),
-                new Cast(SqlCommandCodec.encodeKeys(verifies ? holding.keySet() : Set.of()), "uuid[]")));
+                new Cast(SqlCommandCodec.encodeKeys(waiting), "pg_catalog.uuid[]"),
+                new Cast(SqlCommandCodec.encodeKeys(verifies ? holding.keySet() : Set.of()), "pg_catalog.uuid[]")));
     }
 
     /** Records the new state of a key. If the client did not end its grant itself, it is notified of the loss. */

@@ -7,6 +7,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.kv.Value;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -70,6 +71,21 @@ class DataSourceTest {
                 assertThat(log.take("routine || '=' || settings"))
                         .isEqualTo("acquire=read committed/on release=read committed/on exchange=read committed/on");
             }
+        }
+    }
+
+    @Test
+    void typesOfTheApplicationDoNotHideThoseOfPostgres() throws Exception {
+        server.sql("CREATE SCHEMA shadow; CREATE DOMAIN shadow.uuid AS varchar(36)");
+        try (HikariDataSource pool = pool(2)) {
+            pool.addDataSourceProperty("options", "-c search_path=shadow,pg_catalog");
+            try (LockClient client = config(pool).listen(false).build().connect()) {
+                client.keyValues().put("a", Value.text("written"));
+
+                assertThat(client.keyValues().get("a").orElseThrow().value()).isEqualTo(Value.text("written"));
+            }
+        } finally {
+            server.sql("DROP SCHEMA shadow CASCADE");
         }
     }
 
