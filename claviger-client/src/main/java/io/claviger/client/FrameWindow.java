@@ -8,7 +8,8 @@ import java.util.ArrayDeque;
  * cost.
  *
  * <p>A few frames keep a near server busy. With a distant one, requests would wait for each other's round trips. So the window has
- * a frame for each 0.1 ms that the fastest command of this connection has taken. Guarded by its owner's lock.
+ * a frame for each 0.1 ms that the fastest command of this connection has taken. A large fixed window, or a frame every 0.1 ms,
+ * is slower with a near server. Guarded by its owner's lock.
  */
 final class FrameWindow {
     private static final long NANOS_PER_FRAME = 100_000;

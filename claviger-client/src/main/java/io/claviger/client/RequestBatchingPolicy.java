@@ -8,7 +8,8 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Otherwise such threads form groups, and each group waits for the write of another one. During batching, only one
  * frame is in flight. The next one leaves when all callers that have just got a response have sent their next request,
- * or after a short wait.
+ * or after a short wait. With {@link FrameWindow} alone, four busy threads lose a quarter of their rate. With always one frame in
+ * flight, callers that pause would wait a round trip longer. Only the client knows who is about to ask.
  *
  * <p>That helps only if responses are slow, and the callers send their next request at once. So after a caller has not
  * done so, batching backs off for a growing number of responses, as in {@link SpinWaitPolicy}. Guarded by its owner's

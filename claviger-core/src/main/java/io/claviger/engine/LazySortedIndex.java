@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A sorted index of a hash table's elements. It exists only while listings use it, and only where they have read.
  *
- * <p>A permanent index would cost each command a search, and sorting all elements at once would stall the engine. So
+ * <p>A permanent index would cost each command a search and slow the restart, and sorting all elements at once would stall the engine. So
  * this is an incremental sample sort. The first visit puts all elements into one <i>bucket</i>. A visit that reaches a
  * large bucket divides it at some random keys, and sorts a small one. It can stop after any element, and the next visit
  * continues the work. The first page takes O(n) time, and all pages together O(n log n).

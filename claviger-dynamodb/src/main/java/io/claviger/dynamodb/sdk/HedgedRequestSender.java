@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Sends a copy of a request that has no response after a delay, and leaves the first one running. A client cannot
  * distinguish a lost request from a slow one. So a lost one costs a second, and a slow one still counts until the
  * timeout of its call. The SDK retries errors within each copy, but can only repeat a slow request by aborting it.
- * Thread-safe.
+ * Growing timeouts would use up the lease. Thread-safe.
  *
  * <p><b>Safety.</b> Every write has a condition under which at most one of its copies takes effect. Callers count a
  * lease from the start of the call, which is never later than the sending of that copy. One exception costs only time: a
