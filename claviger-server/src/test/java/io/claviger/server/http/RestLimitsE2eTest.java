@@ -124,10 +124,12 @@ class RestLimitsE2eTest {
         List<RawSocket> open = new ArrayList<>();
         // The administrator's connection, which counts the others, needs a place too.
         for (int i = httpConnections(server) + 1; i < 50; i++) {
-            RawSocket raw = new RawSocket(server.http()).send("HEAD /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            RawSocket raw = new RawSocket(server.http()).send("GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n");
             open.add(raw);
+            // Jetty counts a connection before it has a slot. Only the response shows that it has one.
+            assertThat(raw.response().status()).isEqualTo(200);
         }
-        await("49 connections").until(() -> httpConnections(server) == 49);
+        assertThat(httpConnections(server)).isEqualTo(49);
         try (RawSocket tooMany = new RawSocket(server.http())) {
             RawSocket.HttpResponse refusal = tooMany.post("/session", "", "").response();
             assertThat(refusal.status()).isEqualTo(503);
