@@ -48,8 +48,10 @@ final class LockAcquirer implements AutoCloseable {
 
     private static final Duration PAUSE_RETRY = Duration.ofMillis(500);
 
-    /** After this time without a grant, the wait may be explained. */
+    /** After this time with a connection but without a grant, the wait may be explained. */
     private static final Duration SILENT_WAIT = Duration.ofSeconds(1);
+
+    private static final Duration CONNECT_POLL = Duration.ofMillis(100);
 
     /**
      * The number of requests before the command gives up. After a short stall, the second request succeeds. Repeated
@@ -179,9 +181,10 @@ final class LockAcquirer implements AutoCloseable {
         Thread requester = new Thread(() -> connectAndAcquire(limit), "acquire");
         requester.setDaemon(true);
         requester.start();
-        RunLoopEvent event = events.poll(SILENT_WAIT.toMillis(), TimeUnit.MILLISECONDS);
-        while (event == null && client == null) {
-            event = events.poll(SILENT_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+        RunLoopEvent event = null;
+        for (boolean connected = false; event == null && !connected; ) {
+            connected = client != null;
+            event = events.poll((connected ? SILENT_WAIT : CONNECT_POLL).toMillis(), TimeUnit.MILLISECONDS);
         }
         if (event == null) {
             AtomicBoolean waits = new AtomicBoolean(true);

@@ -3,6 +3,7 @@ package io.claviger.cli.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.MultiLease;
 import io.claviger.cli.command.CliContext;
@@ -11,6 +12,7 @@ import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.options.CommandSpecFactory;
 import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.process.Signals;
+import io.claviger.client.RemoteAdmin;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,9 +20,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -37,8 +43,13 @@ class LockAcquirerTest {
     }
 
     private LockAcquirer holder(String... options) {
-        CliContext context = new CliContext(
-                Map.of(), Path.of("/none"), connection -> LockClient.connect(uri), signals::add, System.in, System.out);
+        return holder(Map.of(), connection -> LockClient.connect(uri), options);
+    }
+
+    private LockAcquirer holder(
+            Map<String, String> environment, ConnectionSettings.ClientFactory clients, String... options) {
+        CliContext context =
+                new CliContext(environment, Path.of("/none"), clients, signals::add, System.in, System.out);
         LockingOptions locking = new LockingOptions();
         CommandLine line = new CommandLine(CommandSpecFactory.ofFields(locking));
         OptionConverters.register(line);
@@ -91,6 +102,37 @@ class LockAcquirerTest {
                             ended -> assertThat(ended.status()).isEqualTo(123));
             assertThat(said).hasSize(2).last().asString().startsWith("n is taken: ");
         }
+    }
+
+    @Test
+    @Tag("full")
+    void aSlowConnectDoesNotCountAsAWaitForTheLock() throws Exception {
+        Lease taken = others.lock("n").acquire();
+        AtomicLong connected = new AtomicLong();
+        AtomicLong explained = new AtomicLong();
+        ConnectionSettings.ClientFactory slow = new ConnectionSettings.ClientFactory() {
+            @Override
+            public LockClient open(ConnectionSettings connection) {
+                LockClient client = new CompletableFuture<LockClient>()
+                        .completeOnTimeout(LockClient.connect(uri), 1500, TimeUnit.MILLISECONDS)
+                        .join();
+                connected.set(System.nanoTime());
+                return client;
+            }
+
+            @Override
+            public Optional<RemoteAdmin.Report> inspectLock(ConnectionSettings connection, String name) {
+                explained.set(System.nanoTime());
+                taken.close();
+                return Optional.empty();
+            }
+        };
+
+        try (LockAcquirer holder = holder(Map.of("CI", "true"), slow)) {
+            holder.acquire(MultiLease::isValid);
+        }
+
+        assertThat(Duration.ofNanos(explained.get() - connected.get())).isGreaterThanOrEqualTo(Duration.ofSeconds(1));
     }
 
     @Test
