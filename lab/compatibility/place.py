@@ -95,6 +95,7 @@ class Place:
         self.env = {name: value for name, value in os.environ.items()
                     if not name.upper().startswith(("CLAVIGER_", "LDLM_", "TCPNETLOCK_", "AWS_", "XDG_", "PG"))
                     and not name.upper().endswith("_PROXY")}
+        self.env.pop("CI", None)  # The programs stand for those under cron. In a pipeline, a command explains its waits.
         self.env.update(HOME=str(self.folder), TMPDIR=str(self.folder), LC_ALL="C.UTF-8", AWS_REGION="eu-west-1",
                         AWS_EC2_METADATA_DISABLED="true", AWS_ACCESS_KEY_ID="x", AWS_SECRET_ACCESS_KEY="x",
                         AWS_CONFIG_FILE=os.devnull)
