@@ -3,6 +3,7 @@ package io.claviger;
 import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The address of a server: a host and a port, or a Unix domain socket on this machine.
@@ -86,6 +87,17 @@ public record ServerAddress(String host, int port) {
                     StrayCharacters.quoted(rest.substring(1)) + " is no port, in " + StrayCharacters.quoted(text));
         }
         return new ServerAddress(host, Integer.parseInt(rest.substring(1)));
+    }
+
+    // The generated equals and hashCode would be linked at their first call, which slows the start of commands.
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof ServerAddress address && host.equals(address.host) && port == address.port;
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * host.hashCode() + port;
     }
 
     @Override

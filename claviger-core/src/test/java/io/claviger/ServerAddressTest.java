@@ -15,6 +15,15 @@ class ServerAddressTest {
     }
 
     @Test
+    void addressesAreEqualByHostAndPort() {
+        assertThat(ServerAddress.parse("h:1"))
+                .isEqualTo(new ServerAddress("h", 1))
+                .hasSameHashCodeAs(new ServerAddress("h", 1))
+                .isNotEqualTo(new ServerAddress("h", 2))
+                .isNotEqualTo(new ServerAddress("g", 1));
+    }
+
+    @Test
     void anAddressWithoutBracketsIsRefused_withAnExampleThatHasTheDefaultPort() {
         assertThatThrownBy(() -> ServerAddress.parse("::1", 99))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -16,8 +17,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IDefaultValueProvider;
 import picocli.CommandLine.Model.ArgSpec;
@@ -93,12 +92,15 @@ public final class OptionSources implements IDefaultValueProvider {
 
     /** Returns the warnings about the sources that have been read. */
     public List<String> warnings() {
-        Stream<String> ofEmptyFiles = files.keySet().stream()
-                .filter(name -> isBlank(Path.of(configFile(name))))
-                .map(name ->
-                        "the configuration file " + TerminalText.of(name) + " is empty, so the defaults apply, also for"
-                                + " the data directory. Restore the file, or write a comment into it");
-        return Stream.concat(clientFiles.warnings().stream(), ofEmptyFiles).toList();
+        // The class archives cannot hold the lambdas of this class, so each one would slow the start.
+        List<String> warnings = new ArrayList<>(clientFiles.warnings());
+        for (String name : files.keySet()) {
+            if (isBlank(Path.of(configFile(name)))) {
+                warnings.add("the configuration file " + TerminalText.of(name) + " is empty, so the defaults apply,"
+                        + " also for the data directory. Restore the file, or write a comment into it");
+            }
+        }
+        return warnings;
     }
 
     /** A template or a redirection that has failed leaves such a file. */
@@ -113,22 +115,24 @@ public final class OptionSources implements IDefaultValueProvider {
 
     /** Returns a warning for each password of a command that is a placeholder, from any source. Its arguments must be parsed. */
     public List<String> placeholderWarnings(CommandSpec command) {
-        return Stream.concat(
-                        warningIf(command.findOption(PASSWORD), PlaceholderDetector::isWhole).stream(),
-                        warningIf(command.findOption(URL), ConnectionUrls::hasPlaceholderAsPassword).stream())
-                .toList();
+        List<String> warnings = new ArrayList<>();
+        OptionSpec password = command.findOption(PASSWORD);
+        if (password != null && PlaceholderDetector.isWhole(textOf(password).orElse(""))) {
+            warnings.add(placeholderWarning(password));
+        }
+        OptionSpec url = command.findOption(URL);
+        if (url != null && ConnectionUrls.hasPlaceholderAsPassword(textOf(url).orElse(""))) {
+            warnings.add(placeholderWarning(url));
+        }
+        return warnings;
     }
 
-    private Optional<String> warningIf(@Nullable OptionSpec option, Predicate<String> isPlaceholder) {
-        if (option == null || textOf(option).filter(isPlaceholder).isEmpty()) {
-            return Optional.empty();
-        }
+    private String placeholderWarning(OptionSpec option) {
         String source = find(option)
                 .filter(value -> option.originalStringValues().isEmpty())
                 .map(SourcedValue::source)
                 .orElse(option.longestName());
-        return Optional.of(
-                placeholderWarning(TerminalText.of(source)) + " Write the password itself, or use password-file");
+        return placeholderWarning(TerminalText.of(source)) + " Write the password itself, or use password-file";
     }
 
     /** Returns the warning for a password that is a placeholder, without a remedy. It does not show the password. */
