@@ -31,6 +31,7 @@ class CancellationE2eTest {
             my ($name, $ignores) = @ARGV;
             sub note { open my $log, '>>', 'log'; print $log "$name @_\\n"; close $log }
             $SIG{$_} = sub { note($_[0]); $stops = 1 } for qw(INT TERM);
+            $SIG{$_} = sub { note($_[0]) } for qw(USR1 USR2);
             $SIG{INT} = 'IGNORE' if $ignores;
             select undef, undef, undef, 1;
             note('ready');
@@ -157,6 +158,34 @@ class CancellationE2eTest {
         try (Program step = step(on(system), wrapper(server, "run", "n"), late + "; perl tool early & wait")) {
             assertThat(cancel(step, 1, "kill -TERM -- -PID"))
                     .containsExactlyInAnyOrder("early TERM", "early clean", "late TERM", "late clean");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"supervisor", "no Perl"})
+    void aSenderThatRepeatsItsSignalSeesTheEnd(String system) throws Exception {
+        try (Program step = step(on(system), wrapper(server, "run", "n"), "echo ready >log; exec sleep 600")) {
+            cancel(step, 1, "while kill PID 2>/dev/null; do sleep 0.005; done");
+            assertThat(step.status()).isEqualTo(143);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"supervisor", "no Perl"})
+    void aSignalToTheGroupHidesNoOtherSignal_andNoLaterOne(String system) throws Exception {
+        String kills = "kill -USR1 -- -PID; sleep 0.1; kill -USR2 PID; until [ $(grep -c USR1 '"
+                + directory.resolve("log") + "') -gt 1 ]; do kill -USR1 PID; sleep 0.1; done; kill PID";
+        try (Program step = step(on(system), wrapper(server, "run", "n"), "exec perl tool job")) {
+            assertThat(cancel(step, 1, kills)).containsOnlyOnce("job USR2", "job TERM");
+        }
+    }
+
+    @Test
+    void aSignalToTheWitnessAloneIsNoSignalToTheGroup() throws Exception {
+        try (Program step = step(on("no Perl"), wrapper(server, "run", "n"), "exec perl tool job")) {
+            String grandchildren = "$(ps -o pid= --ppid \"$(ps -o pid= --ppid PID | xargs)\")";
+            assertThat(cancel(step, 1, "kill " + grandchildren + " && kill PID"))
+                    .containsExactly("job TERM", "job clean");
         }
     }
 

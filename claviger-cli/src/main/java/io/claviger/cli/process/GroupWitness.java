@@ -12,8 +12,12 @@ import org.jspecify.annotations.Nullable;
  * dies of such a signal. Thread-safe.
  */
 final class GroupWitness {
-    /** The witness is {@code cat}. A shell stands between, so that a signal to this JVM's children does not reach it. */
-    private static final String SCRIPT = "trap : HUP INT TERM USR1 USR2; PATH=/usr/bin:/bin:$PATH; cat; exit $?";
+    /**
+     * The witness is {@code cat}. A shell stands between, so that a signal to this JVM's children does not reach it. A signal
+     * counts only if the shell has got one too.
+     */
+    private static final String SCRIPT = "got=; trap got=1 HUP INT TERM USR1 USR2; PATH=/usr/bin:/bin:$PATH;"
+            + " cat; status=$?; [ -z \"$got\" ] || exit $status";
 
     /** The time in which a sender may go on to the other processes. {@code timeout} signals this one first. */
     private static final Duration SETTLE = Duration.ofMillis(50);
@@ -78,9 +82,10 @@ final class GroupWitness {
         return signal(recent().isPresent() ? Duration.ZERO : SETTLE);
     }
 
-    /** Notes that this JVM has handled its own copy of that signal. */
+    /** Notes that this JVM has handled its own copy of that signal. Further copies do not prolong its time. */
     synchronized void handled() {
-        lastEndsNanos = System.nanoTime() + AFTER_HANDLED.toNanos();
+        long now = System.nanoTime();
+        lastEndsNanos = now + Math.min(lastEndsNanos - now, AFTER_HANDLED.toNanos());
     }
 
     private Optional<GroupSignal> signal(Duration wait) {

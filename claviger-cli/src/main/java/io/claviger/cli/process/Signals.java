@@ -85,6 +85,18 @@ public final class Signals {
         }
     }
 
+    /** Returns the number that a signal has on this system. */
+    static int number(String signal) {
+        try {
+            Class<?> signalType = Class.forName("sun.misc.Signal");
+            return (int) signalType
+                    .getMethod("getNumber")
+                    .invoke(signalType.getConstructor(String.class).newInstance(signal));
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this Java runtime does not know the signal " + signal, e);
+        }
+    }
+
     /**
      * Sends a signal to processes. It is not an error if a process has already ended.
      *

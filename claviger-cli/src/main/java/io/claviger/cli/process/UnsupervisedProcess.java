@@ -11,8 +11,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntPredicate;
-import java.util.stream.Stream;
 
 /**
  * A command that this JVM runs itself, on a system without the means for a {@link Supervisor}. The command gets only
@@ -73,7 +71,7 @@ final class UnsupervisedProcess implements CommandProcess {
         try {
             UnsupervisedProcess child = startGuarded(builder, witness, mark);
             witness.commandStarted();
-            USER_SIGNALS.forEach(name -> Signals.handle(name, () -> child.forward(name, UnsupervisedProcess::isOther)));
+            USER_SIGNALS.forEach(name -> Signals.handle(name, () -> child.forward(name, Signals.number(name))));
             if (!ProcFsReader.exists()) {
                 Thread search = new Thread(child::searchUntilEnd, "search");
                 search.setDaemon(true);
@@ -141,17 +139,12 @@ final class UnsupervisedProcess implements CommandProcess {
 
     @Override
     public void forwardSignal(Signals.Kind kind) {
-        forward(kind.name(), number -> number == kind.number());
+        forward(kind.name(), kind.number());
     }
 
-    /** The numbers of the user's signals depend on the system. */
-    private static boolean isOther(int number) {
-        return Stream.of(Signals.Kind.values()).noneMatch(kind -> kind.number() == number);
-    }
-
-    private void forward(String signal, IntPredicate hasNumber) {
+    private void forward(String signal, int number) {
         signalled = true;
-        Optional<GroupWitness.GroupSignal> toGroup = witness.signal().filter(got -> hasNumber.test(got.number()));
+        Optional<GroupWitness.GroupSignal> toGroup = witness.signal().filter(got -> got.number() == number);
         // The search comes first, because the signal makes orphans.
         List<ProcessHandle> running = tree.running();
         boolean hasIt = toGroup.isPresent() && reached(toGroup.get(), running).contains(process.toHandle());
