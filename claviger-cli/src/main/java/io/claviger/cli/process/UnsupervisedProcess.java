@@ -144,6 +144,10 @@ final class UnsupervisedProcess implements CommandProcess {
 
     private void forward(String signal, int number) {
         signalled = true;
+        if (!process.isAlive()) {
+            // The witness takes a moment for each signal, and many may be queued.
+            return;
+        }
         Optional<GroupWitness.GroupSignal> toGroup = witness.signal().filter(got -> got.number() == number);
         // The search comes first, because the signal makes orphans.
         List<ProcessHandle> running = tree.running();
