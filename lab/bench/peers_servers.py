@@ -104,7 +104,8 @@ class Servers:
             service, class_path = "claviger", ":".join([*jars, class_path])
             options = self.settings.client_opts.replace("{name}", f"{name}-client").split()
         java = [self.programs.java, QUIET_LOGGING, *self.settings.client_flags, *options]
-        load = [f"service={service}", f"at={server.address}", "server-pid=" + ",".join(map(str, server.pids))]
+        query = f"?{self.settings.url_options}" if name == "claviger" and self.settings.url_options else ""
+        load = [f"service={service}", f"at={server.address}{query}", "server-pid=" + ",".join(map(str, server.pids))]
         command = [*java, "io.claviger.lab.bench.client.CycleLoad", *load]
         return self.processes.start(f"{name}-client", command, {"CLASSPATH": class_path}, piped=True)
 

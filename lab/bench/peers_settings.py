@@ -110,6 +110,7 @@ class Settings:
         self.busy = self.number("BUSY", 0, 0, 256)
         self.dist = self.distribution("DIST")
         self.base = self.distribution("BASE")
+        self.url_options = self.given.get("URL_OPTIONS", "").strip()
         self.client_flags = self.words("CLIENT_FLAGS", "-Xms512m -Xmx512m -XX:+UseSerialGC")
         self.client_opts = self.given.get("CLIENT_OPTS", "")
         self.server_opts = self.given.get("SERVER_OPTS", self.given.get("CLAVIGER_JAVA_OPTS", ""))

@@ -6,8 +6,19 @@ const HTTP_PORT = 3145;
 const NATIVE_PORT = 7654;
 const FORM = `Expected http://HOST:${HTTP_PORT}, or several of them with commas`;
 const SERVER = /^(?:(\w+):\/\/)?(\[[\da-f:.]+\]|[\p{L}\w.-]+)(?::(\d+))?(\/[\w.~/-]*)?$/iu;
-// The last two are options of the Java client. A URL with them works here too.
-const OPTIONS = ['tls', 'ca', 'cert', 'key', 'password-file', 'connect-timeout', 'label', 'session-ttl', 'lazy'];
+// The last three are options of the Java client. A URL with them works here too.
+const OPTIONS = [
+  'tls',
+  'ca',
+  'cert',
+  'key',
+  'password-file',
+  'connect-timeout',
+  'label',
+  'session-ttl',
+  'lazy',
+  'eager-send',
+];
 
 /** The HTTP port of a server, and the path of its API, which a reverse proxy may prefix. */
 export interface Server {

@@ -16,8 +16,8 @@ _SERVER = re.compile(
     r"(?:(?P<scheme>\w+)://)?(?:\[(?P<ipv6>[0-9A-Fa-f:.]+)\]|(?P<host>[\w.-]+))(?::(?P<port>[0-9]{1,5}))?"
     r"(?P<path>/[A-Za-z0-9._~/-]*)?"
 )
-# The last two are options of the Java client. A URL with them works here too.
-_OPTIONS = ("tls", "ca", "cert", "key", "password-file", "connect-timeout", "label", "session-ttl", "lazy")
+# The last three are options of the Java client. A URL with them works here too.
+_OPTIONS = ("tls", "ca", "cert", "key", "password-file", "connect-timeout", "label", "session-ttl", "lazy", "eager-send")
 
 
 @dataclass(frozen=True)

@@ -78,7 +78,7 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
         this.pings = new ServerPingMonitor(settings, time, connector::execute, listener, timers);
         this.queue = new SendQueue(
                 heartbeats::sent,
-                new FrameWindow(time, connector.framesUnderWay()),
+                new FrameWindow(time, connector.framesUnderWay(), settings.eagerSend()),
                 new RequestBatchingPolicy(time, connector::isShared));
         this.connection = new SessionConnection(connector, time, queue, pings, new ConnectionHandler());
         this.outage = new OutageTimeoutPolicy(settings, time, queue);

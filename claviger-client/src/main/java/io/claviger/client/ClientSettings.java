@@ -19,7 +19,8 @@ record ClientSettings(
         Supplier<String> label,
         Executor executor,
         boolean lazy,
-        boolean failFast) {
+        boolean failFast,
+        boolean eagerSend) {
     /** A server that accepted the connection may take this many connect timeouts for its first response. */
     static final int FIRST_RESPONSE_FACTOR = 3;
 

@@ -49,7 +49,7 @@ public interface Connector extends AutoCloseable {
     }
 
     /**
-     * Returns how many frames with new requests may always be in flight at once. {@link FrameWindow} allows more if the
+     * Returns how many frames with new requests may always be in flight at once. {@link FrameWindow} can allow more if the
      * server is distant.
      */
     default int framesUnderWay() {

@@ -7,9 +7,9 @@ import java.util.ArrayDeque;
  * Decides whether another frame with new requests may be in flight. Otherwise the requests wait, and share the next frame and its
  * cost.
  *
- * <p>A few frames keep a near server busy. With a distant one, requests would wait for each other's round trips. So the window has
- * a frame for each 0.1 ms that the fastest command of this connection has taken. A large fixed window, or a frame every 0.1 ms,
- * is slower with a near server. Guarded by its owner's lock.
+ * <p>A few frames keep a near server busy. With a distant one, requests would wait for each other's round trips. So with
+ * {@link RemoteConfig.Builder#eagerSend}, the window has a frame for each 0.1 ms that the fastest command of this connection has
+ * taken. A large fixed window, or a frame every 0.1 ms, is slower with a near server. Guarded by its owner's lock.
  */
 final class FrameWindow {
     private static final long NANOS_PER_FRAME = 100_000;
@@ -30,16 +30,18 @@ final class FrameWindow {
 
     private final TimeSource time;
     private final int narrowFrames;
+    private final boolean eager;
     private final ArrayDeque<Frame> frames = new ArrayDeque<>();
     private long bytes;
 
     /** 0 = unknown. */
     private long fastestNanos;
 
-    /** Creates a window that always allows {@code narrowFrames}; see {@link Connector#framesUnderWay}. */
-    FrameWindow(TimeSource time, int narrowFrames) {
+    /** Creates a window that always allows {@code narrowFrames}, and more only if it is eager; see {@link Connector#framesUnderWay}. */
+    FrameWindow(TimeSource time, int narrowFrames, boolean eager) {
         this.time = time;
         this.narrowFrames = narrowFrames;
+        this.eager = eager;
     }
 
     boolean isEmpty() {
@@ -48,7 +50,8 @@ final class FrameWindow {
 
     boolean hasRoom() {
         return frames.size() < narrowFrames
-                || (frames.size() < fastestNanos / NANOS_PER_FRAME
+                || (eager
+                        && frames.size() < fastestNanos / NANOS_PER_FRAME
                         && bytes < WIDE_BYTES
                         && time.nanoTime() - frames.getFirst().sentNanos() < OVERDUE_FACTOR * fastestNanos);
     }

@@ -59,6 +59,7 @@ public final class RemoteConfig {
     private final Executor executor;
     private final boolean lazy;
     private final boolean failFast;
+    private final boolean eagerSend;
 
     private RemoteConfig(Builder builder) {
         this.servers = List.copyOf(builder.servers);
@@ -73,6 +74,7 @@ public final class RemoteConfig {
         this.executor = builder.executor;
         this.lazy = builder.lazy;
         this.failFast = builder.failFast;
+        this.eagerSend = builder.eagerSend;
     }
 
     /** Returns a builder with all defaults: one server on this machine. */
@@ -85,7 +87,8 @@ public final class RemoteConfig {
      *
      * <p>These options may follow the question mark: {@code tls=on|off}, {@code ca}, {@code cert}, {@code key} (PEM files; each switches
      * TLS on), {@code password-file}, {@code session-ttl}, {@code connect-timeout} (as in {@code 500ms}, {@code 15s}, {@code 2m}), {@code
-     * label}, {@code lazy=true|false}. {@code claviger+unix:/path} names the socket of a server on this machine instead of hosts.
+     * label}, {@code lazy=true|false}, {@code eager-send=true|false}. {@code claviger+unix:/path} names the socket of a server on this
+     * machine instead of hosts.
      *
      * @throws IllegalArgumentException if the URI is malformed; the message is one line that shows the correct form
      */
@@ -134,7 +137,7 @@ public final class RemoteConfig {
     ClientSettings settings() {
         ReloadablePassword credential = new ReloadablePassword(password.orElse(""), passwordFile, refusalListener);
         return new ClientSettings(
-                servers, credential, sessionTtl, connectTimeout, this::label, executor, lazy, failFast);
+                servers, credential, sessionTtl, connectTimeout, this::label, executor, lazy, failFast, eagerSend);
     }
 
     /**
@@ -208,6 +211,7 @@ public final class RemoteConfig {
         private Executor executor = UserCallbacks.defaultExecutor();
         private boolean lazy;
         private boolean failFast;
+        private boolean eagerSend;
 
         private Builder() {}
 
@@ -224,6 +228,7 @@ public final class RemoteConfig {
             this.executor = config.executor;
             this.lazy = config.lazy;
             this.failFast = config.failFast;
+            this.eagerSend = config.eagerSend;
         }
 
         /**
@@ -355,6 +360,20 @@ public final class RemoteConfig {
          */
         public Builder failFast(boolean fromStartOfOutage) {
             this.failFast = fromStartOfOutage;
+            return this;
+        }
+
+        /**
+         * Sets whether a call is sent without waiting for the responses to other calls. Use it if several threads share the client, and
+         * a round trip to the server takes more than a few milliseconds. Default: false. Then two batches of calls can be in flight, and
+         * further calls wait for up to a round trip before they are sent.
+         *
+         * <p>The price is paid in an outage, because only a call that was not sent fails at the connect timeout. The calls of the outage's
+         * first four round trips are sent. If it outlasts the session, they throw {@link io.claviger.IndeterminateException} at the
+         * session's end, instead of an earlier {@link io.claviger.UnavailableException}.
+         */
+        public Builder eagerSend(boolean withoutWaiting) {
+            this.eagerSend = withoutWaiting;
             return this;
         }
 

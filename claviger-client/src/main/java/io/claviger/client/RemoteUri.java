@@ -22,8 +22,17 @@ final class RemoteUri {
     private static final String START = SCHEME + "://";
     private static final String SOCKET_START = SOCKET_SCHEME + ":/";
     private static final String FORM = START + "HOST:PORT,HOST:PORT?OPTION=VALUE&…";
-    private static final List<String> OPTIONS =
-            List.of("tls", "ca", "cert", "key", "password-file", "session-ttl", "connect-timeout", "label", "lazy");
+    private static final List<String> OPTIONS = List.of(
+            "tls",
+            "ca",
+            "cert",
+            "key",
+            "password-file",
+            "session-ttl",
+            "connect-timeout",
+            "label",
+            "lazy",
+            "eager-send");
 
     private RemoteUri() {}
 
@@ -71,6 +80,7 @@ final class RemoteUri {
         options.duration("connect-timeout").ifPresent(builder::connectTimeout);
         options.text("label").ifPresent(builder::label);
         options.flag("lazy").ifPresent(builder::lazy);
+        options.flag("eager-send").ifPresent(builder::eagerSend);
     }
 
     private static Optional<TlsFiles> tls(UrlOptions options) {

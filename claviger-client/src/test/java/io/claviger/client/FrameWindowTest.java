@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the window through the queue that uses it. */
 class FrameWindowTest {
     private final VirtualTime time = new VirtualTime();
-    private final SendQueue queue =
-            new SendQueue((frame, sent) -> {}, new FrameWindow(time, 2), new RequestBatchingPolicy(time, () -> false));
+    private final SendQueue queue = new SendQueue(
+            (frame, sent) -> {}, new FrameWindow(time, 2, true), new RequestBatchingPolicy(time, () -> false));
 
     @ParameterizedTest
     @CsvSource({"0, 2", "40, 2", "299, 2", "1000, 10", "20000, 200"})

@@ -76,6 +76,7 @@ class RemoteConfigTest {
             claviger://h?tls                      | lacks a value
             claviger://h?tls=                     | lacks a value
             claviger://h?tls=maybe                | not true or false
+            claviger://h?eager-send=maybe         | not true or false
             claviger://h?tls=off&ca=a.pem         | tls is off
             claviger://h?cert=c.pem               | key
             claviger://h?key=k.pem                | cert

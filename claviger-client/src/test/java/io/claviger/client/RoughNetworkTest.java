@@ -65,6 +65,7 @@ class RoughNetworkTest {
             RemoteBackend backend = RemoteConfig.builder()
                     .servers(List.of(localhost(proxy.address())))
                     .sessionTtl(TTL)
+                    .eagerSend(i % 2 == 1)
                     .build()
                     .connectBackend();
             backends.add(backend);

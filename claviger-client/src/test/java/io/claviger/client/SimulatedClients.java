@@ -116,6 +116,7 @@ final class SimulatedClients {
             VirtualClient wire = network.unopened(RemoteConfig.builder()
                     .servers(NODES.subList(0, i + 1))
                     .sessionTtl(TTL)
+                    .eagerSend(i % 2 == 1)
                     .connectTimeout(CONNECT_TIMEOUT)
                     .label("client " + i));
             wire.backend.open();

@@ -64,6 +64,7 @@ final class LinearizabilityWorkload implements AutoCloseable {
                         node,
                         same -> RemoteConfig.parse(server.uri(node)).toBuilder()
                                 .lazy(true)
+                                .eagerSend(true)
                                 .build()
                                 .connect())
                 .keyValues();
