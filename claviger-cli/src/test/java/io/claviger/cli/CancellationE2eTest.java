@@ -190,6 +190,15 @@ class CancellationE2eTest {
     }
 
     @Test
+    void aWitnessThatWasKilledAloneIsReplaced() throws Exception {
+        try (Program step = step(on("no Perl"), wrapper(server, "run", "n"), "exec perl tool job")) {
+            String kills = "cats() { ps -o pid= --ppid \"$(ps -o pid= --ppid PID | xargs)\"; }; old=$(cats); kill $old;"
+                    + " until new=$(cats) && [ \"$new\" != \"$old\" ]; do sleep 0.05; done; kill -INT -- -PID";
+            assertThat(cancel(step, 1, kills)).containsExactly("job INT", "job clean");
+        }
+    }
+
+    @Test
     void anInterruptEndsANestedWaitInTheBackground() throws Exception {
         String nested = "'" + String.join("' '", wrapper(server, "run", "busy")) + "' true & wait";
         try (Lease busy = others.lock("busy").acquire();

@@ -13,7 +13,7 @@ interface CommandProcess {
     boolean isAlive();
 
     /** Makes sure that the process gets a signal that this tool got, and gets it once. */
-    void forwardSignal(Signals.Kind kind);
+    void forwardSignal(Signals.Kind kind, long arrivedNanos);
 
     /** See {@link LockedCommand#askedToStop}. */
     Set<ProcessHandle> askedToStop();

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 final class GroupWitness {
     /**
      * The witness is {@code cat}. A shell stands between, so that a signal to this JVM's children does not reach it. A signal
-     * counts only if the shell has got one too.
+     * counts only if the shell has got one too. Otherwise the shell starts the next {@code cat}.
      */
     private static final String SCRIPT = "got=; trap got=1 HUP INT TERM USR1 USR2; PATH=/usr/bin:/bin:$PATH;"
-            + " cat; status=$?; [ -z \"$got\" ] || exit $status";
+            + " while cat; status=$?; [ -z \"$got\" ]; do [ $status -gt 128 ] || exit 0; done; exit $status";
 
     /** The time in which a sender may go on to the other processes. {@code timeout} signals this one first. */
     private static final Duration SETTLE = Duration.ofMillis(50);
@@ -74,12 +74,26 @@ final class GroupWitness {
      * second one would make many programs skip their clean-up.
      */
     synchronized void commandStarted() {
-        last = signal(Duration.ZERO).filter(signal -> signal.number() == Signals.Kind.INT.number());
+        last = check().filter(signal -> signal.number() == Signals.Kind.INT.number());
     }
 
-    /** Returns the signal that the group has got just now. <b>Blocks</b> for a moment. */
-    synchronized Optional<GroupSignal> signal() {
-        return signal(recent().isPresent() ? Duration.ZERO : SETTLE);
+    /**
+     * Returns the signal that the group has got just now. <b>Blocks</b> until a moment after this JVM got its own signal, so the waits
+     * of several signals do not add up.
+     */
+    Optional<GroupSignal> signal(long arrivedNanos) {
+        Process awaited;
+        synchronized (this) {
+            awaited = recent().isPresent() ? null : shell;
+        }
+        try {
+            if (awaited != null) {
+                awaited.waitFor(arrivedNanos + SETTLE.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return check();
     }
 
     /** Notes that this JVM has handled its own copy of that signal. Further copies do not prolong its time. */
@@ -88,9 +102,9 @@ final class GroupWitness {
         lastEndsNanos = now + Math.min(lastEndsNanos - now, AFTER_HANDLED.toNanos());
     }
 
-    private Optional<GroupSignal> signal(Duration wait) {
+    private synchronized Optional<GroupSignal> check() {
         try {
-            if (shell != null && hasEnded(shell, wait)) {
+            if (shell != null && hasEnded(shell)) {
                 replaceIfEnded();
             }
         } catch (InterruptedException interrupted) {
@@ -104,8 +118,8 @@ final class GroupWitness {
     }
 
     /** A process with a pending signal dies before it responds, however busy the machine is. */
-    private static boolean hasEnded(Process shell, Duration wait) throws InterruptedException {
-        if (shell.waitFor(wait.toMillis(), TimeUnit.MILLISECONDS)) {
+    private static boolean hasEnded(Process shell) throws InterruptedException {
+        if (!shell.isAlive()) {
             return true;
         }
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);

@@ -109,9 +109,13 @@ public final class LockedCommand {
         return running.isEmpty() ? tree.running() : running;
     }
 
-    /** Forwards a signal to the command, unless the command has got it already. */
-    public void forwardSignal(Signals.Kind kind) {
-        process.forwardSignal(kind);
+    /**
+     * Forwards a signal to the command, unless the command has got it already.
+     *
+     * @param arrivedNanos when this tool got the signal, by {@link System#nanoTime}
+     */
+    public void forwardSignal(Signals.Kind kind, long arrivedNanos) {
+        process.forwardSignal(kind, arrivedNanos);
     }
 
     /** Returns the processes that have just got INT or TERM with the process group. A TERM would be their second signal. */

@@ -165,7 +165,7 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
 
     /** The supervisor has already forwarded the signal. */
     @Override
-    public void forwardSignal(Signals.Kind kind) {}
+    public void forwardSignal(Signals.Kind kind, long arrivedNanos) {}
 
     @Override
     public boolean wasSignalled() {

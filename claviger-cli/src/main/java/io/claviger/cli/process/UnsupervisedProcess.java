@@ -71,7 +71,8 @@ final class UnsupervisedProcess implements CommandProcess {
         try {
             UnsupervisedProcess child = startGuarded(builder, witness, mark);
             witness.commandStarted();
-            USER_SIGNALS.forEach(name -> Signals.handle(name, () -> child.forward(name, Signals.number(name))));
+            USER_SIGNALS.forEach(
+                    name -> Signals.handle(name, () -> child.forward(name, Signals.number(name), System.nanoTime())));
             if (!ProcFsReader.exists()) {
                 Thread search = new Thread(child::searchUntilEnd, "search");
                 search.setDaemon(true);
@@ -138,17 +139,18 @@ final class UnsupervisedProcess implements CommandProcess {
     }
 
     @Override
-    public void forwardSignal(Signals.Kind kind) {
-        forward(kind.name(), kind.number());
+    public void forwardSignal(Signals.Kind kind, long arrivedNanos) {
+        forward(kind.name(), kind.number(), arrivedNanos);
     }
 
-    private void forward(String signal, int number) {
+    private void forward(String signal, int number, long arrivedNanos) {
         signalled = true;
         if (!process.isAlive()) {
-            // The witness takes a moment for each signal, and many may be queued.
+            // The search for processes takes a moment for each signal, and many may be queued.
             return;
         }
-        Optional<GroupWitness.GroupSignal> toGroup = witness.signal().filter(got -> got.number() == number);
+        Optional<GroupWitness.GroupSignal> toGroup =
+                witness.signal(arrivedNanos).filter(got -> got.number() == number);
         // The search comes first, because the signal makes orphans.
         List<ProcessHandle> running = tree.running();
         boolean hasIt = toGroup.isPresent() && reached(toGroup.get(), running).contains(process.toHandle());
@@ -184,7 +186,7 @@ final class UnsupervisedProcess implements CommandProcess {
     public Set<ProcessHandle> askedToStop() {
         // The command may die of the signal before this JVM handles it.
         if (askedToStop.recent().isEmpty()) {
-            witness.signal().ifPresent(signal -> reached(signal, tree.running()));
+            witness.signal(System.nanoTime()).ifPresent(signal -> reached(signal, tree.running()));
         }
         return askedToStop.recent();
     }

@@ -132,7 +132,7 @@ final class CommandSupervisor {
             validity.lost(loss);
         } else if (event instanceof RunLoopEvent.SignalReceived signal) {
             firstSignal = firstSignal.or(() -> Optional.of(signal.signal()));
-            command.forwardSignal(signal.signal());
+            command.forwardSignal(signal.signal(), signal.arrivedNanos());
         }
     }
 

@@ -12,7 +12,11 @@ import java.util.Optional;
  */
 sealed interface RunLoopEvent {
     /** This process got a signal. */
-    record SignalReceived(Signals.Kind signal) implements RunLoopEvent {}
+    record SignalReceived(Signals.Kind signal, long arrivedNanos) implements RunLoopEvent {
+        SignalReceived(Signals.Kind signal) {
+            this(signal, System.nanoTime());
+        }
+    }
 
     /**
      * The request for the locks has completed. {@code leases} is empty if the locks were not granted within the limit.

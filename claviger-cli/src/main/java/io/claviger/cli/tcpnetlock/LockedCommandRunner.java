@@ -100,7 +100,7 @@ final class LockedCommandRunner {
             }
             if (event instanceof TcpnetlockEvent.SignalReceived signalled) {
                 Signals.Kind kind = signalled.signal();
-                command.forwardSignal(kind);
+                command.forwardSignal(kind, signalled.arrivedNanos());
                 if (kind != Signals.Kind.INT) {
                     return stopped(kind.status(), false);
                 }
@@ -162,7 +162,7 @@ final class LockedCommandRunner {
                 report(loss.loss());
                 lost = true;
             } else if (event instanceof TcpnetlockEvent.SignalReceived signalled) {
-                command.forwardSignal(signalled.signal());
+                command.forwardSignal(signalled.signal(), signalled.arrivedNanos());
             }
         }
     }

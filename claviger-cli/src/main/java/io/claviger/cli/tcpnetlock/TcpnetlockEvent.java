@@ -8,7 +8,11 @@ import io.claviger.cli.process.Signals;
  */
 sealed interface TcpnetlockEvent {
     /** This tool got a signal. */
-    record SignalReceived(Signals.Kind signal) implements TcpnetlockEvent {}
+    record SignalReceived(Signals.Kind signal, long arrivedNanos) implements TcpnetlockEvent {
+        SignalReceived(Signals.Kind signal) {
+            this(signal, System.nanoTime());
+        }
+    }
 
     /** A request for the lock has got a response, or has failed. */
     record RequestCompleted(TcpnetlockRequest.LockResult result) implements TcpnetlockEvent {}
