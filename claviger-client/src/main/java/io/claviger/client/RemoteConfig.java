@@ -368,9 +368,12 @@ public final class RemoteConfig {
          * a round trip to the server takes more than a few milliseconds. Default: false. Then two batches of calls can be in flight, and
          * further calls wait for up to a round trip before they are sent.
          *
-         * <p>The price is paid in an outage, because only a call that was not sent fails at the connect timeout. The calls of the outage's
-         * first four round trips are sent. If it outlasts the session, they throw {@link io.claviger.IndeterminateException} at the
-         * session's end, instead of an earlier {@link io.claviger.UnavailableException}.
+         * <p>The price is paid in an outage. After the first call without a response, further calls are sent for four round trips, and a
+         * call that was sent does not fail at the connect timeout. So these calls fail later, and may throw
+         * {@link io.claviger.IndeterminateException} instead of {@link io.claviger.UnavailableException}.
+         *
+         * <p>The option takes effect once a connection has completed a call that changes something within 400 ms. So it does not help a
+         * client that only reads. Calls also wait while 32 KiB are in flight.
          */
         public Builder eagerSend(boolean withoutWaiting) {
             this.eagerSend = withoutWaiting;
