@@ -17,6 +17,7 @@ import io.claviger.wire.Request;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -139,7 +140,8 @@ class ShortRoutinesTest {
     void P12_randomCommandsHaveTheSameAnswersAndLeaveTheSameTables() throws SQLException {
         int steps = Effort.times(300);
         Walk walk = new Walk(new Random(Seed.VALUE));
-        for (int step = 0; step < steps; step++) {
+        // Some seeds need more steps until each outcome was compared often enough.
+        for (int step = 0; step < steps || (step < 3 * steps && walk.rarest() <= steps / 20); step++) {
             try {
                 walk.step();
             } catch (AssertionError failed) {
@@ -163,6 +165,10 @@ class ShortRoutinesTest {
 
         Walk(Random random) {
             this.random = random;
+        }
+
+        int rarest() {
+            return Collections.min(outcomes.values());
         }
 
         void step() throws SQLException {
