@@ -172,11 +172,15 @@ class CronScheduleTest {
         }
         String script = """
                 import sys
-                from datetime import datetime
+                from datetime import datetime, timedelta
                 from croniter import croniter
                 for line in sys.stdin.read().splitlines():
                     schedule, now = line.split("|")
-                    print(line, croniter(schedule, datetime.fromisoformat(now)).get_next(datetime).isoformat()[:16])
+                    now = datetime.fromisoformat(now)
+                    # On its way to a day that February lacks, croniter skips the first days of March. So ask there again.
+                    marches = [datetime(year, 3, 1) - timedelta(seconds=1) for year in (now.year, now.year + 1)]
+                    starts = [now] + [march for march in marches if march > now]
+                    print(line, min(croniter(schedule, start).get_next(datetime) for start in starts).isoformat()[:16])
                 """;
         Program.Result croniter = Program.of(python, "-c", script)
                 .mergeErr()
