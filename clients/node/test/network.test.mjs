@@ -156,7 +156,8 @@ test('TLS, a client certificate and a password come from options or variables', 
 
 test('URLs are read as in Python, and a wrong setting is refused without its secret', async () => {
   const servers = url => parseUrl(url).servers.map(each => each.name + each.path);
-  assert.deepEqual(servers('claviger://a:7654, [::1]?eager-send=true'), ['a:3145/api/v1/', '[::1]:3145/api/v1/']);
+  assert.deepEqual(servers('claviger://a:7654, [::1]'), ['a:3145/api/v1/', '[::1]:3145/api/v1/']);
+  assert.deepEqual(servers('claviger://a?eager-send=true'), ['a:3145/api/v1/']);
   assert.deepEqual(servers('HTTP://lock1:1/x/api/v1/,lock2'), ['lock1:1/x/api/v1/', 'lock2:80/api/v1/']);
   await warned('lock2', /has no port/);
   for (const [url, options, message] of [

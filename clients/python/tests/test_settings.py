@@ -16,7 +16,8 @@ from servers import LIMIT, Server, command
     [
         ("http://a:1, b:2/", "a:1, b:2"),
         (["https://a", "https://[::1]"], "a:443, [::1]:443"),
-        ('\ufeff"claviger://a,b:7654?session-ttl=15s&eager-send=true&connect-timeout=1m 30s"\r\n', "a:3145, b:3145"),
+        ('\ufeff"claviger://a,b:7654?session-ttl=15s&connect-timeout=1m 30s"\r\n', "a:3145, b:3145"),
+        ("claviger://a?eager-send=true", "a:3145"),
         ("a", "a:3145"),
     ],
 )
