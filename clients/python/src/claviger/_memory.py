@@ -63,10 +63,15 @@ class _Request:
 class _Record(NamedTuple):
     value: bytes
     version: int
-    ends: float
+    written: float
+    ttl: float
+
+    def time_left(self, now: float) -> float:
+        """Subtracts the age, because `written + ttl - now` can round to more than `ttl`."""
+        return max(0.0, self.ttl - (now - self.written))
 
     def described(self, key: str, now: float) -> dict[str, Any]:
-        left = {} if self.ends == math.inf else {"ttl_seconds": self.ends - now}
+        left = {} if self.ttl == math.inf else {"ttl_seconds": self.time_left(now)}
         return {"key": key, "version": self.version, "value_base64": base64.b64encode(self.value).decode(), **left}
 
 
@@ -273,7 +278,7 @@ class MemoryBackend:
             changed.wait(_EXPIRY_INTERVAL)
 
     def _unexpired(self, key: str) -> _Record | None:
-        if key in self._records and self._records[key].ends <= self._now():
+        if key in self._records and self._records[key].time_left(self._now()) == 0:
             self._remove(key, "expired")
         return self._records.get(key)
 
@@ -288,7 +293,9 @@ class MemoryBackend:
     def _list(self, _: Call, parameters: dict[str, str]) -> _Result:
         now, prefix, after = self._now(), parameters["q"], parameters["after"]
         keys = sorted(
-            key for key, each in self._records.items() if key.startswith(prefix) and key > after and each.ends > now
+            key
+            for key, each in self._records.items()
+            if key.startswith(prefix) and key > after and each.time_left(now) > 0
         )
         page = [{"key": key, "version": self._records[key].version} for key in keys[:_PAGE]]
         return _Result(200, {"records": page, "more": len(keys) > _PAGE})
@@ -309,7 +316,7 @@ class MemoryBackend:
             self._remove(key, "deleted")
             return _NO_RECORD if record is None else _Result(204)
         record = self._records[key] = _Record(
-            call.body or b"", next(self._numbers), now + float(parameters.get("ttl", math.inf))
+            call.body or b"", next(self._numbers), now, float(parameters.get("ttl", math.inf))
         )
         self._record_change("records", key, {"type": "put", **record.described(key, now)})
         return _Result(204, b"", f'"{record.version}"')

@@ -1,13 +1,16 @@
 """Watches of records and locks."""
 
 import asyncio
+import itertools
 
 import claviger
 import pytest
 from claviger import Record, _watch, _watch_targets
 from claviger._connections import ConnectionPool
+from claviger._memory import MemoryBackend
 from claviger._response import Response
 from claviger.changes import Ended, Granted, Holder, LockSnapshot, Put, RecordSnapshot, Removed
+from claviger.testing import MemoryServer
 from servers import LIMIT, recipe, until
 
 
@@ -142,6 +145,28 @@ def test_the_events_have_the_fields_of_the_other_languages(client, name):
     plain = Ended(Holder(name, last.holder.token, 1, last.holder.label), "released", last.held)
     assert last == plain and hash(last) == hash(plain)
     assert 3000 < next(records).record.time_left <= 3600 and next(records).record.time_left is None
+
+
+def test_the_time_left_in_memory_does_not_depend_on_the_clock():
+    with MemoryServer() as server, server.connect() as client:
+        server.advance(1e6)  # A sum of floats rounds more as the clock grows.
+        watch = client.records.watch("a")
+        next(watch)
+        for ttl in 3600.1, 3600.2, 3600.3, 3600.4:
+            client.records.put("a", "b", ttl=ttl)
+            assert next(watch).record.time_left == ttl
+
+
+def test_the_time_left_in_memory_is_not_negative(monkeypatch):
+    seconds = itertools.count()
+    monkeypatch.setattr(MemoryBackend, "_now", lambda _: next(seconds))  # A record can expire between two readings.
+    seen = []
+    with MemoryServer() as server, server.connect() as client:
+        for ttl in 0.5, 1.5, 2.5, 3.5, 4.5:
+            client.records.put("a", "b", ttl=ttl)
+            with client.records.watch("a") as watch:
+                seen += [record.time_left for record in next(watch).records]
+    assert seen and min(seen) >= 0
 
 
 def test_W8_a_watch_is_current_while_its_loop_asks(client, name, monkeypatch):
