@@ -191,7 +191,7 @@ def causes_are_logged(facts: Facts) -> Iterator[str]:
             cause = "(?i)password" if life.wrong_password else host.outage_pattern
             if not any(re.search(cause, line.text) for line in logs[life.name]):
                 yield f"{facts.at(life.started)}, {life.name} failed to start, and its log has no line with '{cause}'"
-    cause = f"'{re.escape(host.job)}'|{host.outage_pattern}"
+    cause = f"['\"]{re.escape(host.job)}['\"]|{host.outage_pattern}"
     for scheduled in facts.scheduled_times():
         end = facts.clock.after(scheduled + host.period_seconds, LATE_SECONDS)
         begun = any(scheduled - EARLY_SECONDS <= job.begin < scheduled + host.period_seconds for job in facts.jobs)

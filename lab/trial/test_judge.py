@@ -223,6 +223,15 @@ class JudgeTest(unittest.TestCase):
         self.record.lines.append(Line("b", 65, "UnavailableException: no server could be reached"))
         self.assert_kept()
 
+    def test_6_a_job_may_be_named_in_double_quotes_as_node_does(self):
+        del self.record.works[1]
+        self.record.ticks += [Tick("a", second) for second in range(60, 71)]
+        self.record.checks[1] = Check(78, 79, 1, "overdue")
+        self.record.lines.append(Line("b", 90, 'LockBusyError: the lock "reports" is taken after 29979 ms'))
+        self.assert_broken(6, saying="did not start")
+        self.record.lines.append(Line("b", 90, 'LockBusyError: the lock "report" is taken after 29979 ms'))
+        self.assert_kept()
+
     def test_7_a_quiet_period_has_no_warning(self):
         self.record.spans.append(Span("quiet", "", 60, 90))
         self.record.lines = [Line("a", 50, "WARN before"), Line("a", 70, "INFO during")]
