@@ -83,10 +83,9 @@ final class PostgresContractBackend implements ContractBackend {
             long nanos = Math.min(step, left);
             sql("UPDATE now SET now = later(now, " + nanos + ")");
             time.advance(Duration.ofNanos(nanos));
-            connectors.forEach(PostgresConnector::poll);
-            roundTrips();
+            // One round trip is too few: on a busy loop, it overtakes the request that a timer sends.
+            settle();
         }
-        settle();
     }
 
     @Override
