@@ -66,6 +66,10 @@ class _Record(NamedTuple):
     written: float
     ttl: float
 
+    def has_expired(self, now: float) -> bool:
+        """Adds as the clock does, because the age can round to less than `ttl` after `advance(ttl)`."""
+        return self.written + self.ttl <= now
+
     def time_left(self, now: float) -> float:
         """Subtracts the age, because `written + ttl - now` can round to more than `ttl`."""
         return max(0.0, self.ttl - (now - self.written))
@@ -278,7 +282,7 @@ class MemoryBackend:
             changed.wait(_EXPIRY_INTERVAL)
 
     def _unexpired(self, key: str) -> _Record | None:
-        if key in self._records and self._records[key].time_left(self._now()) == 0:
+        if key in self._records and self._records[key].has_expired(self._now()):
             self._remove(key, "expired")
         return self._records.get(key)
 
@@ -295,7 +299,7 @@ class MemoryBackend:
         keys = sorted(
             key
             for key, each in self._records.items()
-            if key.startswith(prefix) and key > after and each.time_left(now) > 0
+            if key.startswith(prefix) and key > after and not each.has_expired(now)
         )
         page = [{"key": key, "version": self._records[key].version} for key in keys[:_PAGE]]
         return _Result(200, {"records": page, "more": len(keys) > _PAGE})

@@ -157,6 +157,16 @@ def test_the_time_left_in_memory_does_not_depend_on_the_clock():
             assert next(watch).record.time_left == ttl
 
 
+def test_a_record_in_memory_expires_at_its_ttl_on_a_coarse_clock(monkeypatch):
+    monkeypatch.setattr(MemoryBackend, "_now", lambda backend: 2178.042 + backend.clock_offset)
+    for ttl in 0.1, 0.3, 60, 3600:
+        with MemoryServer() as server, server.connect() as client:
+            client.records.put("a", "b", ttl=ttl)
+            server.advance(ttl)
+            assert not list(client.records.list("a"))
+            assert client.records.get("a") is None
+
+
 def test_the_time_left_in_memory_is_not_negative(monkeypatch):
     seconds = itertools.count()
     monkeypatch.setattr(MemoryBackend, "_now", lambda _: next(seconds))  # A record can expire between two readings.
