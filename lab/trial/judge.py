@@ -176,6 +176,11 @@ def stops_in_time(facts: Facts) -> Iterator[str]:
             yield f"{facts.at(life.terminated)}, {life.name} needed {seconds:.1f} s to stop without running work"
 
 
+def quoted(name: str) -> str:
+    """Returns the pattern of a name in a message. Node's messages have double quotes."""
+    return f"'{re.escape(name)}'|\"{re.escape(name)}\""
+
+
 def causes_are_logged(facts: Facts) -> Iterator[str]:
     record, host = facts.record, facts.host
     logs = defaultdict(list)
@@ -184,14 +189,14 @@ def causes_are_logged(facts: Facts) -> Iterator[str]:
     for work in record.works:
         if work.outcome == "lost" and facts.clock.after(work.end, LATE_SECONDS) < min(facts.lives[work.instance].killed, record.end):
             texts = [line.text for line in logs[work.instance] if line.time >= work.begin]
-            if not any(f"'{work.lock}'" in text and re.search(host.loss_pattern, text) for text in texts):
+            if not any(re.search(quoted(work.lock), text) and re.search(host.loss_pattern, text) for text in texts):
                 yield f"{facts.at(work.end)}, {work.instance} lost '{work.lock}', and its log does not say why"
     for life in record.lives:
         if life.wrong_password or (life.ready == NEVER and life.ended < life.stopped):
             cause = "(?i)password" if life.wrong_password else host.outage_pattern
             if not any(re.search(cause, line.text) for line in logs[life.name]):
                 yield f"{facts.at(life.started)}, {life.name} failed to start, and its log has no line with '{cause}'"
-    cause = f"['\"]{re.escape(host.job)}['\"]|{host.outage_pattern}"
+    cause = f"{quoted(host.job)}|{host.outage_pattern}"
     for scheduled in facts.scheduled_times():
         end = facts.clock.after(scheduled + host.period_seconds, LATE_SECONDS)
         begun = any(scheduled - EARLY_SECONDS <= job.begin < scheduled + host.period_seconds for job in facts.jobs)

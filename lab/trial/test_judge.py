@@ -203,6 +203,13 @@ class JudgeTest(unittest.TestCase):
         self.record.lines.append(Line("b", 22, LOSS))
         self.assert_kept()
 
+    def test_6_a_lost_lock_may_be_named_in_double_quotes(self):
+        self.work("b", 20, 22, token=1, outcome="lost")
+        self.record.lines.append(Line("b", 22, LOSS.replace("'report'", '"reports"')))
+        self.assert_broken(6, saying="b lost 'report'")
+        self.record.lines.append(Line("b", 22, LOSS.replace("'report'", '"report"')))
+        self.assert_kept()
+
     def test_6_the_refusal_of_a_fence_names_the_cause(self):
         self.work("b", 20, 22, token=1, outcome="lost")
         self.record.lines.append(Line("b", 22, "refused: lock 'report', token 1 is outdated, because a later holder has worked"))
