@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the client of a server use a database instead. The client keeps its sessions, retries and validity; a
- * {@link PostgresRequestStream} serves its frames. The first thread that finds the loop free runs it.
+ * {@link PostgresRequestStream} serves its frames. The first thread that finds the loop free runs it, and leaves a long queue
+ * to a new thread.
  */
 final class PostgresConnector implements Connector {
     /** A stream makes its own batches, so the client need not hold frames back. */
@@ -20,6 +21,12 @@ final class PostgresConnector implements Connector {
 
     /** How long a waiter outlasts its session without a database (P7): 10 min. */
     private static final long FAILOVER_NANOS = 600_000_000_000L;
+
+    /**
+     * Callers that fail at once and retry can keep the queue from ever being empty. The thread on the loop may be that of the timers,
+     * which must go on to reconnect (L16) and to report the losses of all clients (S7).
+     */
+    private static final int MAX_TASKS_IN_A_ROW = 256;
 
     private final DatabaseConnection.Settings settings;
     private final PostgresSessionState sessionState;
@@ -52,10 +59,18 @@ final class PostgresConnector implements Connector {
     @Override
     public void execute(Runnable task) {
         tasks.add(task);
+        runTasks(MAX_TASKS_IN_A_ROW);
+    }
+
+    private void runTasks(long limit) {
+        long count = 0;
         while (!tasks.isEmpty() && runner.compareAndSet(null, Thread.currentThread())) {
             try {
                 for (Runnable next = tasks.poll(); next != null; next = tasks.poll()) {
                     next.run();
+                    if (++count >= limit) {
+                        break;
+                    }
                 }
             } catch (RuntimeException | Error failed) {
                 // The task may be that of another thread. The next connection finds out which requests were applied.
@@ -66,6 +81,24 @@ final class PostgresConnector implements Connector {
             } finally {
                 runner.set(null);
             }
+            if (count >= limit) {
+                if (continueInBackground()) {
+                    return;
+                }
+                count = 0;
+            }
+        }
+    }
+
+    /** Starts a thread for the remaining tasks. Returns false if the system has none left. */
+    private boolean continueInBackground() {
+        try {
+            Thread thread = new Thread(() -> runTasks(Long.MAX_VALUE), "claviger-postgresql-tasks");
+            thread.setDaemon(true);
+            thread.start();
+            return true;
+        } catch (OutOfMemoryError noThread) {
+            return false;
         }
     }
 
