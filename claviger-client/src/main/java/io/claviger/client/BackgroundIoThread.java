@@ -30,6 +30,9 @@ final class BackgroundIoThread {
 
     static final long CHECK_INTERVAL_NANOS = 1_000_000 * CHECK_INTERVAL_MILLIS;
 
+    /** After this many actions, the sockets get their turn. The actions of a client whose callers fail at once and retry never end. */
+    private static final int MAX_ACTIONS_IN_A_ROW = 8;
+
     /** A connection that this thread watches. */
     interface SelectableStream {
         /** Reads the available bytes, unless another thread is the reader. Returns whether this thread did. */
@@ -150,8 +153,8 @@ final class BackgroundIoThread {
         while (true) {
             try {
                 awaitWork();
-                for (Runnable action = actions.poll(); action != null; action = actions.poll()) {
-                    run(action);
+                for (int count = 0; count < MAX_ACTIONS_IN_A_ROW && !actions.isEmpty(); count++) {
+                    run(actions.remove());
                 }
                 leftToCallers.removeIf(BackgroundIoThread::resumeReading);
             } catch (IOException | RuntimeException | Error failed) {

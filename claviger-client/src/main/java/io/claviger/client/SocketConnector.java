@@ -66,13 +66,17 @@ final class SocketConnector implements Connector {
         // A virtual thread could lose its carrier thread while it runs the tasks, and all others would wait.
         if (BackgroundIoThread.isCurrent() || (!isShared() && !isVirtual(Thread.currentThread()))) {
             runTasks();
-        } else if (runner.get() == null && backgroundRequested.compareAndSet(false, true)) {
+        } else if (runner.get() == null) {
             // A thread that runs tasks now will find this one too.
             callBackgroundThread();
         }
     }
 
+    /** Lets the background thread run the tasks. A client has at most one place in its queue. */
     private void callBackgroundThread() {
+        if (!backgroundRequested.compareAndSet(false, true)) {
+            return;
+        }
         boolean posted = false;
         try {
             BackgroundIoThread.instance().execute(() -> {
@@ -110,7 +114,7 @@ final class SocketConnector implements Connector {
                 runner.set(null);
             }
             if (count >= MAX_TASKS_IN_A_ROW || broken != null) {
-                BackgroundIoThread.instance().execute(this::runTasks);
+                callBackgroundThread();
                 return;
             }
         }

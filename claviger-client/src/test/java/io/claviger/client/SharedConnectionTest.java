@@ -58,6 +58,26 @@ class SharedConnectionTest {
         server.close();
     }
 
+    @Test
+    void aClientWhoseTasksNeverEndDoesNotStopTheOthers() throws Exception {
+        AtomicBoolean ended = new AtomicBoolean();
+        try (SocketConnector busy = new SocketConnector(null);
+                LockClient other = connect()) {
+            repeatUntil(ended, busy);
+            try (Lease lease = other.lock("beside").acquireAsync().get(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+                assertThat(lease.isValid()).isTrue();
+            } finally {
+                ended.set(true);
+            }
+        }
+    }
+
+    private static void repeatUntil(AtomicBoolean ended, Connector loop) {
+        if (!ended.get()) {
+            loop.execute(() -> repeatUntil(ended, loop));
+        }
+    }
+
     private LockClient connect() {
         // On a busy machine, a thousand clients need some time. No session expires within a test.
         return LockClient.connect("claviger://" + localhost(server.text()) + "?connect-timeout=2m&session-ttl=10m");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
 import io.claviger.postgresql.PostgresSchema;
 import io.claviger.testkit.FaultProxy;
@@ -203,6 +204,34 @@ class PoolRecoveryE2eTest {
                             assertThat(other.isValid(0)).isTrue();
                         }
                         network.heal();
+                        load.awaitSuccess();
+                    }
+                });
+    }
+
+    @Test
+    void L16_callersThatRetryAtOnceLetTheClientReachItsDatabase() {
+        assertRecoveryFromSilence(network, proxied + "&connect-timeout=1s");
+    }
+
+    @Test
+    void L16_callersThatRetryAtOnceLetTheClientReachItsServer() {
+        try (TestServer locks = TestServer.start();
+                FaultProxy toLocks = FaultProxy.to(locks.text())) {
+            assertRecoveryFromSilence(
+                    toLocks, "claviger://127.0.0.1:" + toLocks.address().getPort() + "?connect-timeout=1s");
+        }
+    }
+
+    /** No pool slows these callers down, and it is a timer that ends each attempt to connect. */
+    private void assertRecoveryFromSilence(FaultProxy toLocks, String url) {
+        toLocks.deadEnd();
+        runner.withPropertyValues("spring.datasource.url=" + direct, "claviger.url=" + url + "&lazy=true")
+                .run(context -> {
+                    LockClient client = context.getBean(LockClient.class);
+                    try (Load load = new Load(name -> client.runLocked(name, Lease::checkpoint))) {
+                        await().forever().until(() -> load.failures.get() > 3_000);
+                        toLocks.heal();
                         load.awaitSuccess();
                     }
                 });
