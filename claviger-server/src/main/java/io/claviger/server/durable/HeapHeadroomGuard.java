@@ -19,7 +19,7 @@ final class HeapHeadroomGuard {
     /** The reserve is allocated in pieces, so that its own allocation cannot exhaust the heap. */
     private static final int PIECES = 32;
 
-    /** The task gives up after this many collections in a row that left less than half the size of the reserve free. */
+    /** After this many collections in a row that left less than half the size of the reserve free, a full one decides. */
     private static final int MAX_POOR_COLLECTIONS = 3;
 
     private final int pieceBytes = (int) (MemoryPlan.OF_PROCESS.freeBesideCopy() / PIECES);
@@ -34,8 +34,8 @@ final class HeapHeadroomGuard {
      * @throws InsufficientHeapException if the heap was nearly full at some time since the first call
      */
     void check() {
-        checkCollections();
         checkPieces();
+        checkCollections();
         while (pieces.size() < PIECES) {
             pieces.add(new SoftReference<>(new byte[pieceBytes]));
             checkPieces();
@@ -55,12 +55,21 @@ final class HeapHeadroomGuard {
         if (!untilCollection.refersTo(null)) {
             return;
         }
-        Runtime runtime = Runtime.getRuntime();
-        long freeBytes = runtime.maxMemory() - runtime.totalMemory() + runtime.freeMemory();
-        poorCollections = freeBytes < (long) pieceBytes * PIECES / 2 ? poorCollections + 1 : 0;
+        poorCollections = isNearlyFull() ? poorCollections + 1 : 0;
         if (poorCollections >= MAX_POOR_COLLECTIONS) {
-            throw new InsufficientHeapException();
+            // Collections of the young generation leave old garbage, such as the whole copy of the previous task (L22).
+            System.gc();
+            if (isNearlyFull()) {
+                throw new InsufficientHeapException();
+            }
+            poorCollections = 0;
         }
         untilCollection = new WeakReference<>(new Object());
+    }
+
+    private boolean isNearlyFull() {
+        Runtime runtime = Runtime.getRuntime();
+        long freeBytes = runtime.maxMemory() - runtime.totalMemory() + runtime.freeMemory();
+        return freeBytes < (long) pieceBytes * PIECES / 2;
     }
 }

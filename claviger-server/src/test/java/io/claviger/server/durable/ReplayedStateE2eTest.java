@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,16 +32,27 @@ class ReplayedStateE2eTest {
     @ParameterizedTest
     @CsvSource({"100, copied", "500, the heap has no room"})
     void aCopyThatDoesNotFitIsGivenUp(int records, String outcome) throws Exception {
+        assertThat(copyTwice(records, "-Xmx32m")).contains(outcome);
+    }
+
+    /** With so small a young generation, several collections leave the heap full before one frees the first copy. */
+    @Test
+    void L22_theGarbageOfAnEarlierCopyCountsAsFree() throws Exception {
+        assertThat(copyTwice(350, "-Xmx64m", "-Xmn512k", "-XX:+UseSerialGC")).contains("copied");
+    }
+
+    private String copyTwice(int records, String... heapOptions) throws Exception {
         Path snapshot = folder.resolve("snapshot");
         try (OutputStream out = Files.newOutputStream(snapshot)) {
             ReplayedState.writeSnapshot(machineWith(records), out);
         }
         Program.Result copier = Program.java(Copier.class, snapshot.toString())
-                .jvmOptions("-Xmx32m", "-XX:+ExitOnOutOfMemoryError")
+                .jvmOptions(heapOptions)
+                .jvmOptions("-XX:+ExitOnOutOfMemoryError")
                 .mergeErr()
                 .run();
-        assertThat(copier.out()).contains(outcome);
-        assertThat(copier.status()).isZero();
+        assertThat(copier.status()).as(copier.out()).isZero();
+        return copier.out();
     }
 
     private static LockMachine machineWith(int records) {
@@ -57,19 +69,24 @@ class ReplayedStateE2eTest {
         return machine;
     }
 
-    /** Copies the snapshot in a file, and prints the outcome. */
+    /** Copies the snapshot in a file twice, and prints the outcome. */
     static final class Copier {
         private Copier() {}
 
         public static void main(String[] arguments) throws IOException {
             try (FileChannel file = FileChannel.open(Path.of(arguments[0]))) {
-                ReplayedState copy = ReplayedState.withHeapGuard();
-                copy.restore(1, file.map(FileChannel.MapMode.READ_ONLY, 0, file.size()));
-                copy.writeTo(OutputStream.nullOutputStream());
+                copy(file);
+                copy(file);
                 System.out.println("copied");
             } catch (IllegalStateException givenUp) {
                 System.out.println(givenUp.getMessage());
             }
+        }
+
+        private static void copy(FileChannel file) throws IOException {
+            ReplayedState copy = ReplayedState.withHeapGuard();
+            copy.restore(1, file.map(FileChannel.MapMode.READ_ONLY, 0, file.size()));
+            copy.writeTo(OutputStream.nullOutputStream());
         }
     }
 }
