@@ -72,7 +72,9 @@ def repeated_work(facts: Facts) -> Iterator[str]:
     successes: dict[tuple[str, str], Work] = {}
     for work in sorted(facts.record.works, key=lambda work: work.begin):
         key = work.key
-        if work.lock == host.job:
+        if work.lock == host.job and key:
+            key = str(host.scheduled_before(float(key)))
+        elif work.lock == host.job:
             key = str(host.scheduled_before(work.begin))
             if (work.lock, key) in successes:
                 key = str(host.scheduled_before(work.begin + EARLY_SECONDS))
@@ -89,7 +91,7 @@ def may_be_unrecorded(facts: Facts, success: Work) -> bool:
     causes = facts.stalls(success.instance) + of(success.instance, facts.crashes)
     for outage in facts.outages:
         # The transaction of a request commits after its line in the ledger.
-        breaks_commit = bool(success.key) and outage.subject == "database"
+        breaks_commit = success.lock != facts.host.job and outage.subject == "database"
         # A job that was held up between its grant and its beginning may belong to the scheduled time before.
         holds_up = outage.overlaps(success.begin - REPORT_SECONDS, success.begin)
         if not outage.keeps_grants or breaks_commit or holds_up or stopped < facts.clock.after(outage.end, REPORT_SECONDS):

@@ -109,6 +109,16 @@ class JudgeTest(unittest.TestCase):
         self.record.works[1].outcome = "failed"
         self.assert_kept()
 
+    def test_2_a_late_attempt_belongs_to_the_time_that_it_names(self):
+        self.record.works[0].outcome = "failed"
+        self.record.checks[0].status = 1
+        self.record.works[1].key = "30"
+        self.work("b", 73, 83, token=61, key="60")
+        self.assert_kept()
+        self.record.works[1].key = "60"
+        self.record.spans.append(Span("outage", "database", 69, 72, keeps_grants=True))
+        self.assert_broken(2, saying="b repeated 'report'")
+
     def test_2_a_key_succeeds_once(self):
         self.work("a", 20, 21, token=1, lock="refund", key="7")
         self.work("b", 22, 23, token=2, lock="refund", key="8")

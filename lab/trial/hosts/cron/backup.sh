@@ -2,7 +2,9 @@
 # The job. It writes through a fence for 10 seconds, as host.json says. It fails while the trial's folder has the file `broken`.
 set -u
 
-note() { echo "$(date +%s.%N) $INSTANCE $1 $CLAVIGER_LOCK $CLAVIGER_TOKEN" >>"$LEDGER"; }
+scheduled=$(date -d "$CLAVIGER_ONCE_KEY" +%s) || exit
+
+note() { echo "$(date +%s.%N) $INSTANCE $1 $CLAVIGER_LOCK $CLAVIGER_TOKEN $scheduled" >>"$LEDGER"; }
 
 end() { # OUTCOME [REASON]
   trap '' TERM
