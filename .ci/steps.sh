@@ -4,6 +4,11 @@
 # A script that includes this file calls `step` for each step, and then `finish`. It may define `clean_up`.
 # If it sets `resume_from`, `step` leaves out the steps before the first whose name begins with that text.
 
+# Tests look for their programs here, and are skipped if they find none.
+PATH=$PATH:/usr/sbin:$PWD/target/tools/bin
+JAVA25_HOME=${JAVA25_HOME:-$(compgen -G '/usr/lib/jvm/*-25-*' | head -n 1)}
+export JAVA25_HOME
+
 work=$(mktemp -d) || exit 1
 : >"$work/times"
 : >"$work/skips"
@@ -73,6 +78,11 @@ step() { # NAME SECONDS COMMAND...
   resume_from=
   start "$@"
   await "$1"
+}
+
+list_skipped_tests() { # follows a step that runs Maven's tests
+  [ -z "$resume_from" ] || return 0
+  python3 .ci/maven_skips.py . >>"$work/skips" || fail "the reports of the tests cannot be read"
 }
 
 finish() {

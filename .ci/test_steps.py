@@ -9,8 +9,8 @@ import maven_skips
 HERE = Path(__file__).resolve().parent
 
 
-def ci(steps):
-    ran = subprocess.run(["bash", "-uc", f". ./steps.sh; {steps}; finish"], cwd=HERE, capture_output=True, text=True, timeout=120)
+def ci(steps, root=HERE.parent):
+    ran = subprocess.run(["bash", "-uc", f". .ci/steps.sh; {steps}; finish"], cwd=root, capture_output=True, text=True, timeout=120)
     return ran.returncode, ran.stdout + ran.stderr
 
 
@@ -56,6 +56,31 @@ class StepsTest(unittest.TestCase):
         status, output = ci("step one 60 echo 'skip: a: no tool'; step two 70 printf 'skip: a: no tool\\nskip: b: root\\n'")
         self.assertEqual(0, status)
         self.assertRegex(output, r"s of +60  one\n.* s of +70  two\n=== skipped\na: no tool\nb: root\nCI OK in \d+ min \d+ s, with 2 lines of skips\n$")
+
+
+class CheckoutTest(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.root / ".ci").symlink_to(HERE)
+
+    def write(self, name, text):
+        file = self.root / name
+        file.parent.mkdir(parents=True)
+        file.write_text(text)
+        return file
+
+    def test_a_step_finds_the_installed_programs(self):
+        self.write("target/tools/bin/unpacked", "#!/bin/sh\necho it ran\n").chmod(0o755)
+        self.assertIn("\nit ran\n", ci("step one 60 unpacked", self.root)[1])
+
+    def test_the_last_lines_give_the_skips_of_maven(self):
+        self.write("a/target/surefire-reports/TEST-a.xml", '<testcase classname="ATest"><skipped message="no mysql"/></testcase>')
+        self.assertIn("=== skipped\nATest: no mysql\n", ci("list_skipped_tests", self.root)[1])
+
+    def test_only_a_run_that_resumes_later_may_lack_the_reports_of_maven(self):
+        steps = "step a 60 true; list_skipped_tests; step b 60 true"
+        self.assertEqual(1, ci(steps, self.root)[0])
+        self.assertEqual(0, ci(f"resume_from=b; {steps}", self.root)[0])
 
 
 class MavenSkipsTest(unittest.TestCase):
