@@ -4,10 +4,10 @@
 # A script that includes this file calls `step` for each step, and then `finish`. It may define `clean_up`.
 # If it sets `resume_from`, `step` leaves out the steps before the first whose name begins with that text.
 
-# Tests look for their programs here, and are skipped if they find none.
+# A test is skipped if its program is not on the path.
 PATH=$PATH:/usr/sbin:$PWD/target/tools/bin
-JAVA25_HOME=${JAVA25_HOME:-$(compgen -G '/usr/lib/jvm/*-25-*' | head -n 1)}
-export JAVA25_HOME
+# shellcheck disable=SC2034 # .ci/run and .ci/release pass it to their tests.
+java25=${JAVA25_HOME:-$(compgen -G '/usr/lib/jvm/*-25-*' | head -n 1)}
 
 work=$(mktemp -d) || exit 1
 : >"$work/times"
@@ -80,7 +80,8 @@ step() { # NAME SECONDS COMMAND...
   await "$1"
 }
 
-list_skipped_tests() { # follows a step that runs Maven's tests
+# Adds Maven's skipped tests to the list of skips. Call it after a Maven step. It does nothing if that step was left out.
+list_skipped_tests() {
   [ -z "$resume_from" ] || return 0
   python3 .ci/maven_skips.py . >>"$work/skips" || fail "the reports of the tests cannot be read"
 }

@@ -3,6 +3,7 @@ import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import maven_skips
 
@@ -51,6 +52,10 @@ class StepsTest(unittest.TestCase):
         status, output = ci("resume_from=x; step a 60 true; step b 60 true")
         self.assertEqual(status, 1)
         self.assertIn("no step begins with 'x'. The steps are:\na\nb\n", output)
+
+    def test_an_empty_java25_home_reaches_the_steps(self):
+        with mock.patch.dict("os.environ", JAVA25_HOME=""):
+            self.assertIn("\n[]\n", ci("""step one 60 sh -uc 'echo "[$JAVA25_HOME]"'""")[1])
 
     def test_the_last_lines_give_times_and_skips(self):
         status, output = ci("step one 60 echo 'skip: a: no tool'; step two 70 printf 'skip: a: no tool\\nskip: b: root\\n'")
