@@ -34,6 +34,9 @@ public final class DynamoClockEstimator {
 
     private static final long SECOND_MILLIS = 1_000;
 
+    /** An older lease counts as this old, a year, so that no difference of times overflows. */
+    private static final long MAX_AGE_MILLIS = TimeUnit.DAYS.toMillis(365);
+
     private final TimeSource time;
     private volatile @Nullable TimeSample newest;
 
@@ -81,13 +84,13 @@ public final class DynamoClockEstimator {
         return known != null && written.leaseEndsMillis() != 0 && known.millis - begin > SLACK_MILLIS;
     }
 
-    /** Returns how long at most a grant must be respected that was read just now. */
+    /** Returns how long at most a grant must be respected that was read just now; negative if that time has passed. */
     long leftNanos(StoredGrant grant) {
         TimeSample known = newest;
         if (known == null || grant.leaseEndsMillis() == 0) {
             return grant.leaseNanos();
         }
         long left = grant.leaseEndsMillis() + MARGIN_MILLIS - known.millis;
-        return Math.min(grant.leaseNanos(), TimeUnit.MILLISECONDS.toNanos(Math.max(0, left)));
+        return Math.min(grant.leaseNanos(), TimeUnit.MILLISECONDS.toNanos(Math.max(-MAX_AGE_MILLIS, left)));
     }
 }

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -21,15 +22,30 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>The holder renews the grant before that, or stops relying on it.
+ *
+ * <p><b>Outages.</b> If this client was cut off from the table when a lease ended, the holder probably was too, and may
+ * still have to record the success of a job (SPEC O28). So that grant gets a grace period from the next response, as long
+ * as the outage but at most {@link #MAX_GRACE_NANOS}. It gets only one, so that repeated failures cannot keep it for ever.
  */
 final class LeaseExpiryTracker {
+    /** The longest grace period: 5 s. In an outage, a holder repeats its write every one to three seconds. */
+    private static final long MAX_GRACE_NANOS = 5_000_000_000L;
+
+    /** A request continues an outage if it comes within 15 s of the last failure. A job retries its start within 10 s. */
+    private static final long MAX_RETRY_GAP_NANOS = 15_000_000_000L;
+
+    /** The end of a lease, and the end of its grace period once it has got one. */
+    private record Expiry(long endNanos, OptionalLong graceEndNanos) {}
+
+    /** The time from the first request without a response to the last one that failed. */
+    private record Outage(long startNanos, long lastFailureNanos) {}
+
     private final TimeSource time;
     private final DynamoClockEstimator serviceClock;
 
-    /** The time from which each grant may be removed. */
-    private Map<GrantReference, Long> endNanos = Map.of();
-
+    private Map<GrantReference, Expiry> expiries = Map.of();
     private @Nullable LockItemView view;
+    private @Nullable Outage outage;
 
     LeaseExpiryTracker(TimeSource time, DynamoClockEstimator serviceClock) {
         this.time = time;
@@ -47,15 +63,40 @@ final class LeaseExpiryTracker {
      * response.
      */
     void updateView(LockItemView now, long nowNanos) {
-        Map<GrantReference, Long> ends = new HashMap<>();
+        Map<GrantReference, Expiry> updated = new HashMap<>();
         for (StoredGrant grant : now.grants()) {
             GrantReference key = key(grant);
             long left = serviceClock.leftNanos(grant);
-            Long before = endNanos.get(key);
-            ends.put(key, nowNanos + (before == null ? left : Math.min(left, before - nowNanos)));
+            Expiry before = expiries.get(key);
+            Expiry expiry = before == null
+                    ? new Expiry(nowNanos + left, OptionalLong.empty())
+                    : new Expiry(nowNanos + Math.min(left, before.endNanos() - nowNanos), before.graceEndNanos());
+            long grace = graceNanos(expiry, nowNanos);
+            boolean needsGrace = grace > Math.max(0, expiry.endNanos() - nowNanos);
+            updated.put(key, needsGrace ? new Expiry(expiry.endNanos(), OptionalLong.of(nowNanos + grace)) : expiry);
         }
-        endNanos = ends;
+        expiries = updated;
         view = now;
+        outage = null;
+    }
+
+    /** Records that a request has failed, or that its response is overdue. The next state of the item ends the outage. */
+    void cutOff(long sentNanos, long nowNanos) {
+        outage = new Outage(outage == null ? sentNanos : outage.startNanos(), nowNanos);
+    }
+
+    /** Forgets an outage that nothing has confirmed for a while, since a request begins to wait in an empty queue. */
+    void restart(long nowNanos) {
+        if (outage != null && nowNanos - outage.lastFailureNanos() > MAX_RETRY_GAP_NANOS) {
+            outage = null;
+        }
+    }
+
+    /** Returns the grace period that a grant would get if the outage ended now; 0 = none. */
+    private long graceNanos(Expiry expiry, long nowNanos) {
+        return outage == null || expiry.graceEndNanos().isPresent() || expiry.endNanos() - outage.startNanos() <= 0
+                ? 0
+                : Math.min(MAX_GRACE_NANOS, nowNanos - outage.startNanos());
     }
 
     /** Records that this client has renewed one of its grants, which now has another version. */
@@ -92,17 +133,18 @@ final class LeaseExpiryTracker {
     }
 
     /**
-     * Returns how long until a grant may be removed: its lease must have ended, and its minimum hold time must have
-     * passed.
+     * Returns how long until a grant may be removed: its lease and its grace period must have ended, and its minimum
+     * hold time must have passed.
      *
      * <p>The minimum hold time counts on the wall clock, so a client knows its end without watching the item. A
      * difference of some seconds between the clocks does no harm: a minimum hold time usually lasts minutes, and no
      * holder relies on its exact end.
      */
     private long leftNanos(StoredGrant grant, long nowNanos) {
-        long end = Objects.requireNonNull(endNanos.get(key(grant)), "each grant of the view has an end");
+        Expiry expiry = Objects.requireNonNull(expiries.get(key(grant)), "each grant of the view has an end");
+        long end = expiry.graceEndNanos().orElse(expiry.endNanos());
         long minimum = TimeUnit.MILLISECONDS.toNanos(grant.takenUntilMillis() - time.wallMillis());
-        return Math.max(end - nowNanos, minimum);
+        return Math.max(Math.max(end - nowNanos, graceNanos(expiry, nowNanos)), minimum);
     }
 
     private static GrantReference key(StoredGrant grant) {

@@ -24,6 +24,10 @@ final class LockItemRequestSender {
     private final Runnable onEnd;
     private boolean busy;
     private long sentNanos;
+
+    /** The time that the newest request may take before the table counts as cut off. */
+    private long patienceNanos;
+
     private long leaseNanos;
 
     /** The number of the newest request. A response does not reflect events after its request was sent. */
@@ -60,8 +64,12 @@ final class LockItemRequestSender {
 
     /** Returns why the table's state is not known: the last request failed, or its response is overdue. Empty = it is known. */
     String failureReason() {
-        boolean overdue = busy && now() - sentNanos >= Math.max(OVERDUE_NANOS, 2 * backend.responseNanos());
+        boolean overdue = busy && now() - sentNanos >= overdueNanos();
         return overdue && polls.failureReason().isEmpty() ? "no response from the table yet" : polls.failureReason();
+    }
+
+    private long overdueNanos() {
+        return Math.max(OVERDUE_NANOS, 2 * backend.responseNanos());
     }
 
     /** Returns the number of the newest request. */
@@ -184,10 +192,16 @@ final class LockItemRequestSender {
         polls.sending(now());
         busy = true;
         sentNanos = now();
+        patienceNanos = overdueNanos();
         return ++operations;
     }
 
     private void finish(long operation, DynamoOutcome outcome, ResponseHandler handler) {
+        if (outcome instanceof DynamoOutcome.Failed failed
+                ? failed.cause() != DynamoOutcome.FailureCause.CONFLICT
+                : now() - sentNanos >= patienceNanos) {
+            expiryTracker.cutOff(sentNanos, now());
+        }
         try {
             // If the handler throws, its calls must fail before the next request is sent for them.
             scope.run(() -> handler.onResponse(operation, outcome));

@@ -136,6 +136,7 @@ final class LockQueue {
         }
         if (waiting.isEmpty()) {
             polls.restart();
+            expiryTracker.restart(now());
         }
         sender.recordLease(request.leaseNanos);
         request.createdAtOperation = sender.operations();

@@ -12,6 +12,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a job that succeeds while its table does not respond for longer than the lease. */
 @SuppressWarnings("MemberName")
@@ -44,6 +46,60 @@ class SuccessInOutageTest {
         assertThat(world.await(job.findSuccess())).isPresent();
         world.passSeconds(1);
         assertThat(world.await(other.client().holdersAsync("job"))).isEmpty();
+    }
+
+    private void setDown(Party party, boolean isSilent, boolean down) {
+        party.table().silent(down && isSilent);
+        party.table().refuse(down && !isSilent ? UnreliableLockTable.THROTTLED : null);
+    }
+
+    /** The stand-by reaches the table a moment before the holder does. */
+    private void assertSuccessComesFirst(
+            CompletableFuture<Void> recorded, CompletableFuture<Lease> standBy, Party waiter) {
+        setDown(waiter, false, false);
+        world.passSeconds(1);
+        setDown(host, false, false);
+
+        world.await(standBy);
+        assertThat(recorded).isCompleted();
+        assertThat(world.await(job.findSuccess())).isPresent();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 10", "true, 41", "false, 10", "false, 40"})
+    void O28_aStandByThatWasCutOffLetsTheHolderWriteFirst(boolean isSilent, int outage) {
+        Attempt attempt = (Attempt) world.await(job.begin(lease));
+        CompletableFuture<Lease> standBy = other.client().lock("job").acquireAsync();
+        world.passSeconds(1);
+        setDown(host, isSilent, true);
+        setDown(other, isSilent, true);
+        CompletableFuture<Void> recorded = attempt.succeeded();
+        world.passSeconds(outage);
+
+        assertSuccessComesFirst(recorded, standBy, other);
+    }
+
+    @Test
+    void O28_aStandByThatBeginsInTheOutageLetsTheHolderWriteFirst() {
+        CompletableFuture<Void> recorded = succeedInOutage();
+        other.table().silent(true);
+        world.passSeconds(5);
+        CompletableFuture<Lease> standBy = other.client().lock("job").acquireAsync();
+        world.passSeconds(35);
+
+        assertSuccessComesFirst(recorded, standBy, other);
+    }
+
+    @Test
+    void O28_aStandByWhoseRequestOutlastsTheOutageLetsTheHolderWriteFirst() {
+        Party patient = world.party(Duration.ofSeconds(60));
+        CompletableFuture<Lease> standBy = patient.client().lock("job").acquireAsync();
+        world.passSeconds(1);
+        CompletableFuture<Void> recorded = succeedInOutage();
+        patient.table().silent(true);
+        world.passSeconds(13);
+
+        assertSuccessComesFirst(recorded, standBy, patient);
     }
 
     @Test
