@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientClaimRegistry implements SessionListener {
     private final Map<OwnerKey, ClaimHandle> byKey = new ConcurrentHashMap<>();
+
+    /** The grants of the current session that guard a pending write. Their leases may have ended. */
+    private final Set<OwnerKey> guarding = ConcurrentHashMap.newKeySet();
+
     private final AtomicInteger requests = new AtomicInteger();
     private final AtomicInteger grants = new AtomicInteger();
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -47,6 +52,17 @@ final class ClientClaimRegistry implements SessionListener {
     @Override
     public boolean awaitsGrant() {
         return requests.get() > 0;
+    }
+
+    /** Keeps the session from freeing a grant before a write that it guards has ended. */
+    void keepUntil(OwnerKey key, CompletionStage<?> write) {
+        guarding.add(key);
+        write.whenComplete((written, failure) -> guarding.remove(key));
+    }
+
+    @Override
+    public boolean guardsWrite() {
+        return !guarding.isEmpty();
     }
 
     /** Returns the owner keys of all requests and leases that have not ended. */
@@ -111,6 +127,7 @@ final class ClientClaimRegistry implements SessionListener {
 
     @Override
     public void sessionEnded(LossReason reason) {
+        guarding.clear();
         byAge().forEach(claim -> claim.sessionEnded(reason));
     }
 

@@ -371,14 +371,17 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
         connection.drop(reason);
     }
 
-    /** Ends the session, notifies the server if there is a connection, and opens another session. */
+    /**
+     * Ends the session, notifies the server if there is a connection, and opens another session. While a job's success is
+     * pending, the session is left to expire instead: its end would free the lock that the write needs (O28).
+     */
     private void endAndReopen(LossReason reason) {
         synchronized (connection) {
             if (id == 0) {
                 return;
             }
         }
-        boolean wasConnected = connection.closeStream(reason != LossReason.SESSION_LOST);
+        boolean wasConnected = connection.closeStream(reason != LossReason.SESSION_LOST && !listener.guardsWrite());
         resetAndNotify(reason);
         if (!wasConnected) {
             listener.unreachable(new PendingRequest.Failure(FailureCause.UNREACHABLE, true, reconnector.lastError()));

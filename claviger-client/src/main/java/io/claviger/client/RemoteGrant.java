@@ -3,6 +3,7 @@ package io.claviger.client;
 import io.claviger.IndeterminateException;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
+import io.claviger.backend.DelayableRelease;
 import io.claviger.backend.EncodedHandOff;
 import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.client.PendingRequest.FailureCause;
@@ -19,10 +20,11 @@ import io.claviger.spi.Validity;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 
 /** The client's side of a grant that a server has made. It renews, releases and hands off the grant. */
-final class RemoteGrant implements Grant, ClaimHandle {
+final class RemoteGrant implements Grant, ClaimHandle, DelayableRelease {
     private final ClaimContext context;
     private final RequestSender sender;
     private final long number;
@@ -161,6 +163,11 @@ final class RemoteGrant implements Grant, ClaimHandle {
                 releaseAfterLoss();
             }
         });
+    }
+
+    @Override
+    public void delayReleaseAfterLoss(CompletionStage<?> write) {
+        context.claims().keepUntil(key, write);
     }
 
     /** If only the validity has ended, the server gets a release after the grant could have expired there. */

@@ -18,6 +18,11 @@ interface SessionListener {
     /** Returns whether a request for a lock is not granted yet. Takes constant time. */
     boolean awaitsGrant();
 
+    /** Returns whether a job's success is still being written under a grant of the session (O28). */
+    default boolean guardsWrite() {
+        return false;
+    }
+
     /**
      * Called when a new connection continues the session. Waiting requests must be sent again, because notifications sent without a
      * connection are lost.

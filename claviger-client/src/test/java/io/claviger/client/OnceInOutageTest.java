@@ -10,6 +10,7 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.engine.Command;
 import io.claviger.engine.EngineLimits;
+import io.claviger.fixtures.Program;
 import io.claviger.kv.PutOptions;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
@@ -28,6 +29,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
+import org.assertj.core.api.ThrowingConsumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -181,6 +183,13 @@ class OnceInOutageTest extends VirtualFixture {
     @CsvSource({"false, 0, 42", "false, 3, 10", "false, 3, 18", "true, 0, 102"})
     void O28_aSuccessIsRecordedAfterAnOutageThatHasOutlastedTheLease(boolean outlasts, int lease, int outage)
             throws Exception {
+        succeedInOutage(outlasts, lease, outage);
+
+        assertThat(warning.getNow("").contains("still not recorded. Retrying for up to 1h"))
+                .isEqualTo(outlasts);
+    }
+
+    private void succeedInOutage(boolean outlasts, int lease, int outage) throws Exception {
         Once leased = job(Duration.ofDays(30))
                 .withOptions(lease == 0 ? LockOptions.DEFAULT : LockOptions.lease(Duration.ofSeconds(lease)));
         Once job = outlasts ? leased.outlastingOutages() : leased;
@@ -192,8 +201,6 @@ class OnceInOutageTest extends VirtualFixture {
 
         call.get();
         assertThat(run(job).state()).isEqualTo(JobRun.State.SUCCEEDED);
-        assertThat(warning.getNow("").contains("still not recorded. Retrying for up to 1h"))
-                .isEqualTo(outlasts);
     }
 
     @ParameterizedTest
@@ -224,6 +231,80 @@ class OnceInOutageTest extends VirtualFixture {
     @Tag("full")
     void O28_theTriesEndAfterAnHour() {
         O28_theTriesEndAtTheLimitOfTheCaller_whichAnInterruptShortens(true, false, 3_600);
+    }
+
+    /** Runs in the shutdown hook of another JVM, because a shutdown cannot be undone. */
+    @Test
+    void O28_theShutdownOfTheJvmLeavesEachCallItsMinute() {
+        Program.Result result = Program.java(InShutdownHook.class).run();
+
+        assertThat(result.out().lines())
+                .as(result.err())
+                .containsExactly(
+                        "a scheduled job gives up after a minute",
+                        "a scheduled job outlasts its lease",
+                        "another call outlasts its lease");
+    }
+
+    static final class InShutdownHook {
+        private InShutdownHook() {}
+
+        private static void check(String name, ThrowingConsumer<OnceInOutageTest> scenario) {
+            OnceInOutageTest test = new OnceInOutageTest();
+            test.open();
+            scenario.accept(test);
+            System.out.println(name);
+        }
+
+        public static void main(String[] args) {
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+                check(
+                        "a scheduled job gives up after a minute",
+                        test -> test.O28_theTriesEndAtTheLimitOfTheCaller_whichAnInterruptShortens(true, false, 60));
+                check("a scheduled job outlasts its lease", test -> test.succeedInOutage(true, 0, 42));
+                check("another call outlasts its lease", test -> test.succeedInOutage(false, 0, 42));
+            }));
+        }
+    }
+
+    /** As with stalled disks, the connection stays, no lock expires, and the server applies all frames afterwards. */
+    private void setStalled(boolean stalled) {
+        network.onLoop(() -> ((VolatileVirtualServer) network.server).stopClock(stalled));
+        a.holdUp(stalled, false);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "0, 3", "3, 3"})
+    void O28_theEndOfTheSessionDoesNotOvertakeASuccess(int lease, int otherRequests) throws Exception {
+        Once job = job(Duration.ofDays(30))
+                .withOptions(lease == 0 ? LockOptions.DEFAULT : LockOptions.lease(Duration.ofSeconds(lease)));
+        Runnable stall = () -> {
+            setStalled(true);
+            for (int i = 0; i < otherRequests; i++) {
+                var unused = a.locks.lock("order/" + i).tryAcquireAsync();
+                network.settle();
+            }
+        };
+        FutureTask<?> call = succeedAfter(job, stall, null);
+        passQuietly(17);
+        setStalled(false);
+        passUntilDone(call);
+
+        call.get();
+        assertThat(run(job).state()).isEqualTo(JobRun.State.SUCCEEDED);
+        pass(TTL.plusSeconds(1));
+        assertFree(b, job.name());
+    }
+
+    @Test
+    void aSessionWhoseSuccessIsRecordedFreesItsLocksWhenItIsGivenUp() throws Exception {
+        take(a, "other");
+        succeedAfter(job(Duration.ofDays(30)), () -> {}, null).get();
+        setStalled(true);
+        passQuietly(17);
+        setStalled(false);
+
+        assertFree(b, "other");
     }
 
     @Test

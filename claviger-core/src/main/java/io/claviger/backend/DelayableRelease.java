@@ -3,7 +3,8 @@ package io.claviger.backend;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A lease whose backend releases the grant by itself some time after the validity has ended.
+ * A lease whose backend releases the grant by itself some time after the validity has ended, or a grant that its backend
+ * frees by ending the session.
  *
  * <p>Internal; may change in any release.
  */

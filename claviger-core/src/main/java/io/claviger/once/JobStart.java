@@ -142,12 +142,27 @@ public final class JobStart {
                 : Optional.empty();
     }
 
-    /** Returns how long the write of a success is tried after the end of the work, even beyond the lease (O28). */
+    /**
+     * Returns how long the write of a success is tried after the end of the work, even beyond the lease (O28). The JVM's
+     * shutdown leaves it a minute, because a hook may wait for the job without telling it.
+     */
     public Duration recordingTime() {
         if (caller.isShuttingDown().getAsBoolean()) {
             return Duration.ZERO;
         }
-        return caller.outlastsOutages() ? MAX_OUTAGE : Attempt.RECORDING_TIME;
+        return caller.outlastsOutages() && !isJvmShuttingDown() ? MAX_OUTAGE : Attempt.RECORDING_TIME;
+    }
+
+    /** The JVM refuses to remove a hook during its shutdown. A hook of our own would keep this class loader alive. */
+    private static boolean isJvmShuttingDown() {
+        try {
+            Runtime.getRuntime().removeShutdownHook(new Thread("never started"));
+            return false;
+        } catch (IllegalStateException shuttingDown) {
+            return true;
+        } catch (SecurityException unknown) {
+            return false;
+        }
     }
 
     /** Returns whether the reason why this start does nothing was worth a message. */

@@ -243,7 +243,8 @@ public final class Once {
      * Returns this job for a scheduler, which would not retry a failed start (SPEC O21). If the backend is unavailable
      * before the task has begun, {@link #run} and {@link #call} keep trying with the same key: for an hour, or until
      * the next scheduled time or period. They log the first failure. A rejection, an interrupt and closing the client
-     * end the wait. They also try for an hour to record a success, instead of {@link Attempt#RECORDING_TIME} (O28).
+     * end the wait. They also try for an hour to record a success, instead of {@link Attempt#RECORDING_TIME} (O28),
+     * unless the JVM is shutting down.
      */
     public Once outlastingOutages() {
         return with(settings().retryingOutages());

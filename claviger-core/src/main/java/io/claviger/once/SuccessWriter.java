@@ -40,7 +40,7 @@ final class SuccessWriter {
     private final BiFunction<KeyValueStore, JobRunRecord, CompletableFuture<?>> put;
     private final CompletableFuture<Optional<String>> written = new CompletableFuture<>();
     private final long startNanos;
-    private final boolean hasEndedInTime;
+    private boolean hasEndedInTime;
     private JobRunRecord record;
     private Optional<String> whyResultIsDropped = Optional.empty();
     private Optional<Throwable> unanswered = Optional.empty();
@@ -66,7 +66,6 @@ final class SuccessWriter {
         this.warn = warn;
         this.put = put;
         this.startNanos = time.nanoTime();
-        this.hasEndedInTime = this.lease.isValid();
     }
 
     /** Begins to write. If the success was stored without its result, the future has the refusal of that result. */
@@ -74,6 +73,8 @@ final class SuccessWriter {
         if (lease instanceof DelayableRelease delayable) {
             delayable.delayReleaseAfterLoss(written);
         }
+        // In this order, a lease that was valid cannot have been released without waiting for the write.
+        hasEndedInTime = lease.isValid();
         write();
         return written;
     }

@@ -110,8 +110,13 @@ public final class BackendLease implements Lease, DelayableRelease {
     }
 
     @Override
-    public synchronized void delayReleaseAfterLoss(CompletionStage<?> write) {
-        lastWrite = write;
+    public void delayReleaseAfterLoss(CompletionStage<?> write) {
+        synchronized (this) {
+            lastWrite = write;
+        }
+        if (grant instanceof DelayableRelease delayable && isHeld()) {
+            delayable.delayReleaseAfterLoss(write);
+        }
     }
 
     /** Runs the backend's own release of an overdue grant, as soon as no write {@linkplain #delayReleaseAfterLoss delays} it. */
