@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 from examples import FILES, blocks, prepare
-from servers import LIMIT, PACKAGE, environment, reserved_port, until
+from servers import LIMIT, PACKAGE, environment, recipe, reserved_port, until
 
 
 @pytest.fixture(scope="module")
@@ -91,6 +91,24 @@ def test_an_example_says_why_it_has_no_answer_and_shows_no_secret(example):
 def test_the_one_time_job(server, start):
     outputs = [start(blocks("python")[1], CLAVIGER_URL=server.url).communicate(timeout=LIMIT)[0] for _ in range(2)]
     assert outputs == ["migrated here\n", "migrated before\n"]
+
+
+SHOP = """
+import sys, types
+sys.modules["shop"] = types.SimpleNamespace(report=lambda: (print("reporting"), input(), print("reported")))
+"""
+
+
+def test_the_handler_of_the_guide_lets_a_job_finish_and_ends_its_retries(proxy, start):
+    code, replaced = re.subn('"day"', '"day", ttl=5', recipe("worker.py"))
+    assert replaced == 1
+    worker = start(code, first=SHOP, CLAVIGER_URL=proxy.url)
+    assert worker.stdout.readline() == "reporting\n"
+    proxy("refuse")
+    proxy("cut")
+    worker.terminate()
+    output, _ = worker.communicate("\n", LIMIT)
+    assert worker.returncode == 0 and output.startswith("reported\nno report: ")
 
 
 def test_the_example_of_the_readme(server, start):
