@@ -4,6 +4,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The open claims and the committed tokens of all connections of a fenced data source. Thread-safe. */
 final class FenceClaimRegistry {
@@ -21,6 +22,7 @@ final class FenceClaimRegistry {
 
     private final Set<RowClaim> open = ConcurrentHashMap.newKeySet();
     private final Set<CommittedToken> committed = new LinkedHashSet<>();
+    private final AtomicBoolean innerCommitSeen = new AtomicBoolean();
 
     void add(RowClaim claim) {
         open.add(claim);
@@ -50,6 +52,11 @@ final class FenceClaimRegistry {
                                 && claim.database().equals(database)
                                 && !fence.token().isNewerThan(claim.fence().token())))
                 .toList();
+    }
+
+    /** Records that an inner transaction commits, and returns whether it is the first one. */
+    boolean recordInnerCommit() {
+        return !innerCommitSeen.getAndSet(true);
     }
 
     synchronized boolean isCommitted(String database, Fence fence) {

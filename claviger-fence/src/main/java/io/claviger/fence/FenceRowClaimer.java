@@ -45,6 +45,9 @@ final class FenceRowClaimer {
     /** The fences that the next statement need not claim, each with its claim; empty in a read-only transaction. */
     private final Map<Fence, Optional<RowClaim>> settled = new HashMap<>();
 
+    /** The fences that could not be claimed because the server had {@code read_only}. */
+    private final Set<Fence> refusedByServer = new LinkedHashSet<>();
+
     /** For a lock that was acquired again during the transaction, the fence that stands for the earlier one. */
     private final Map<Fence, Fence> successors = new HashMap<>();
 
@@ -65,7 +68,7 @@ final class FenceRowClaimer {
     }
 
     boolean isIdle() {
-        return used.isEmpty() && settled.isEmpty() && failure == null;
+        return used.isEmpty() && settled.isEmpty() && refusedByServer.isEmpty() && failure == null;
     }
 
     boolean isReadOnly(Fence fence) {
@@ -94,10 +97,19 @@ final class FenceRowClaimer {
         settled.values().removeIf(claim -> claim.isEmpty() || claim.get().owner() != this);
     }
 
+    /** After a promotion of the server, a transaction that began under {@code read_only} can write, and so needs its claims. */
+    void checkForPromotion() throws SQLException {
+        if (!refusedByServer.isEmpty() && FenceTable.acceptsWrites(connection)) {
+            used.addAll(refusedByServer);
+            invalidateClaims();
+        }
+    }
+
     void ended() {
         claims.removeAll(this);
         used.clear();
         settled.clear();
+        refusedByServer.clear();
         successors.clear();
         failure = null;
     }
@@ -140,6 +152,9 @@ final class FenceRowClaimer {
 
     private void secure(RowClaim borrowedClaim, int timeoutSeconds) throws SQLException {
         Fence fence = borrowedClaim.fence();
+        if (!FenceTable.isPostgres(connection) && claims.recordInnerCommit()) {
+            gate.warnOfOtherWriters(fence);
+        }
         Optional<FenceTable.RowLock> entered = gate.enter(borrowedClaim.lock(), fence, timeoutSeconds);
         if (entered.isEmpty() || !isStillHeld(borrowedClaim, timeoutSeconds)) {
             // No new claim: a later holder may have the row, and wait at the gate.
@@ -256,9 +271,13 @@ final class FenceRowClaimer {
             FenceTable.compare(connection, fence);
         }
         String database = database(connection);
-        Optional<RowClaim> claim = FenceTable.claim(
-                        connection, fence, timeoutSeconds, progress != TransactionProgress.EMPTY)
-                .map(lock -> new RowClaim(database, fence, lock, this, Thread.currentThread()));
+        FenceTable.ClaimResult result =
+                FenceTable.claim(connection, fence, timeoutSeconds, progress != TransactionProgress.EMPTY);
+        if (result.serverIsReadOnly()) {
+            refusedByServer.add(fence);
+        }
+        Optional<RowClaim> claim =
+                result.lock().map(lock -> new RowClaim(database, fence, lock, this, Thread.currentThread()));
         claim.ifPresent(claims::add);
         if (claim.isEmpty() && progress == TransactionProgress.UNKNOWN && connection.isReadOnly()) {
             // A read-only transaction has nothing to lose, regardless of how it was started.
@@ -277,6 +296,9 @@ final class FenceRowClaimer {
         }
         FenceRowClaimer owner = claim.owner();
         try {
+            if (owner == this) {
+                FenceTable.touch(connection, claim.lock(), claim.fence(), timeoutSeconds);
+            }
             return FenceTable.claimAgain(owner.connection, claim.lock(), claim.fence(), timeoutSeconds);
         } catch (SQLException failed) {
             if (owner == this || failed instanceof StaleTokenException) {

@@ -41,6 +41,15 @@ final class FenceTable {
      */
     record RowLock(long id, String table, long gate) {}
 
+    /**
+     * The result of a claim.
+     *
+     * @param lock empty if the database has refused the write. Then the token was only compared
+     * @param serverIsReadOnly whether the reason is {@code read_only} of MariaDB or MySQL. Unlike a read-only transaction,
+     *     that can end at any moment
+     */
+    record ClaimResult(Optional<RowLock> lock, boolean serverIsReadOnly) {}
+
     private FenceTable() {}
 
     /**
@@ -71,27 +80,45 @@ final class FenceTable {
      *
      * @param timeoutSeconds how long to wait for the transaction of another holder; 0 for no limit
      * @param started whether the transaction may have run a statement. If not, this may roll it back
-     * @return empty if the transaction is read-only. Then the token is only compared
      * @throws StaleTokenException if the table has a greater token
      */
-    static Optional<RowLock> claim(Connection connection, Fence fence, int timeoutSeconds, boolean started)
+    static ClaimResult claim(Connection connection, Fence fence, int timeoutSeconds, boolean started)
             throws SQLException {
         boolean postgres = isPostgres(connection);
+        boolean serverIsReadOnly = false;
         // On PostgreSQL, a refused write would abort the transaction.
         if (!(postgres && (started || connection.isReadOnly()) && isReadOnlyOnPostgres(connection))) {
             try {
-                return Optional.of(write(connection, NAME, fence, timeoutSeconds));
+                return new ClaimResult(Optional.of(write(connection, NAME, fence, timeoutSeconds)), false);
             } catch (SQLException failed) {
                 if (!isReadOnly(failed)) {
                     throw failed;
                 }
                 if (postgres) {
                     connection.rollback();
+                    if (!started) {
+                        // The next transaction need not be read-only: a standby may have been promoted meanwhile.
+                        return claim(connection, fence, timeoutSeconds, true);
+                    }
                 }
+                serverIsReadOnly = failed.getErrorCode() == READ_ONLY_SERVER;
             }
         }
         compare(connection, fence);
-        return Optional.empty();
+        return new ClaimResult(Optional.empty(), serverIsReadOnly);
+    }
+
+    /** Asks MariaDB or MySQL whether the transaction may write. Changes and locks no row. */
+    static boolean acceptsWrites(Connection connection) throws SQLException {
+        try (Statement probe = connection.createStatement()) {
+            probe.executeUpdate("UPDATE " + NAME + " SET token = token WHERE name = '' LIMIT 0");
+            return true;
+        } catch (SQLException failed) {
+            if (isReadOnly(failed)) {
+                return false;
+            }
+            throw failed;
+        }
     }
 
     private static boolean isReadOnlyOnPostgres(Connection connection) throws SQLException {
@@ -202,6 +229,47 @@ final class FenceTable {
         }
     }
 
+    /**
+     * Makes the row of a repeated claim part of the transaction's writes, and leaves its token as it is. Call
+     * {@link #claimAgain} afterwards: the check must come last, because a driver may reconnect during any statement.
+     */
+    static void touch(Connection connection, RowLock lock, Fence fence, int timeoutSeconds) throws SQLException {
+        try {
+            // A missing row gets a number below all tokens.
+            changeTwice(connection, lock.table(), fence, "=", 0, timeoutSeconds);
+        } catch (SQLException failed) {
+            if (!isReadOnly(failed)) {
+                throw failed;
+            }
+        }
+    }
+
+    /**
+     * Changes a row of MariaDB or MySQL to the fence's token plus one, and from there to the token. Galera finds a
+     * conflict between its nodes only in rows that have changed, and writing the same value is no change.
+     *
+     * <p>Both steps are one statement, so they take effect together or not at all. A row that starts at the token plus
+     * one takes the same steps in the other order, and so keeps its value.
+     *
+     * @param comparison the operator that selects a row, with its token on the left and the fence's on the right
+     * @param ifAbsent the value of a new row after the first step
+     */
+    private static void changeTwice(
+            Connection connection, String table, Fence fence, String comparison, long ifAbsent, int timeoutSeconds)
+            throws SQLException {
+        long token = fence.token().value();
+        Object[] values = {fence.name(), ifAbsent, fence.name(), ifAbsent, token, token + 1, token + 1, token};
+        try (PreparedStatement change = connection.prepareStatement("INSERT INTO " + table + " (name, token)"
+                + " VALUES (?, ?), (?, ?) ON DUPLICATE KEY UPDATE"
+                + " token = CASE WHEN token " + comparison + " ? THEN ? WHEN token = ? THEN ? ELSE token END")) {
+            change.setQueryTimeout(timeoutSeconds);
+            for (int i = 0; i < values.length; i++) {
+                change.setObject(i + 1, values[i]);
+            }
+            change.executeUpdate();
+        }
+    }
+
     private static RowLock write(Connection connection, String table, Fence fence, int timeoutSeconds)
             throws SQLException {
         try {
@@ -237,14 +305,7 @@ final class FenceTable {
 
     private static RowLock writeOnMySql(Connection connection, String table, Fence fence, int timeoutSeconds)
             throws SQLException {
-        try (PreparedStatement claim = connection.prepareStatement("INSERT INTO " + table + " (name, token)"
-                + " VALUES (?, ?) ON DUPLICATE KEY UPDATE token = GREATEST(token, ?)")) {
-            claim.setQueryTimeout(timeoutSeconds);
-            claim.setString(1, fence.name());
-            claim.setLong(2, fence.token().value());
-            claim.setLong(3, fence.token().value());
-            claim.executeUpdate();
-        }
+        changeTwice(connection, table, fence, "<=", fence.token().value() + 1, timeoutSeconds);
         return lockOnMySql(connection, table, fence, true, timeoutSeconds)
                 .orElseThrow(() -> new SQLNonTransientException("the table " + NAME + " has not kept the row of "
                         + fence + ". Use a shorter name, or widen the column name"));

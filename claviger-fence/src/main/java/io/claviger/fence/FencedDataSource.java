@@ -25,7 +25,8 @@ import javax.sql.DataSource;
  *
  * <p><b>Limits.</b> A commit through an unwrapped connection of the driver bypasses the guard. A batch, procedure or text
  * that commits several times is checked only before it starts. With JTA, take a connection for each transaction, and do
- * not start a second transaction inside the first one.
+ * not start a second transaction inside the first one. On Galera, such an inner transaction is guarded only against holders
+ * on the same node.
  */
 public final class FencedDataSource {
     private FencedDataSource() {}

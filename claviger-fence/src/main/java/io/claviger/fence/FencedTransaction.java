@@ -73,6 +73,10 @@ final class FencedTransaction {
 
     private void beforeWork(SqlTransactionEffects text, List<Fence> fences, int timeoutSeconds) throws SQLException {
         claimer.throwIfFailed();
+        // A query can write too, through a function. That is rare, so the check at the commit is enough for it.
+        if (!text.onlySelects()) {
+            claimer.checkForPromotion();
+        }
         if (text.mustComeFirst()) {
             beforePassive(fences, timeoutSeconds);
         }
@@ -202,6 +206,7 @@ final class FencedTransaction {
      */
     private void confirm(int timeoutSeconds) throws SQLException {
         claimer.throwIfFailed();
+        claimer.checkForPromotion();
         if (claimer.used().isEmpty()) {
             return;
         }

@@ -89,6 +89,12 @@ final class SqlTransactionEffects {
         return parts.stream().anyMatch(part -> part.kind.works());
     }
 
+    /** Whether each statement that works is a {@code SELECT}. */
+    boolean onlySelects() {
+        return parts.stream()
+                .allMatch(part -> !part.kind.works() || firstWord(part.sql).equals("SELECT"));
+    }
+
     boolean mayCommit() {
         // PostgreSQL runs the statements after a ROLLBACK in auto-commit mode.
         return has(StatementKind.COMMIT)

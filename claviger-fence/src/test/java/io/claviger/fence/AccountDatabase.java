@@ -30,25 +30,24 @@ final class AccountDatabase {
     private static final Map<String, AccountDatabase> STARTED = new HashMap<>();
 
     private final String url;
+    private final String folder;
     private final Map<Integer, DataSource> pools = new ConcurrentHashMap<>();
 
-    private AccountDatabase(String kind) {
-        // lab/pit/run starts one server for its many JVMs.
-        String running = System.getProperty("claviger.fence." + kind);
-        url = running != null ? running : start(kind);
-        try (Connection connection = source("").getConnection();
-                Statement statement = connection.createStatement()) {
-            statement.execute("CREATE TABLE IF NOT EXISTS account (id int PRIMARY KEY, balance int)");
-        } catch (SQLException failed) {
-            throw new IllegalStateException(failed);
-        }
+    private AccountDatabase(String url, String folder) {
+        this.url = url;
+        this.folder = folder;
     }
 
     /** Returns the database of this JVM, with a balance of 100 and without the table of the fence. */
     static synchronized AccountDatabase fresh(String kind) {
-        AccountDatabase database = STARTED.computeIfAbsent(kind, AccountDatabase::new);
+        AccountDatabase database = STARTED.computeIfAbsent(kind, absent -> {
+            // lab/pit/run starts one server for its many JVMs.
+            String running = System.getProperty("claviger.fence." + kind);
+            return running != null ? new AccountDatabase(running, "") : start(kind, "");
+        });
         try (Connection connection = database.pool(2).getConnection();
                 Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE IF NOT EXISTS account (id int PRIMARY KEY, balance int)");
             statement.execute("DROP TABLE IF EXISTS claviger_fence");
             statement.execute("DELETE FROM account");
             statement.execute("INSERT INTO account VALUES (1, 100)");
@@ -58,13 +57,22 @@ final class AccountDatabase {
         return database;
     }
 
-    private static String start(String kind) {
+    /** Starts a server that replicates this one: a {@code standby}, or another node of {@code galera}. */
+    AccountDatabase startReplica(String kind) {
+        return start(kind, folder);
+    }
+
+    void promote() {
+        run("", "promote", folder);
+    }
+
+    private static AccountDatabase start(String kind, String primary) {
         try {
             // Not below the build's folder: PostgreSQL may run as another user.
             String folder = Files.createTempDirectory("claviger-" + kind).toString();
-            String url = run("start", kind, folder);
-            Runtime.getRuntime().addShutdownHook(new Thread(() -> run("stop", folder)));
-            return url;
+            String url = run(primary, "start", kind, folder);
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> run("", "stop", folder)));
+            return new AccountDatabase(url, folder);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -99,6 +107,12 @@ final class AccountDatabase {
         }
     }
 
+    /** Returns a data source of MariaDB or MySQL without a guard and without a pool. It does not try to create the database. */
+    DataSource as(String user) {
+        return new AccountDatabase(url.replace("user=root&createDatabaseIfNotExist=true", "user=" + user), folder)
+                .source("&allowMultiQueries=true");
+    }
+
     /** Returns a data source of MariaDB that replays a lost transaction. The driver does so only in a failover mode. */
     DataSource replaying() throws SQLException {
         return new MariaDbDataSource(
@@ -119,11 +133,14 @@ final class AccountDatabase {
         }
     }
 
-    private static String run(String... arguments) {
+    private static String run(String primary, String... arguments) {
         List<String> command = new ArrayList<>(List.of(SCRIPT));
         command.addAll(List.of(arguments));
         // The server inherits standard error, so this waits for the end of standard output only.
-        Program.Result script = Program.of(command).inheritErr().run();
+        Program.Result script = Program.of(command)
+                .environment(Map.of("PRIMARY", primary))
+                .inheritErr()
+                .run();
         int status = script.status();
         Assumptions.assumeTrue(status != PROGRAMS_ARE_MISSING, "skipped: no " + String.join(" ", arguments));
         if (status != 0) {

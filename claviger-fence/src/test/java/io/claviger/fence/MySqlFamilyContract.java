@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.CurrentLeases;
+import io.claviger.FencingToken;
 import io.claviger.Lease;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -13,9 +14,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The cases that MariaDB and MySQL have in common. */
 @Tag("full")
@@ -157,6 +161,120 @@ abstract class MySqlFamilyContract extends InnerCommitContract {
             assertRefused(old, () -> on(source).write(107));
         }
         assertThat(balance()).isEqualTo(150);
+    }
+
+    /** Makes the server read-only, and begins a transaction of a user who has no more privileges than the fence needs. */
+    private Connection beginOnReplica() throws SQLException {
+        try (Connection root = plain.getConnection()) {
+            run(
+                    root,
+                    "CREATE USER IF NOT EXISTS app",
+                    "GRANT SELECT, INSERT, UPDATE, EXECUTE ON test.* TO app",
+                    "DROP FUNCTION IF EXISTS pay",
+                    "CREATE FUNCTION pay() RETURNS int BEGIN " + WRITE + "; RETURN 1; END",
+                    "SET GLOBAL read_only = 1");
+        }
+        return begin(FencedDataSource.over(database().as("app")));
+    }
+
+    @AfterEach
+    final void promote() throws SQLException {
+        execute(plain, "SET GLOBAL read_only = 0");
+    }
+
+    @Test
+    final void afterAPromotion_theWriteOfAnEarlierHolderIsRefused() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection connection = beginOnReplica()) {
+            CurrentLeases.run(old, lease -> run(connection, READ, "!" + WRITE, READ));
+            promote();
+            laterHolderWrites(old);
+            assertRefused(old, () -> run(connection, WRITE));
+            assertThatThrownBy(connection::commit).isInstanceOf(StaleTokenException.class);
+        }
+        assertThat(balance()).isEqualTo(150);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"commit()", "setAutoCommit(true)", "COMMIT"})
+    final void afterAPromotion_aQueryThatWritesIsCheckedAtItsCommit(String how) throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection connection = beginOnReplica()) {
+            CurrentLeases.run(old, lease -> run(connection, READ));
+            promote();
+            laterHolderWrites(old);
+            CurrentLeases.run(old, lease -> run(connection, "SELECT pay()"));
+            assertThatThrownBy(() -> {
+                        switch (how) {
+                            case "commit()" -> connection.commit();
+                            case "setAutoCommit(true)" -> connection.setAutoCommit(true);
+                            default -> run(connection, how);
+                        }
+                    })
+                    .isInstanceOf(StaleTokenException.class);
+        }
+        assertThat(balance()).isEqualTo(150);
+    }
+
+    @Test
+    final void afterAPromotion_theHolderWrites_andKeepsEarlierHoldersOut() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Lease next = next(old);
+                Connection connection = beginOnReplica()) {
+            CurrentLeases.run(next, lease -> {
+                run(connection, READ);
+                promote();
+                run(connection, WRITE, WRITE);
+            });
+            connection.commit();
+        }
+        assertRefused(old, () -> set(1));
+        assertThat(balance()).isEqualTo(107);
+    }
+
+    @Test
+    final void aReaderOnAReplicaCommits_evenIfALaterHolderHasWrittenSince() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection connection = beginOnReplica()) {
+            connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+            CurrentLeases.run(old, lease -> assertThat(number(connection, READ)).isEqualTo(PausedHolder.START));
+            laterHolderWrites(old); // Root may write under read_only, as replication does.
+            connection.commit();
+            assertRefused(old, () -> run(connection, READ));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 6, 7, 8, 9})
+    final void aClaimLeavesTheGreaterToken_evenIfItIsRefusedAndCommitted(long stored) throws Exception {
+        execute(plain, "INSERT INTO claviger_fence VALUES ('a', " + stored + ")");
+        try (Connection connection = begin(database().source(""))) {
+            Work claim = () -> FenceTable.claim(connection, new Fence("a", new FencingToken(7)), 0, false);
+            if (stored > 7) {
+                assertThatThrownBy(claim::run).isInstanceOf(StaleTokenException.class);
+            } else {
+                claim.run();
+            }
+            connection.commit();
+            assertThat(number(connection, "SELECT token FROM claviger_fence")).isEqualTo(Math.max(7, stored));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {7, 8})
+    final void aClaimThatFailsHalfwayLeavesTheToken_evenIfItIsCommitted(long stored) throws Exception {
+        execute(plain, "INSERT INTO claviger_fence VALUES ('a', " + stored + ")");
+        execute(plain, """
+                CREATE TRIGGER halfway BEFORE UPDATE ON claviger_fence FOR EACH ROW
+                IF OLD.token <> %d THEN SIGNAL SQLSTATE '70100' SET MESSAGE_TEXT = 'interrupted'; END IF""".formatted(stored));
+        try (Connection connection = begin(database().source(""))) {
+            assertThatThrownBy(() -> FenceTable.claim(connection, new Fence("a", new FencingToken(7)), 0, false))
+                    .hasMessageContaining("interrupted");
+            connection.commit();
+            assertThat(number(connection, "SELECT token FROM claviger_fence")).isEqualTo(stored);
+        } finally {
+            execute(plain, "DROP TRIGGER halfway");
+        }
     }
 
     @Test
