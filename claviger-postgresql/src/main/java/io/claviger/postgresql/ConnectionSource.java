@@ -3,6 +3,7 @@ package io.claviger.postgresql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.OptionalInt;
 import javax.sql.DataSource;
 
 /** Opens connections to a database. Its {@code toString} names the database in messages, and never contains a password. */
@@ -21,11 +22,28 @@ interface ConnectionSource {
         connection.close();
     }
 
+    /** Returns the greatest number of connections that this source lends at a time; empty if that is unknown. */
+    default OptionalInt poolSize() {
+        return OptionalInt.empty();
+    }
+
     /** The application's data source, which has its own timeouts. */
     record Borrowed(DataSource dataSource) implements ConnectionSource {
         @Override
         public Connection open(Duration timeout) throws SQLException {
             return dataSource.getConnection();
+        }
+
+        /** JDBC has no such query, so this knows only HikariCP, which is no dependency. */
+        @Override
+        public OptionalInt poolSize() {
+            try {
+                Class<?> hikari = Class.forName("com.zaxxer.hikari.HikariConfigMXBean");
+                Object size = hikari.getMethod("getMaximumPoolSize").invoke(dataSource.unwrap(hikari));
+                return size instanceof Integer known && known > 0 ? OptionalInt.of(known) : OptionalInt.empty();
+            } catch (ReflectiveOperationException | SQLException | RuntimeException | LinkageError otherPool) {
+                return OptionalInt.empty();
+            }
         }
 
         @Override

@@ -22,10 +22,16 @@ import org.jspecify.annotations.Nullable;
  * one up. If a firewall has forgotten the pool's idle connections too, the pool tests one of them for each request, for
  * seconds. So the requests double until one succeeds, and the pool tests its connections side by side.
  * If the spare shows that the database is only slow, it goes back at once, because the application may have no other.
+ *
+ * <p>Behind a pooler such as PgBouncer, a full queue looks like a dead network: the pool's tests and the spare's question
+ * hang too. So the requests take at most half of the pool there, which is still enough for one round of tests.
  */
 final class PooledConnectionReservation implements ConnectionSource, AutoCloseable {
     /** Enough for a pool with twice as many dead connections: after one round of tests, some requests get new ones. */
     private static final int MAX_SPARE_REQUESTS = 16;
+
+    /** The size of a pool that does not tell it. */
+    private static final int USUAL_POOL_SIZE = 10;
 
     private final ConnectionSource pool;
 
@@ -40,6 +46,14 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
 
     /** The requests for a spare connection since the one in use fell silent. */
     private int spareRequests;
+
+    /** The requests that have not ended. One that was dismissed can still hang on a connection of the pool. */
+    private int runningRequests;
+
+    private int poolSize = USUAL_POOL_SIZE;
+
+    /** Assumed until a connection shows that there is none. */
+    private boolean behindPooler = true;
 
     private Predicate<Connection> showsSlowCall = spare -> false;
     private long attempts;
@@ -87,10 +101,19 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
         if (inUse == connection && ready == null && !closed) {
             this.showsSlowCall = showsSlowCall;
             int wanted = Math.min(MAX_SPARE_REQUESTS, Math.max(1, 2 * spareRequests));
-            for (; spareRequests < wanted; spareRequests++) {
+            for (; spareRequests < wanted && hasRoomForRequest(); spareRequests++) {
                 startBorrower(timeout);
             }
         }
+    }
+
+    private boolean hasRoomForRequest() {
+        return !behindPooler || 2 * runningRequests < poolSize;
+    }
+
+    /** Records what the check of a connection has found. */
+    synchronized void setBehindPooler(boolean behindPooler) {
+        this.behindPooler = behindPooler;
     }
 
     /** Gives up the spare connection, because the one in use responds. Does not block. */
@@ -104,6 +127,7 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
 
     private void startBorrower(Duration timeout) {
         borrowers.add(start(() -> borrow(timeout), "claviger-postgresql-borrow"));
+        runningRequests++;
     }
 
     private static Thread start(Runnable task, String name) {
@@ -131,8 +155,10 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
     private void borrow(Duration timeout) {
         try {
             Connection borrowed = pool.open(timeout);
+            int size = pool.poolSize().orElse(USUAL_POOL_SIZE);
             Predicate<Connection> isNeedless;
             synchronized (this) {
+                poolSize = size;
                 borrowers.remove(Thread.currentThread());
                 isNeedless = spareRequests > 0 ? showsSlowCall : any -> false;
             }
@@ -147,6 +173,10 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
                     failure = failed;
                     notifyAll();
                 }
+            }
+        } finally {
+            synchronized (this) {
+                runningRequests--;
             }
         }
     }

@@ -123,6 +123,9 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
             watch(opened);
             if (!ended.get()) {
                 opened.check();
+                if (source instanceof PooledConnectionReservation reservation) {
+                    reservation.setBehindPooler(opened.isPooled());
+                }
                 serve(opened);
             }
             opened.markReusable();
