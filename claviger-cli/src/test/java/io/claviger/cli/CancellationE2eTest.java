@@ -143,6 +143,50 @@ class CancellationE2eTest {
     }
 
     @ParameterizedTest
+    @CsvSource({
+        "supervisor, run",
+        "supervisor, tcpnetlock_do",
+        "no Perl, run",
+        "no Perl, tcpnetlock_do",
+        "no /proc, run"
+    })
+    void afterAnInterruptAScriptStartsNoFurtherStep(String system, String program) throws Exception {
+        // Bash would go on after the step, which handles INT. The step waits for the end of its shell.
+        Files.writeString(directory.resolve("step"), """
+                sub note { open my $log, '>>', 'log'; print $log "step @_\\n"; close $log }
+                my $shell = getppid;
+                $SIG{$_} = sub { note($_[0]) } for qw(INT TERM);
+                select undef, undef, undef, 1;
+                note('ready');
+                select undef, undef, undef, 0.02 while getppid == $shell;
+                select undef, undef, undef, 0.3;
+                note('clean');
+                """);
+        String script = "echo 'perl step; echo published >>log' >site; echo site >sites; exec xargs -a sites bash";
+        try (Program step = step(on(system), wrapper(server, program, "n"), script)) {
+            // Only /proc shows that the step does not ignore INT.
+            assertThat(cancel(step, 1, "kill -INT -- -PID"))
+                    .isEqualTo(
+                            system.equals("no /proc")
+                                    ? List.of("step INT", "step TERM", "step clean")
+                                    : List.of("step INT", "step clean"));
+            assertThat(step.err()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"supervisor", "no Perl"})
+    void aChildThatOutlastsAnInterruptGetsTermBeforeKill(String system) throws Exception {
+        String script = "sed 's/qw(INT TERM)/qw(TERM)/; s/qw(USR1 USR2)/qw(INT)/' tool >server; echo server >name;"
+                + " exec xargs -a name perl server";
+        try (Program step = step(on(system), wrapper(server, "run", "n"), script)) {
+            assertThat(cancel(step, 1, "kill -INT -- -PID"))
+                    .containsExactly("server INT", "server TERM", "server clean");
+            assertThat(step.err()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"supervisor", "no Perl"})
     void aSignalToTheDirectChildrenIsNoSignalToTheGroup(String system) throws Exception {
         try (Program step = step(on(system), wrapper(server, "run", "n"), "perl tool grandchild; true")) {

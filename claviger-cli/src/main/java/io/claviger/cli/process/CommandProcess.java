@@ -1,8 +1,8 @@
 package io.claviger.cli.process;
 
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 
 /** The first process of a {@link LockedCommand}: a child of the {@link Supervisor}, or else of this JVM. */
@@ -16,7 +16,7 @@ interface CommandProcess {
     void forwardSignal(Signals.Kind kind, long arrivedNanos);
 
     /** See {@link LockedCommand#askedToStop}. */
-    Set<ProcessHandle> askedToStop();
+    Map<ProcessHandle, Signals.Kind> askedToStop();
 
     /** Returns whether this tool got a signal that ends a process by default, or has itself been killed in part. */
     boolean wasSignalled();

@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
@@ -118,8 +117,8 @@ public final class LockedCommand {
         process.forwardSignal(kind, arrivedNanos);
     }
 
-    /** Returns the processes that have just got INT or TERM with the process group. A TERM would be their second signal. */
-    public Set<ProcessHandle> askedToStop() {
+    /** Returns the processes that have just got INT or TERM with the process group, each with its signal. */
+    public Map<ProcessHandle, Signals.Kind> askedToStop() {
         return process.askedToStop();
     }
 

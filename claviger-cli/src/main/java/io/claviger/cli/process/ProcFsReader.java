@@ -55,6 +55,16 @@ final class ProcFsReader {
         }
     }
 
+    /** Returns the first argument of a process, which is the name by which its program was started. */
+    static Optional<String> firstArgument(long pid) {
+        try {
+            String arguments = Files.readString(ROOT.resolve(pid + "/cmdline"), StandardCharsets.ISO_8859_1);
+            return Optional.of(arguments.split("\0", 2)[0]);
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
     /** Returns the time since the start of the system, in steps of 10 ms. It includes the time of a suspension. */
     static Duration uptime() {
         try {

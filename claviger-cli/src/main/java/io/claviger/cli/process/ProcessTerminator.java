@@ -4,20 +4,36 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Stops processes. Sends TERM to each process, and KILL to all that still run after a grace. Gives up after a further
  * limit. The time runs from the first call. Not thread-safe.
+ *
+ * <p>A process that has got INT may be cleaning up, and a second signal would make many programs skip that. So it gets
+ * its TERM only when the grace ends, and the grace then begins again.
  */
 public final class ProcessTerminator {
+    /** The program of a shell. A login shell has a hyphen before its name. */
+    private static final Pattern SHELL = Pattern.compile("(.*/)?-?((a|ba|rba|da|k|mk|ok|z|c|tc|fi|ya|po)?sh|ksh93)");
+
     private final Duration grace;
     private final Duration killLimit;
     private final Consumer<String> reporter;
-    private final Set<ProcessHandle> sentTerm = new HashSet<>();
+
+    /** The processes that have got TERM, or the INT that stands in for it. */
+    private final Set<ProcessHandle> signalled = new HashSet<>();
+
+    /** Those of {@link #signalled} that have got only INT. */
+    private final Set<ProcessHandle> interrupted = new HashSet<>();
+
     private final Set<ProcessHandle> resumed = new HashSet<>();
     private boolean started;
+    private boolean lockLost;
     private boolean atOnce;
     private boolean killing;
     private long startNanos;
@@ -35,9 +51,29 @@ public final class ProcessTerminator {
         this.reporter = reporter;
     }
 
-    /** Sends no TERM to processes that were asked to stop before. They still get KILL. */
-    public void skipTerm(Set<ProcessHandle> asked) {
-        sentTerm.addAll(asked);
+    /**
+     * Spares processes that have got INT or TERM a second signal during the grace. A shell that has got INT is not
+     * spared: if its child has handled the INT, it goes on with its next step.
+     */
+    public void skipTerm(Map<ProcessHandle, Signals.Kind> asked) {
+        asked.forEach((process, signal) -> {
+            if (signal == Signals.Kind.TERM) {
+                signalled.add(process);
+            } else if (!isShell(process) && signalled.add(process)) {
+                interrupted.add(process);
+            }
+        });
+    }
+
+    /** The file of a program and its name can differ: the {@code sh} of Alpine is the file {@code busybox}. */
+    private static boolean isShell(ProcessHandle process) {
+        return Stream.concat(process.info().command().stream(), ProcFsReader.firstArgument(process.pid()).stream())
+                .anyMatch(SHELL.asMatchPredicate());
+    }
+
+    /** Keeps the grace from beginning again, because the next holder may be waiting or working. */
+    public void onLockLost() {
+        lockLost = true;
     }
 
     /** Ends the grace at once: the next {@link #step} sends KILL. */
@@ -61,18 +97,26 @@ public final class ProcessTerminator {
             startNanos = System.nanoTime();
         }
         long overdueNanos = System.nanoTime() - startNanos - grace.toNanos();
+        boolean lacksTerm = running.stream().anyMatch(interrupted::contains);
+        if (overdueNanos >= 0 && lacksTerm && !lockLost && !atOnce) {
+            signalled.removeAll(interrupted);
+            interrupted.clear();
+            startNanos = System.nanoTime();
+            overdueNanos = -grace.toNanos();
+        }
         if (overdueNanos > killLimit.toNanos()) {
             reporter.accept("ERROR: cannot stop all of the command's processes, still running: " + pids(running));
             return false;
         }
         if (overdueNanos < 0) {
             // Each process gets TERM only once, so that its signal handler does not run repeatedly.
-            running.stream().filter(sentTerm::add).forEach(ProcessHandle::destroy);
+            running.stream().filter(signalled::add).forEach(ProcessHandle::destroy);
             return true;
         }
         if (!killing) {
             killing = true;
-            String when = atOnce ? "now" : seconds(grace) + " s after TERM";
+            String when =
+                    atOnce || grace.isZero() ? "now" : seconds(grace) + " s after " + (lacksTerm ? "INT" : "TERM");
             reporter.accept("WARNING: still running " + when + ", sending KILL: " + pids(running));
         }
         running.forEach(ProcessHandle::destroyForcibly);
@@ -80,11 +124,11 @@ public final class ProcessTerminator {
     }
 
     /**
-     * Sends CONT to the suspended processes that got TERM, which they handle only when they continue. Each gets it once.
+     * Sends CONT to the suspended processes that got a signal, which they handle only when they continue. Each gets it once.
      * Call it only while the lock is held, because a process may go on with its work.
      */
     public void resume() {
-        ProcessHandle[] suspended = sentTerm.stream()
+        ProcessHandle[] suspended = signalled.stream()
                 .filter(ProcessTerminator::isSuspended)
                 .filter(resumed::add)
                 .toArray(ProcessHandle[]::new);

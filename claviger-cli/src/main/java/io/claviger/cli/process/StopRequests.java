@@ -3,23 +3,27 @@ package io.claviger.cli.process;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
+import java.util.stream.Collectors;
 
 /** The processes that have just got INT or TERM with the process group. Thread-safe. */
 final class StopRequests {
     /** A process that runs for longer may have taken the signal for something else, such as the end of one query. */
     private static final Duration MEMORY = Duration.ofSeconds(10);
 
-    private final Map<ProcessHandle, Long> timesNanos = new HashMap<>();
+    private record Request(ProcessHandle process, Signals.Kind signal) {}
 
-    synchronized void add(ProcessHandle process) {
+    private final Map<Request, Long> timesNanos = new HashMap<>();
+
+    synchronized void add(ProcessHandle process, Signals.Kind signal) {
         forgetOld();
-        timesNanos.put(process, System.nanoTime());
+        timesNanos.put(new Request(process, signal), System.nanoTime());
     }
 
-    synchronized Set<ProcessHandle> recent() {
+    /** Returns the signal of each process. For a process that has got both, that is TERM. */
+    synchronized Map<ProcessHandle, Signals.Kind> recent() {
         forgetOld();
-        return Set.copyOf(timesNanos.keySet());
+        return timesNanos.keySet().stream()
+                .collect(Collectors.toMap(Request::process, Request::signal, (one, other) -> Signals.Kind.TERM));
     }
 
     private void forgetOld() {

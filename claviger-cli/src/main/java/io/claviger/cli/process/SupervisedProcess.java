@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
@@ -114,7 +113,9 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
     public void receive(List<String> message) {
         switch (message.get(0)) {
             case "process" -> tree = new ProcessTree(ProcessHandle.of(Long.parseLong(message.get(1))), mark);
-            case "reached" -> ProcessHandle.of(Long.parseLong(message.get(1))).ifPresent(askedToStop::add);
+            case "reached" ->
+                ProcessHandle.of(Long.parseLong(message.get(1)))
+                        .ifPresent(process -> askedToStop.add(process, Signals.Kind.valueOf(message.get(2))));
             case "running" -> responded.countDown();
             case "failed" -> {
                 String reason = new String(HexFormat.of().parseHex(message.get(2)), StandardCharsets.UTF_8);
@@ -154,7 +155,7 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
     }
 
     @Override
-    public Set<ProcessHandle> askedToStop() {
+    public Map<ProcessHandle, Signals.Kind> askedToStop() {
         return askedToStop.recent();
     }
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *   done                this JVM may end; processes of the command continue
  * From the supervisor
  *   signal NAME         it got HUP, INT or TERM, and the command has it too if it runs
- *   reached PID         a process of the command has got INT or TERM with the process group
+ *   reached PID SIGNAL  a process of the command has got INT or TERM with the process group
  *   process PID         the process of the command exists, and is about to run the program
  *   running             it runs the program
  *   failed ERRNO TEXT   the system refused the program

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -168,22 +167,24 @@ final class UnsupervisedProcess implements CommandProcess {
                         .startInstant()
                         .filter(start -> start.isBefore(signal.notBefore()))
                         .isPresent())
-                .filter(each -> isAskedToStop(each, signal.number()))
-                .forEach(askedToStop::add);
+                .forEach(each -> noteStopRequest(each, signal.number()));
         return members;
     }
 
     /** The background processes of a shell ignore INT, and only {@code /proc} shows that. */
-    private static boolean isAskedToStop(ProcessHandle process, int signal) {
-        return signal == Signals.Kind.TERM.number()
-                || (signal == Signals.Kind.INT.number()
-                        && ProcFsReader.stat(Long.toString(process.pid()))
-                                .filter(stat -> !stat.ignores(signal))
-                                .isPresent());
+    private void noteStopRequest(ProcessHandle process, int signal) {
+        if (signal == Signals.Kind.TERM.number()) {
+            askedToStop.add(process, Signals.Kind.TERM);
+        } else if (signal == Signals.Kind.INT.number()
+                && ProcFsReader.stat(Long.toString(process.pid()))
+                        .filter(stat -> !stat.ignores(signal))
+                        .isPresent()) {
+            askedToStop.add(process, Signals.Kind.INT);
+        }
     }
 
     @Override
-    public Set<ProcessHandle> askedToStop() {
+    public Map<ProcessHandle, Signals.Kind> askedToStop() {
         // The command may die of the signal before this JVM handles it.
         if (askedToStop.recent().isEmpty()) {
             witness.signal(System.nanoTime()).ifPresent(signal -> reached(signal, tree.running()));

@@ -176,6 +176,9 @@ final class CommandSupervisor {
             if (expired) {
                 terminator.killNow();
             }
+            if (lost) {
+                terminator.onLockLost();
+            }
             stoppable = stoppable && terminator.step(running);
             if (!lost) {
                 terminator.resume();
