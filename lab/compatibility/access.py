@@ -2,6 +2,7 @@
 import json
 from pathlib import Path
 
+import handles
 import job_alerts
 from client import Client
 from content import HOUR, name
@@ -48,8 +49,9 @@ def write(place: Place, data: Path) -> Json:
     client("connect", url(place, data, "billing") + "&session-ttl=600s")
     require(client.take(lock, lease=5 * HOUR), f"{lock} was not granted")
     client.crash()
+    handle = handles.write(place, url(place, data, "ops"))  # It works only for its identity.
     locks = json.loads(place.quickly("ls", "--url", url(place, data, "ops"), "--json"))["locks"]
-    return {"kind": "access", "identities": listed(place, data), "locks": locks, "unstarted": unstarted}
+    return {"kind": "access", "identities": listed(place, data), "locks": locks, "unstarted": unstarted, "handle": handle}
 
 
 def check(place: Place, data: Path, expected: Json) -> Json:

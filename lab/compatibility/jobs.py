@@ -9,6 +9,7 @@ PRINT = "sh", "-c", "echo $CLAVIGER_ATTEMPT$CLAVIGER_SLOT"
 # Of `claviger once check`, these fields do not depend on the day of the check.
 LASTING = "name", "last_success", "schedule", "zone", "next", "due", "last_run", "muted_until", "idle_starts"
 SCHEDULE = "30 20 * * *"
+DAY = "2026-03-30"  # Only the stored time to keep tells an expiring run with this key from that of a daily job.
 
 
 def runs(place: Place, url: str) -> Json:
@@ -46,10 +47,11 @@ def result(place: Place, url: str, job: str, text: str) -> str:
 
 def write(place: Place, url: str, expected: Json) -> None:
     """Leaves a run in each state, and the record of a pool. Call it before the other locks are described."""
-    jobs = {state: name(state) for state in ("succeeded", "failed", "abandoned", "result", "pool")}
+    jobs = {state: name(state) for state in ("succeeded", "failed", "abandoned", "result", "pool", "kept")}
     place.claviger("run", "--url", url, "--once", "2026/v1 100%", jobs["succeeded"], "--", "true")
     for _ in range(2):
         place.claviger("run", "--url", url, "--once", "v1", jobs["failed"], "--", "sh", "-c", "exit 7", status=7)
+    place.claviger("run", "--url", url, "--once", DAY, "--keep", "90d", jobs["kept"], "--", "true")
     started = place.folder / "started"
     crashing = place.start(place.dist / "bin/claviger", "run", "--url", url, "--once", "v1", jobs["abandoned"], "--",
                            "sh", "-c", f"touch {started}; sleep 600")
@@ -72,7 +74,8 @@ def write(place: Place, url: str, expected: Json) -> None:
 
 
 def check(place: Place, url: str, jobs: Json) -> None:
-    """Requires that a success is not repeated, that attempts count on, and that the pool gives an item."""
+    """Requires that a success is not repeated, that attempts count on, that the pool gives an item, and that a run
+    with `--keep` is not periodic."""
     def run(job: str, *options: str) -> str:
         return place.claviger("run", "--url", url, *options, jobs[job], "--", *PRINT).strip()
 
@@ -81,6 +84,11 @@ def check(place: Place, url: str, jobs: Json) -> None:
     require(run("abandoned", "--once", "v1") == "2", "the attempt of an abandoned job is forgotten")
     require(result(place, url, jobs["result"], "again") == jobs["text"], "the result of a job is lost")
     require(run("pool", "--one-of", "größe & 1,gpu0") == "größe & 1", "the pool gives no item")
+    if job := jobs.get("kept"):
+        require(run("kept", "--once", DAY, "--keep", "90d") == "", "a job with --keep ran again")
+        require(job not in states(place, url, []), "the check takes a run with --keep for a periodic one")
+        place.quickly("once", "forget", "--url", url, "--prefix", job, "--older-than", "1s", "--yes")
+        require(all(each["name"] != job for each in runs(place, url)["runs"]), "an old run with --keep cannot be forgotten")
     if job := jobs.get("summarized"):
         before = states(place, url, [job])[job]
         run_periodic(place, url, job, "* * * * *", 8)
