@@ -28,7 +28,13 @@ SCRIPT = {
         "once check --on-change false alert", "once check --on-change true --lock-prefix check/ alert",
         "once mute alert --for 1h", "once check alert --json", "once mute alert --for 0", "once check alert",
         "once mute none --for 1h", "once forget alert --all",
-        "run --once v1 again -- true", "run --once v1 --again again -- false", "once forget again v1"]}
+        "run --once v1 again -- true", "run --once v1 --again again -- false", "once forget again v1"],
+    "208cfc90": [
+        "run --once v1 --keep 1h kept -- false", "once check --with-keys --json", "once ls --json kept",
+        "once forget --prefix kept --older-than 1h --yes", "once forget kept v1",
+        "acquire --lease 1h --handle handle steps", "acquire --lease 1h --handle handle steps-too",
+        "acquire --no-wait --lease 1h --handle refused steps", "renew --lease 2h --handle handle", "release --handle handle",
+        "renew --lease 1h --handle handle", "release --handle missing"]}
 LAST = "unlock taken --all"
 
 
@@ -49,7 +55,7 @@ def java_options(place: Place, dist: Path, may_write: bool = False) -> str:
 def attempt(place: Place, dist: Path, url: str, *words: str) -> Result:
     """The new commands start as a user starts them. For those of a release, only the answers of the server can change."""
     command = dist / "bin/claviger", "--url", url, *words
-    if dist != place.dist and words[0] != "run":
+    if dist != place.dist and words[0] not in ("run", "acquire"):
         return place.attempt_quickly(dist, *command[1:])
     return place.attempt(*command, java=java_options(place, dist, may_write=True))
 
@@ -67,6 +73,8 @@ def hold(place: Place, dist: Path, url: str, name: str) -> tuple[Process, str]:
 
 def use(place: Place, dist: Path, url: str, lines: list[str]) -> set[str]:
     found = set()
+    for handle in "handle", "refused":
+        (place.folder / handle).unlink(missing_ok=True)
     holder, token = hold(place, dist, url, "taken")
     for line in *lines, LAST:
         status, out, _ = attempt(place, dist, url, *line.format(token=token).split())

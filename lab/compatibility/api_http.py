@@ -135,10 +135,17 @@ def use_since_4e4e269e(place: Place) -> set[str]:
             | {f"{title}, has values: result {['value' in record for record in minimal.field('snapshot')]}"})
 
 
+def use_since_208cfc90(place: Place) -> set[str]:
+    """Reads a job that has a tolerance. `use_sessions` calls the new route."""
+    place.claviger("run", "--url", place.url(), "--once-per", "day", "--tolerance", "2h", "tolerant", "--", "true")
+    return Browser(place)("GET", "/api/v1/job-states?name=tolerant").facts("GET /api/v1/job-states, a job with a tolerance")
+
+
 def use(place: Place) -> set[str]:
     routes = description(place)["paths"]
     found = use_sessions(place, routes) | (use_requests(place) if "/api/v1/record" in routes else set())
     found |= use_changes(place) if "/api/v1/changes" in routes else set()
     found |= use_since_4e4e269e(place) if "return=minimal" in json.dumps(routes) else set()
+    found |= use_since_208cfc90(place) if "/api/v1/record-warnings" in routes else set()
     metrics = Browser(place)("GET", "/metrics").text
     return found | {f"metric {name}" for name in re.findall(r"^# TYPE (claviger_\S+)", metrics, re.M)}

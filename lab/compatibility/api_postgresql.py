@@ -49,6 +49,7 @@ def use_java(place: Place, dist: Path, server: Database) -> set[str]:
 def use(place: Place, release: Release, server: Database) -> set[str]:
     # Each job needs a JVM, so the Java client takes the plain locks.
     lines = [line for line in api_commands.script(release) if not line.startswith("run") or "--once" in line or "--one-of" in line]
+    lines = [line for line in lines if "--handle" not in line]  # Only a server holds a lock without a process.
     return (api_commands.use(place, release.dist, url(server, "ops"), lines) | use_java(place, release.dist, server)
             | set(server.psql("--tuples-only", "--no-align", "--command", COLUMNS).splitlines()))
 

@@ -1,6 +1,6 @@
 // usage: node-program.mjs SOURCES FOLDER URL
-// A program for the Node package of 132aed82, with the later calls of 4e4e269e. It compiles the package in SOURCES into
-// FOLDER, unless that is done, uses it with a server, and prints what each call gives.
+// A program for the Node package of 132aed82, with the later calls of each release. It compiles the package in SOURCES
+// into FOLDER, unless that is done, uses it with a server, and prints what each call gives.
 // Add calls, but never adapt one to a later package.
 import { once } from 'node:events';
 import fs from 'node:fs';
@@ -119,6 +119,16 @@ async function since4e4e269e(client) {
   await show('a tolerance', () => states.jobs[0].tolerance_seconds);
 }
 
+async function since208cfc90(client) {
+  // No member shows whether a package has this option.
+  const files = fs.readdirSync(folder, { recursive: true }).filter(file => file.endsWith('.js'));
+  if (!files.some(file => fs.readFileSync(path.join(folder, file), 'utf8').includes('keepMs'))) return;
+  const job = client.once('node/kept', 'v1', { keepMs: LONG_MS });
+  await show('a run that expires', async () => [(await job.run(() => {})).ran, (await job.run(() => {})).ran]);
+  const [record] = (await client.records.watch('.claviger/once/node/kept/v1').next()).value.records;
+  await show('its time to keep', () => record.timeLeftMs > 0 && record.timeLeftMs <= LONG_MS);
+}
+
 /** `connect` opens no connection. That it reads a variable shows when it refuses the value, or needs it. */
 async function variables() {
   const calls = [
@@ -144,5 +154,5 @@ async function variables() {
 
 await variables();
 const connected = claviger.connect(url, { label: 'node', connectTimeoutMs: 60_000 });
-for (const use of [locks, loss, records, jobs, watches, since4e4e269e]) await use(connected);
+for (const use of [locks, loss, records, jobs, watches, since4e4e269e, since208cfc90]) await use(connected);
 await connected.close();

@@ -1,10 +1,11 @@
 """usage: python_program.py DIRECTORY URL
 
-A program for the Python package of cdc70433, with the later calls of 132aed82 and 4e4e269e. It uses the package in
+A program for the Python package of cdc70433, with the later calls of each release. It uses the package in
 DIRECTORY with a server, and prints what each call gives. Add calls, but never adapt one to a later package."""
 import asyncio
 import contextlib
 import datetime
+import inspect
 import json
 import os
 import pickle
@@ -125,6 +126,15 @@ def since_4e4e269e(client: Any) -> None:
     show("a closed client", lazy.lock("python/closed").try_acquire)
 
 
+def since_208cfc90(client: Any) -> None:
+    if "keep" not in inspect.signature(client.once).parameters:
+        return
+    job = client.once("python/kept", "v1", keep=datetime.timedelta(hours=1))
+    show("a run that expires", lambda: [job.run(lambda _: None).ran for _ in range(2)])
+    [record] = next(client.records.watch(".claviger/once/python/kept/v1")).records
+    show("its time to keep", lambda: 0 < record.time_left <= 3600)
+
+
 def variables() -> None:
     """`connect` opens no connection. That it reads a variable shows when it refuses the value, or needs it."""
     def connect(name: str, value: str, url: Optional[str]) -> str:
@@ -159,6 +169,6 @@ async def coroutines(client: Any) -> object:
 
 variables()
 with claviger.connect(sys.argv[2], label="python", connect_timeout=PATIENCE) as connected:
-    for use in locks, loss, records, jobs, since_132aed82, since_4e4e269e:
+    for use in locks, loss, records, jobs, since_132aed82, since_4e4e269e, since_208cfc90:
         use(connected)
     show("coroutines", lambda: asyncio.run(coroutines(connected)))
