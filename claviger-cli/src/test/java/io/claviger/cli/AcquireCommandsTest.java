@@ -80,6 +80,18 @@ class AcquireCommandsTest {
         assertThat(leaseLeft()).hasHours(2);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1", "30", "60"})
+    void D1_aConfirmedRenewalKeepsOthersOutForItsWholeLease(int minutes) throws Exception {
+        long token = first.held();
+        server.advance(Duration.ofMinutes(30).minusSeconds(1));
+        assertThat(token(first.renew(minutes + "m"))).isEqualTo(token);
+
+        server.advance(Duration.ofMinutes(minutes).minusSeconds(1));
+
+        assertThat(second.startAcquire("--no-wait").result().status()).isEqualTo(123);
+    }
+
     @Test
     void waitersGetTheLockInTheirOrder_eachWithItsWholeLease() throws Exception {
         long token = first.held();

@@ -119,6 +119,29 @@ class LockTimeoutsTest {
     }
 
     @Test
+    void S6_eachCallThatRenewsRestartsTheTimeoutAtTheServer() throws Exception {
+        LdlmClient own = connect(builder().autoRenewLocks(false));
+        LdlmLock lock = own.lock("x", LdlmOptions.DEFAULT.withLockTimeout(Duration.ofSeconds(4)));
+        Duration shorter = Duration.ofSeconds(3);
+        List<Runnable> calls = List.of(
+                () -> lock.renew(shorter),
+                () -> lock.renewAsync(shorter).join(),
+                () -> lock.refresh(shorter),
+                () -> lock.refreshAsync(shorter).join(),
+                () -> own.renew("x", lock.key(), shorter),
+                () -> own.renewAsync("x", lock.key(), shorter).join(),
+                () -> own.refreshLock("x", lock.key(), shorter),
+                () -> own.refreshLockAsync("x", lock.key(), shorter).join(),
+                () -> other.renew("x", lock.key(), shorter));
+        pass(Duration.ofSeconds(2));
+        for (Runnable call : calls) {
+            call.run();
+            pass(Duration.ofSeconds(2));
+            assertThat(server.locks()).as("after call %d", calls.indexOf(call)).hasSize(1);
+        }
+    }
+
+    @Test
     void aLockThatWasWaitedForIsKnownToBeHeld() throws Exception {
         LdlmLock held = other.lock("x");
         CompletableFuture<LdlmLock> waiting = connect(builder()).lockAsync("x", TIMED);

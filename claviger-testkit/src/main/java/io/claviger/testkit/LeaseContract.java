@@ -3,6 +3,7 @@ package io.claviger.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.Capability;
 import io.claviger.FencingToken;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
@@ -153,6 +154,28 @@ abstract class LeaseContract extends SafetyContract {
         advance(60);
         assertThat(lease.isValid()).isFalse();
         assertFree(b.lock(name()));
+    }
+
+    @Test
+    final void S6_renewalWithAShorterLengthRestartsTheLease() {
+        Lease lease = take(a.lock(name(), LockOptions.manualLease(lease().multipliedBy(2))));
+        advance(150);
+        lease.renew(lease());
+        advance(90);
+        assertTaken(b.lock(name()));
+        advance(30);
+        assertFree(b.lock(name()));
+    }
+
+    @Test
+    final void S6_renewalRestartsTheLeaseOfAPermit() {
+        assumeCapability(Capability.SEMAPHORES);
+        Lease lease = take(a.semaphore(name(), 2, manual()));
+        assertTaken(b.semaphore(name(), 2).permits(2));
+        advance(60);
+        lease.renew();
+        advance(90);
+        assertTaken(b.semaphore(name(), 2).permits(2));
     }
 
     @Test

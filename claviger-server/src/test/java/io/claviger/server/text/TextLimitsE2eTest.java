@@ -22,6 +22,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests leases, wait times, slow readers, and many clients. {@link WaitingLinesTest} has the exact end of a wait. */
 class TextLimitsE2eTest {
@@ -92,6 +94,20 @@ class TextLimitsE2eTest {
             assertThat(isFree(text, "a")).isFalse();
             text.advance(Duration.ofMillis(700));
             assertThat(holder.rest()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 10", "',lease:5', 5", "',lease:20', 20"})
+    void S6_refreshRestartsALease(String length, int seconds) {
+        try (TestServer text = TestServer.builder().manualClock().start();
+                RawSocket session = session(text)) {
+            String granted = session.ask("lock,name:a,lease:10,id:1");
+            String key = granted.substring(granted.indexOf(",key:") + 5);
+            text.advance(Duration.ofSeconds(9));
+            assertThat(session.ask("refresh,key:" + key + length + ",id:2")).isEqualTo("refreshed,id:2");
+            text.advance(Duration.ofSeconds(seconds - 1));
+            assertThat(isFree(text, "a")).isFalse();
         }
     }
 
