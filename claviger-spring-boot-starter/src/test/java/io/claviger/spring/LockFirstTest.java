@@ -17,13 +17,17 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.aspectj.lang.annotation.Aspect;
 import org.aspectj.lang.annotation.Before;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -34,6 +38,9 @@ import org.springframework.context.annotation.EnableAspectJAutoProxy;
 import org.springframework.core.annotation.Order;
 import org.springframework.orm.jpa.support.OpenEntityManagerInViewFilter;
 import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.security.access.prepost.PreAuthorize;
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
@@ -66,6 +73,7 @@ class LockFirstTest {
     /** An argument that notes whether each piece of advice has the lock. */
     public static class Trace {
         final List<String> steps = new ArrayList<>();
+        final CompletableFuture<Void> done = new CompletableFuture<>();
 
         public boolean note(String advice) {
             return steps.add(advice + (CurrentLeases.get().isEmpty() ? " before" : " inside"));
@@ -170,6 +178,38 @@ class LockFirstTest {
                 .contains("its lock: " + Early.class.getName() + ", " + IsUnused.class.getName() + ". ");
     }
 
+    @EnableAsync(order = 0)
+    static class EarlyAsync {}
+
+    @EnableAsync
+    static class LastAsync {}
+
+    static class Mails {
+        @Async
+        @Locked("mails")
+        public void register(Trace trace) {
+            trace.note("method");
+            trace.done.complete(null);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, aspect inside", "false, aspect before", "'', aspect before"})
+    void S20_asyncPrecedesTheLockWithAnyOrderAndSetting(String lockFirst, String aspect, CapturedOutput log) {
+        for (Class<?> async : List.of(EarlyAsync.class, LastAsync.class)) {
+            advised.withUserConfiguration(async, Mails.class)
+                    .withPropertyValues("claviger.lock-first=" + lockFirst)
+                    .run(context -> {
+                        Trace trace = new Trace();
+                        context.getBean(Mails.class).register(trace);
+                        assertThat(trace.done).succeedsWithin(Duration.ofMinutes(1));
+                        assertThat(trace.steps).containsExactly(aspect, "method inside");
+                    });
+        }
+        assertThat(log.getAll().lines().filter(line -> line.contains("claviger.lock-first")))
+                .noneMatch(line -> line.contains("AsyncExecutionInterceptor"));
+    }
+
     @Test
     void otherAdviceCausesNoWarning_andALateBeanCausesOne(CapturedOutput log) {
         advised.withBean("harmless", Harmless.class, Harmless::new)
@@ -182,14 +222,30 @@ class LockFirstTest {
                 });
     }
 
+    static class Nightly {
+        @Scheduled(cron = "0 0 3 * * *")
+        @Locked(value = "export", oncePer = "day")
+        public void export() {}
+
+        @Scheduled(fixedDelay = 60_000)
+        @Locked(value = "poll", skip = true)
+        public void poll() {}
+    }
+
+    static class NightlyAndOnRequest extends Nightly {
+        @Locked("export")
+        public void exportNow() {}
+    }
+
     @Test
-    void openInViewCausesOneWarning_ifAMethodIsLocked(CapturedOutput log) {
+    void openInViewCausesOneWarning_ifALockedMethodIsNotScheduled(CapturedOutput log) {
         ApplicationContextRunner web = bare.withPropertyValues("claviger.lock-first=true")
                 .withBean(
                         OpenEntityManagerInViewInterceptor.class,
                         OpenEntityManagerInViewInterceptor::new,
                         definition -> definition.setLazyInit(true));
         web.run(context -> assertThat(context).hasNotFailed());
+        web.withBean(Nightly.class).run(context -> assertThat(context).hasNotFailed());
         assertThat(log.getAll()).doesNotContain("open-in-view");
         web.withBean(Users.class)
                 .withBean(Harmless.class)
@@ -197,6 +253,10 @@ class LockFirstTest {
         assertThat(log.getAll())
                 .containsOnlyOnce("spring.jpa.open-in-view=false")
                 .contains("@Locked");
+        web.withBean(NightlyAndOnRequest.class)
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(log.getAll().lines().filter(line -> line.contains("open-in-view=false")))
+                .hasSize(2);
     }
 
     @Test

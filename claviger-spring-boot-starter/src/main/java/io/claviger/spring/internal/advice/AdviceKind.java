@@ -17,6 +17,8 @@ import org.springframework.util.ClassUtils;
  * libraries are optional.
  */
 enum AdviceKind {
+    /** Spring's {@code @Async}. Behind the lock, it would let the method run after the release. */
+    ASYNC,
     /** Spring's own helper for aspects. */
     EXPOSED_INVOCATION,
     /** Any of Spring Security's checks, of the caller or of the result. */
@@ -34,6 +36,7 @@ enum AdviceKind {
 
     /** The kinds by the beginning of the name of a class, or of one of its superclasses. */
     private static final Map<String, AdviceKind> KNOWN = Map.of(
+            "org.springframework.aop.interceptor.AsyncExecutionInterceptor", ASYNC,
             "org.springframework.aop.interceptor.ExposeInvocationInterceptor", EXPOSED_INVOCATION,
             "org.springframework.security.", AUTHORIZATION,
             "org.springframework.validation.beanvalidation.MethodValidationInterceptor", VALIDATION,
@@ -89,10 +92,11 @@ enum AdviceKind {
     /** Returns the position before the lock. Aspects and authorization keep the order that their numbers give them. */
     int rank() {
         return switch (this) {
-            case EXPOSED_INVOCATION -> 0;
-            case AUTHORIZATION, EARLY_ASPECT -> 1;
-            case VALIDATION -> 2;
-            default -> 3;
+            case ASYNC -> 0;
+            case EXPOSED_INVOCATION -> 1;
+            case AUTHORIZATION, EARLY_ASPECT -> 2;
+            case VALIDATION -> 3;
+            default -> 4;
         };
     }
 }

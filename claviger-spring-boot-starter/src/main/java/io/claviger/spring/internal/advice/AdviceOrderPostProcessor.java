@@ -31,7 +31,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Moves the advice that must precede a lock in front of it (SPEC S20). Methods without {@link Locked} keep their order.
- * With {@code claviger.lock-first=true}, it moves only the advice of run-once jobs.
+ * With {@code claviger.lock-first=true}, it moves only {@code @Async} and the advice of run-once jobs.
  *
  * <p>Order numbers cannot do this: validation and Spring's retry ignore them, a transaction can have any number, and
  * the position of a retry differs from method to method. So each such advisor is split in two: one before the lock, and
@@ -129,6 +129,9 @@ public final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartI
                             : advisor);
         }
         Class<?> target = ClassUtils.getUserClass(AopUtils.getTargetClass(proxy));
+        if (locks.hasUnscheduledMethod(target)) {
+            warnings.addUnscheduledMethod();
+        }
         warnings.add(target, () -> isOrderChosen ? List.of() : customAdviceBeforeLocks(inside, target));
         return arranged;
     }
@@ -166,11 +169,13 @@ public final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartI
     }
 
     private AdvicePosition positionOf(Advisor advisor, List<Advisor> inside, Method method, Class<?> type) {
-        if (!reordered.matches(method, type)) {
+        AdviceKind kind = kindOf(advisor);
+        if (kind != AdviceKind.ASYNC && !reordered.matches(method, type)) {
             return AdvicePosition.INSIDE;
         }
         Method specific = AopUtils.getMostSpecificMethod(method, type);
-        return switch (kindOf(advisor)) {
+        return switch (kind) {
+            case ASYNC -> AdvicePosition.BEFORE;
             // Aspects on both sides need it, and the lock may continue in another thread.
             case EXPOSED_INVOCATION -> AdvicePosition.BOTH;
             // The application may rely on a denial of the result to roll back.
@@ -181,9 +186,7 @@ public final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartI
             // An invalid result must roll back, and must not be stored.
             case VALIDATION -> hasConstrainedResult(specific) ? AdvicePosition.BOTH : AdvicePosition.BEFORE;
             case RETRY, SPRING_RETRY, RESILIENCE4J_RETRY ->
-                retryDetector.namesBusyLock(kindOf(advisor), specific, type)
-                        ? AdvicePosition.BEFORE
-                        : AdvicePosition.INSIDE;
+                retryDetector.namesBusyLock(kind, specific, type) ? AdvicePosition.BEFORE : AdvicePosition.INSIDE;
             case CONCURRENCY_LIMIT, TRANSACTION_OR_CACHE, OTHER -> AdvicePosition.INSIDE;
         };
     }

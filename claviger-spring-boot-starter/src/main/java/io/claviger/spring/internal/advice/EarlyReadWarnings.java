@@ -37,6 +37,7 @@ final class EarlyReadWarnings {
     private final Set<String> unreported = new TreeSet<>();
     private boolean hasStarted;
     private boolean isOpenInViewUnreported;
+    private boolean hasUnscheduledMethod;
 
     EarlyReadWarnings(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
@@ -58,6 +59,12 @@ final class EarlyReadWarnings {
             names.stream().filter(known::add).forEach(unreported::add);
             report();
         }
+    }
+
+    /** Notes a locked method that a web request may call. A scheduled one runs outside of any request. */
+    synchronized void addUnscheduledMethod() {
+        hasUnscheduledMethod = true;
+        report();
     }
 
     void started() {
@@ -97,11 +104,12 @@ final class EarlyReadWarnings {
         if (hasStarted && !unreported.isEmpty()) {
             LOG.warn("These aspects and validators run before a @Locked method has its lock: "
                     + String.join(", ", unreported)
-                    + ". If one of them reads or writes data that the lock protects, set claviger.lock-first=true."
+                    + ". If one of them reads or writes data that the lock protects, set claviger.lock-first=true,"
+                    + " unless one sets a value for the lock's name or passes the call to another thread."
                     + " To keep this order without a warning, set claviger.lock-first=false");
             unreported.clear();
         }
-        if (isOpenInViewUnreported && !lockedTypes.isEmpty()) {
+        if (isOpenInViewUnreported && hasUnscheduledMethod) {
             LOG.warn(
                     "A @Locked method can lose JPA updates, because open-in-view is on: an entity that the web request has"
                             + " read before the lock stays stale under it. Set spring.jpa.open-in-view=false, and declare no"

@@ -69,7 +69,8 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
                 : Optional.empty();
         // The lock comes before the transaction, so it is released after the commit.
         setBeforeExistingAdvisors(true);
-        // @Async must come before the lock. Its post-processor is the last one, and also adds itself at the front.
+        // @Async must come before the lock. By default, its post-processor is the last one, and also adds itself at the
+        // front.
         setOrder(Ordered.LOWEST_PRECEDENCE - 1);
         setProxyTargetClass(true);
     }
@@ -179,6 +180,11 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
                 .filter(entry -> !entry.getValue().isJob())
                 .map(Map.Entry::getKey)
                 .toList();
+    }
+
+    /** Returns whether a class has a locked method without {@code @Scheduled}. */
+    boolean hasUnscheduledMethod(Class<?> type) {
+        return !methodsOf(type).keySet().stream().allMatch(MethodCronSchedule::isScheduled);
     }
 
     /** Returns whether a bean has a run-once method with {@code @Scheduled}, or may have one when it is created. */

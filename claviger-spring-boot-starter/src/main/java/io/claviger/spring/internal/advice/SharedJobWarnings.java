@@ -37,7 +37,8 @@ final class SharedJobWarnings {
                             ? "The run of one can keep the other from running. Give each job its"
                                     + " own name. For a later try of one job, give one method a second @Scheduled"
                             : "For equal keys, only one of them runs. Give each job its own name, or its own text in"
-                                    + " the key"));
+                                    + " the key")
+                    + ". Jobs with different names can run at the same time");
         }
     }
 }
