@@ -24,8 +24,9 @@ final class ShedLockProviderChecker implements SmartInitializingSingleton {
                 LOG.warn(
                         "The LockProvider '" + name + "' is a "
                                 + provider.getClass().getName()
-                                + ", so its jobs do not use Claviger's locks, unless it wraps a ClavigerLockProvider. Delete the bean."
-                                + " In a rolling deployment, first return new ClavigerLockProvider(client).alongWith(previous) from it");
+                                + ", so its jobs do not use Claviger's locks, unless it wraps a ClavigerLockProvider."
+                                + " To switch, deploy new ClavigerLockProvider(client).alongWith(previous) first, and new ClavigerLockProvider(client) afterwards."
+                                + " Keep a KeepAliveLockProvider around both, or a job that outlasts lockAtMostFor loses its lock");
             }
         });
     }
