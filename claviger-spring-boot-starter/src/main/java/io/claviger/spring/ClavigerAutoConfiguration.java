@@ -148,9 +148,9 @@ class ClavigerAutoConfiguration {
 
     /** Refuses old versions of Spring Boot, which would fail later with an error that names no version. */
     static void checkBoot(String version) {
-        if (version.matches("(2|3\\.[0-4])\\..*")) {
+        if (version.matches("(2|3\\.[0-3])\\..*")) {
             throw new InvalidSettingException(
-                    "Claviger's starter needs Spring Boot 3.5 or newer, but this is " + version + ".",
+                    "Claviger's starter needs Spring Boot 3.4 or newer, but this is " + version + ".",
                     "Upgrade Spring Boot, or use claviger-client without the starter. If another library has brought"
                             + " that version, import the BOM spring-boot-dependencies.");
         }

@@ -94,7 +94,9 @@ class AutoConfigurationTest {
         assertThat(log.getAll()).doesNotContain("The LockProvider");
         runner.withPropertyValues("claviger.url=local:")
                 .withBean("jdbc", LockProvider.class, () -> job -> Optional.empty())
-                .run(context -> assertThat(log.getAll()).contains("The LockProvider 'jdbc'", "alongWith"));
+                .run(context -> assertThat(log.getAll())
+                        .contains("The LockProvider 'jdbc'", "alongWith", "Keep a KeepAliveLockProvider")
+                        .doesNotContain("Delete the bean"));
     }
 
     @Test
@@ -200,10 +202,10 @@ class AutoConfigurationTest {
 
     @Test
     void anOldSpringBootIsNamed() {
-        List.of("3.5.0", "4.0.0-M1", "4.2.0", "20.0.0").forEach(ClavigerAutoConfiguration::checkBoot);
-        for (String old : List.of("2.7.18", "3.0.0", "3.4.12")) {
+        List.of("3.4.0", "3.5.0", "4.0.0-M1", "4.2.0", "20.0.0").forEach(ClavigerAutoConfiguration::checkBoot);
+        for (String old : List.of("2.7.18", "3.0.0", "3.3.13")) {
             assertThatThrownBy(() -> ClavigerAutoConfiguration.checkBoot(old))
-                    .hasMessageContaining("needs Spring Boot 3.5 or newer, but this is " + old);
+                    .hasMessageContaining("needs Spring Boot 3.4 or newer, but this is " + old);
         }
     }
 
