@@ -130,7 +130,7 @@ public final class DynamoConfig {
      * @throws io.claviger.RejectedException if the table, the region, the credentials or a permission is missing, if a
      *     setting of AWS is refused, or if the table has another key than the layout needs
      * @throws io.claviger.UnavailableException if the table or the service for the credentials could not be reached
-     * @throws IllegalStateException if a module is missing, or the AWS SDK is too old. The message has the remedy
+     * @throws IllegalStateException if a module is missing, or the AWS SDK is too old or has mixed versions. The message has the remedy
      */
     public LockClient connect() {
         return LockClient.over(connectBackend());
@@ -138,7 +138,11 @@ public final class DynamoConfig {
 
     DynamoBackend connectBackend() {
         DynamoDependencyChecker.check(client().isEmpty(), layout() != DynamoLayout.NATIVE);
-        return DynamoTableConnector.open(this);
+        try {
+            return DynamoTableConnector.open(this);
+        } catch (LinkageError error) {
+            throw DynamoDependencyChecker.explain(error);
+        }
     }
 
     /** Returns a builder with all settings of this configuration. */

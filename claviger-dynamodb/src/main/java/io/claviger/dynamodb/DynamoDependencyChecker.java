@@ -1,5 +1,6 @@
 package io.claviger.dynamodb;
 
+import io.claviger.dynamodb.items.LinkageErrorFormatter;
 import io.claviger.internal.RequiredModule;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,5 +40,10 @@ final class DynamoDependencyChecker {
                             + " older one. Raise the version of software.amazon.awssdk:bom, or of the BOM that imports it",
                     olderSdk);
         }
+    }
+
+    /** Returns an exception with the remedy if mixed versions of the SDK have caused an error. Rethrows any other error. */
+    static IllegalStateException explain(LinkageError error) {
+        return new IllegalStateException(LinkageErrorFormatter.explain(error).orElseThrow(() -> error), error);
     }
 }

@@ -71,7 +71,7 @@ final class DynamoTableConnector {
         } catch (CompletionException failed) {
             table.close();
             throw toApiException(config, nameProxy.apply(failed));
-        } catch (RuntimeException invalid) {
+        } catch (RuntimeException | LinkageError invalid) {
             table.close();
             throw invalid;
         }

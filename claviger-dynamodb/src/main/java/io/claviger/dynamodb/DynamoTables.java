@@ -374,6 +374,14 @@ public final class DynamoTables implements AutoCloseable {
          */
         public DynamoTables open() {
             DynamoDependencyChecker.check(client.isEmpty(), false);
+            try {
+                return openChecked();
+            } catch (LinkageError error) {
+                throw DynamoDependencyChecker.explain(error);
+            }
+        }
+
+        private DynamoTables openChecked() {
             if (client.isPresent()) {
                 return new DynamoTables(
                         client.get(), UnaryOperator.identity(), () -> {}, DEFAULT_PATIENCE, DynamoTables::pause);

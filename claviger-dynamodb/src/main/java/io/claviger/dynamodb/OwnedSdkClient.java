@@ -10,6 +10,7 @@ import io.claviger.dynamodb.aws.AwsOptions;
 import io.claviger.dynamodb.aws.AwsSetting;
 import io.claviger.dynamodb.aws.BlockingHttpClient;
 import io.claviger.dynamodb.aws.ProxyRoutingHttpClient;
+import io.claviger.dynamodb.items.LinkageErrorFormatter;
 import io.claviger.dynamodb.sdk.SdkLockTable;
 import io.netty.channel.EventLoopGroup;
 import java.net.URI;
@@ -106,7 +107,7 @@ record OwnedSdkClient(
                     http,
                     credentials,
                     threads);
-        } catch (RuntimeException none) {
+        } catch (RuntimeException | LinkageError none) {
             if (credentials != null) {
                 credentials.close();
             }
@@ -222,7 +223,9 @@ record OwnedSdkClient(
         try {
             return result.get(Math.max(0, timeout.toNanos()), TimeUnit.NANOSECONDS);
         } catch (ExecutionException failed) {
-            throw otherwise.apply(Objects.requireNonNullElse(failed.getCause(), failed));
+            throw LinkageErrorFormatter.explain(failed)
+                    .<ClavigerException>map(RejectedException::new)
+                    .orElseGet(() -> otherwise.apply(Objects.requireNonNullElse(failed.getCause(), failed)));
         } catch (TimeoutException timedOut) {
             throw otherwise.apply(timedOut);
         } catch (InterruptedException interrupted) {

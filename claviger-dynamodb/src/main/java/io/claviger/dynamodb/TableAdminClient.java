@@ -105,6 +105,8 @@ final class TableAdminClient {
         } catch (CompletionException failed) {
             return new AdminResponse<>(
                     Optional.empty(), code(UserCallbacks.cause(failed)), classifier.apply(nameProxy.apply(failed)));
+        } catch (LinkageError error) {
+            throw DynamoDependencyChecker.explain(error);
         }
     }
 

@@ -60,7 +60,9 @@ public sealed interface DynamoOutcome {
             return new Failed(
                     WriteEffect.PERHAPS_DONE,
                     FailureCause.PERMANENT,
-                    "this client has failed: " + UserCallbacks.cause(fault));
+                    "this client has failed: "
+                            + LinkageErrorFormatter.explain(fault)
+                                    .orElseGet(() -> UserCallbacks.cause(fault).toString()));
         }
 
         /** Returns the same failure with an unknown effect, because another attempt of the request may take effect. */

@@ -1,5 +1,6 @@
 package io.claviger.dynamodb.sdk;
 
+import io.claviger.dynamodb.items.LinkageErrorFormatter;
 import io.claviger.internal.RequiredModule;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -38,7 +39,10 @@ public final class NetworkErrorFormatter {
                 return known.get();
             }
         }
-        return isNettyFailure(failure) ? "the connection failed" : shortened(String.valueOf(failure.getMessage()));
+        return LinkageErrorFormatter.explain(failure)
+                .orElseGet(() -> isNettyFailure(failure)
+                        ? "the connection failed"
+                        : shortened(String.valueOf(failure.getMessage())));
     }
 
     /**

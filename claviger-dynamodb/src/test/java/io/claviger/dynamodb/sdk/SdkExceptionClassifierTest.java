@@ -70,6 +70,23 @@ class SdkExceptionClassifierTest {
     }
 
     @Test
+    void aLinkageErrorNamesTheBom_ifItConcernsTheSdk() {
+        for (Error error : List.of(
+                new NoSuchMethodError("'void software.amazon.awssdk.core.SdkField.of()'"),
+                new NoClassDefFoundError("software/amazon/awssdk/core/SdkField"),
+                new NoSuchFieldError("BUSINESS_METRICS"))) {
+            assertFailure(
+                    SdkClientException.create("failed", error),
+                    WriteEffect.PERHAPS_DONE,
+                    error.toString(),
+                    "awssdk:bom");
+            assertThat(DynamoOutcome.Failed.ofFault(error).message()).contains(error.toString(), "awssdk:bom");
+        }
+        assertThat(failed(new NoSuchMethodError("'void io.netty.Channel.of()'")).message())
+                .doesNotContain("awssdk:bom");
+    }
+
+    @Test
     void missingTableAndTooLargeItemsAreHopeless() {
         assertFailure(ResourceNotFoundException.builder().build(), WriteEffect.HOPELESS, "there is no table 'locks'");
         assertFailure(
