@@ -55,7 +55,7 @@
         <exclusion>
           <!-- All requests use the SDK's client for Netty. -->
           <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
+          <artifactId>url-connection-client</artifactId>
         </exclusion>
       </exclusions>
     </dependency>

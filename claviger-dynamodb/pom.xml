@@ -33,9 +33,22 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
-      <!-- No exclusions: Maven would apply them to the application's own clients too. -->
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>dynamodb</artifactId>
+      <exclusions>
+        <exclusion>
+          <!-- Spring would send the application's own requests with it, and it repeats a POST after a 503.
+               The apache-client of older SDKs stays: Spring 6 and 7 do not use HttpClient 4. -->
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>apache5-client</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <!-- For the application's own blocking clients, which that exclusion can leave without an HTTP client. The SDK prefers Apache's. -->
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>url-connection-client</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>software.amazon.awssdk</groupId>

@@ -39,12 +39,6 @@
     <dependency>
       <groupId>io.claviger</groupId>
       <artifactId>claviger-dynamodb</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.claviger</groupId>

@@ -10,6 +10,8 @@ from workspace import JAVA, Workspace, check, pom_value
 
 GROUPS = ("org.springframework", "io.micrometer", "net.javacrumbs.shedlock")
 AGENT = "io.opentelemetry.javaagent:opentelemetry-javaagent:2.34.0"
+# The starter accepts it, although its POM names a newer one.
+OLDEST_BOOT = "3.4.0"
 RESOLVED = ["allOnBootOldest", "allOnBoot4", "allOnBootNewest", "allOnMicrometerOldest"]
 
 
@@ -88,6 +90,11 @@ def library(name: str, excluded: str = "") -> str:
     return dependency(f"io.claviger:claviger-{name}:{pom_value('version')}", excluded)
 
 
+def bom(*artifacts: str) -> str:
+    imports = "".join(f"<dependency>{coordinates(each)}<type>pom</type><scope>import</scope></dependency>" for each in artifacts)
+    return f"<dependencyManagement><dependencies>{imports}</dependencies></dependencyManagement>"
+
+
 def write_applications(root: Path, contents: dict[str, str]) -> None:
     """Writes a Maven project with a module in each folder."""
     modules = f"<modules>{''.join(f'<module>{folder}</module>' for folder in contents)}</modules>"
@@ -95,6 +102,43 @@ def write_applications(root: Path, contents: dict[str, str]) -> None:
         (root / folder).mkdir(exist_ok=True)
         head = f"<modelVersion>4.0.0</modelVersion>{coordinates(f'app:app{folder}:1')}<packaging>pom</packaging>"
         (root / folder / "pom.xml").write_text(f"<project>{head}{content}</project>")
+
+
+def resolve_class_paths(work: Workspace, root: Path, contents: dict[str, str]) -> dict[str, str]:
+    """Returns the class path of each application, which begins with the folder that holds them all."""
+    write_applications(root, contents)
+    work.maven(root.name, "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath", "-Dmdep.outputFile=classpath")
+    return {folder: f"{root}{os.pathsep}{(root / folder / 'classpath').read_text()}" for folder in contents}
+
+
+def maven_boot_oldest(work: Workspace) -> str:
+    """Runs an application that names the oldest Spring Boot, and one without a BOM that gets it from MyBatis."""
+    of_boot = [f"org.springframework.boot:spring-boot-starter-{name}" for name in ("actuator", "jdbc", "validation", "web")]
+    neighbours = [
+        f"net.javacrumbs.shedlock:shedlock-spring:{pom_value('shedlock.required')}",
+        "org.springframework.integration:spring-integration-core",
+        "org.springframework.retry:spring-retry",
+        "org.springframework.security:spring-security-config",
+        "org.aspectj:aspectjweaver",
+        "com.h2database:h2",
+    ]
+    mybatis = ["org.mybatis.spring.boot:mybatis-spring-boot-starter:3.0.4", "com.h2database:h2:2.3.232", "org.slf4j:slf4j-api:2.0.17"]
+    starter = library("spring-boot-starter")
+    everything = starter + library("micrometer") + library("shedlock") + "".join(map(dependency, of_boot + neighbours))
+    applications = {
+        "named": f"{bom(f'org.springframework.boot:spring-boot-dependencies:{OLDEST_BOOT}')}<dependencies>{everything}</dependencies>",
+        "shop": f"<dependencies>{starter}{''.join(map(dependency, mybatis))}</dependencies>",
+    }
+    root = work.folder / "mybatis"
+    class_paths = resolve_class_paths(work, root, applications)
+    sources = [root / "Shop.java", *(work.folder / "starter").glob("*.java")]
+    work.run(["javac", "-proc:none", "-parameters", "-cp", class_paths["named"], "-d", root, *sources])
+    result = f"the starter works with Spring Boot {OLDEST_BOOT}"
+    output = run_starter(work, class_paths["named"])
+    check(output.endswith(result), result, output)
+    output = work.run([*JAVA, "-cp", class_paths["shop"], "shop.Shop", "--claviger.url=local:"])
+    check(f"a method holds [order] on Spring Boot {OLDEST_BOOT}" in output, "the application with MyBatis takes its lock", output)
+    return f"{result}, also if MyBatis brings it"
 
 
 def resolve(work: Workspace, applications: list[str]) -> dict[str, set[str]]:

@@ -152,6 +152,8 @@ class Workspace:
             "shedlockRequired": "shedlock.required",
             "shedlockNewest": "shedlock.version",
             "shedlockTests": "shedlock-test.version",
+            "awsSdk": "aws-sdk.version",
+            "awsLockClient": "dynamodb-lock-client.version",
             "junit": "junit.version",
             "assertj": "assertj.version",
             "awaitility": "awaitility.version",

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A start without credentials says whether a retry may succeed. It runs without Apache's HTTP client, as the program does. */
+/** A start without credentials says whether a retry may succeed. It runs without the SDK's blocking HTTP clients, as the program does. */
 @Tag("full")
 class SignInE2eTest {
     private static final String WEB_IDENTITY = "role_arn=r\nweb_identity_token_file=HOME/token";
@@ -134,7 +134,7 @@ class SignInE2eTest {
     private String connect(String profile, int timeoutSeconds) throws IOException {
         write(".aws/config", "[default]\n" + profile.replace("HOME", home.toString()));
         String classPath = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
-                .filter(jar -> !jar.contains("apache5-client"))
+                .filter(jar -> !jar.contains("apache5-client") && !jar.contains("url-connection-client"))
                 .collect(Collectors.joining(File.pathSeparator));
         return Program.of(Program.javaCommand(
                         "-cp", classPath, AwsSettingsE2eTest.Connect.class.getName(), String.valueOf(timeoutSeconds)))
