@@ -90,5 +90,6 @@ nav:
   - Contribute:
       - Contributing: contributing.md
       - Architecture: ARCHITECTURE.md
+      - Memory of a server: internals/memory.md
       - Stored formats: reference/stored-formats.md
       - Decisions: decisions.md

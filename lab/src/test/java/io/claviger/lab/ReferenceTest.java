@@ -110,7 +110,8 @@ class ReferenceTest {
     }
 
     private static void assertLimit(String row, String format, long value) throws IOException {
-        assertThat(page("limits.md").lines().filter(line -> line.startsWith("| " + row)))
+        String pages = page("limits.md") + page("../internals/memory.md");
+        assertThat(pages.lines().filter(line -> line.startsWith("| " + row)))
                 .singleElement()
                 .asString()
                 .containsPattern(" " + Pattern.quote(String.format(Locale.ROOT, format, value)) + "(?!,?\\d)");

@@ -35,7 +35,7 @@ class MemoryPlanTest {
     @ValueSource(longs = {96, 384, 3 << 10, 48 << 10})
     void theManualHasThePlan_whichLeavesAnEighthOfTheHeap(long megabytes) throws IOException {
         MemoryPlan plan = new MemoryPlan(megabytes << 20);
-        List<MatchResult> rows = ROW.matcher(Files.readString(Path.of("../docs/reference/limits.md")))
+        List<MatchResult> rows = ROW.matcher(Files.readString(Path.of("../docs/internals/memory.md")))
                 .results()
                 .toList();
         assertThat(rows).hasSize(PARTS.size());
