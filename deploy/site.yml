@@ -91,5 +91,6 @@ nav:
       - Contributing: contributing.md
       - Architecture: ARCHITECTURE.md
       - Memory of a server: internals/memory.md
+      - Changes to JRaft: internals/jraft.md
       - Stored formats: reference/stored-formats.md
       - Decisions: decisions.md

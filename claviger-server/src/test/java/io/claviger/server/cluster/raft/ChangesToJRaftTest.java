@@ -14,10 +14,8 @@ import org.junit.jupiter.api.Test;
 class ChangesToJRaftTest {
     @Test
     void eachRowNamesTestsThatExist() throws Exception {
-        String page = Files.readString(
-                Path.of(System.getProperty("claviger.root", ".."), "docs/reference/cluster-details.md"));
-        String section = page.split("\n## Changes to JRaft\n", -1)[1].split("\n## ", -1)[0];
-        List<String> rows = section.lines()
+        String page = Files.readString(Path.of(System.getProperty("claviger.root", ".."), "docs/internals/jraft.md"));
+        List<String> rows = page.lines()
                 .filter(line -> line.startsWith("| ") && !line.endsWith("| test |"))
                 .toList();
         assertThat(rows).isNotEmpty();
