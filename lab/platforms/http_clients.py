@@ -47,7 +47,7 @@ def applications() -> dict[str, Application]:
 
 def in_maven(work: Workspace) -> str:
     claviger = library("dynamodb")
-    poms = {}
+    poms: dict[str, str] = {}
     for name, application in applications().items():
         poms |= {name: application.pom(), f"{name}-first": application.pom(before=claviger)}
         if application.modules:
