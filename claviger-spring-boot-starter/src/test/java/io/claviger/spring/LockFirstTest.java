@@ -35,6 +35,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.EnableAspectJAutoProxy;
+import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.orm.jpa.support.OpenEntityManagerInViewFilter;
 import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
@@ -62,7 +63,7 @@ class LockFirstTest {
     private final ApplicationContextRunner advised = bare.withUserConfiguration(Beans.class, Early.class, Late.class);
 
     @EnableMethodSecurity
-    @EnableAspectJAutoProxy
+    @EnableAspectJAutoProxy(proxyTargetClass = true)
     static class Beans {
         @Bean
         static MethodValidationPostProcessor validation() {
@@ -187,6 +188,7 @@ class LockFirstTest {
     static class Mails {
         @Async
         @Locked("mails")
+        @PreAuthorize("true")
         public void register(Trace trace) {
             trace.note("method");
             trace.done.complete(null);
@@ -195,7 +197,7 @@ class LockFirstTest {
 
     @ParameterizedTest
     @CsvSource({"true, aspect inside", "false, aspect before", "'', aspect before"})
-    void S20_asyncPrecedesTheLockWithAnyOrderAndSetting(String lockFirst, String aspect, CapturedOutput log) {
+    void S20_asyncPrecedesTheLockWithAnySetting(String lockFirst, String aspect, CapturedOutput log) {
         for (Class<?> async : List.of(EarlyAsync.class, LastAsync.class)) {
             advised.withUserConfiguration(async, Mails.class)
                     .withPropertyValues("claviger.lock-first=" + lockFirst)
@@ -208,6 +210,21 @@ class LockFirstTest {
         }
         assertThat(log.getAll().lines().filter(line -> line.contains("claviger.lock-first")))
                 .noneMatch(line -> line.contains("AsyncExecutionInterceptor"));
+        assertThat(log.getAll()).doesNotContain("takes no lock");
+    }
+
+    @EnableAsync(order = Ordered.HIGHEST_PRECEDENCE)
+    static class FirstAsync {}
+
+    @Test
+    void asyncInAProxyBehindTheLockCausesAWarning(CapturedOutput log) {
+        bare.withUserConfiguration(FirstAsync.class, Beans.class, Mails.class).run(context -> {
+            Trace trace = new Trace();
+            context.getBean(Mails.class).register(trace);
+            assertThat(trace.done).succeedsWithin(Duration.ofMinutes(1));
+            assertThat(trace.steps).containsExactly("method before");
+        });
+        assertThat(log.getAll()).contains("Mails.register takes no lock", "Remove the order from @EnableAsync");
     }
 
     @Test

@@ -12,6 +12,10 @@ import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.PointcutAdvisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.Aware;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.FactoryBean;
@@ -69,6 +73,9 @@ final class UnlockedCallWarnings {
             } else if (!isVisibleTo(type, method)) {
                 circumstance = "in the bean '" + name + "', which inherits this package-private method from another"
                         + " package. Make the method public";
+            } else if (method.getReturnType() == void.class && isAsyncInTarget(bean, method, type)) {
+                circumstance = "in the bean '" + name + "', because @Async has a proxy of its own behind the lock."
+                        + " Remove the order from @EnableAsync";
             } else {
                 continue;
             }
@@ -88,6 +95,16 @@ final class UnlockedCallWarnings {
                             + " it was registered as a finished object, or its context has no auto-configuration. Declare it as an"
                             + " ordinary bean and inject it into post-processors with @Lazy, or call LockClient.runLocked");
         }
+    }
+
+    /** With the highest order, {@code @Async} makes its proxy before Spring's other advice does, and cannot be moved. */
+    private boolean isAsyncInTarget(Object bean, Method method, Class<?> type) {
+        return AopUtils.isAopProxy(bean)
+                && AopProxyUtils.getSingletonTarget(bean) instanceof Advised target
+                && Stream.of(target.getAdvisors())
+                        .anyMatch(advisor -> AdviceKind.of(advisor, beans) == AdviceKind.ASYNC
+                                && advisor instanceof PointcutAdvisor async
+                                && async.getPointcut().getMethodMatcher().matches(method, type));
     }
 
     private static boolean isCalledAtCreation(Method method, Class<?> type, AbstractBeanDefinition definition) {
