@@ -30,9 +30,6 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
     /** Enough for a pool with twice as many dead connections: after one round of tests, some requests get new ones. */
     private static final int MAX_SPARE_REQUESTS = 16;
 
-    /** The size of a pool that does not tell it. */
-    private static final int USUAL_POOL_SIZE = 10;
-
     private final ConnectionSource pool;
 
     /** The threads that wait for the pool, oldest first. Guarded by this, like all fields below. */
@@ -50,7 +47,8 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
     /** The requests that have not ended. One that was dismissed can still hang on a connection of the pool. */
     private int runningRequests;
 
-    private int poolSize = USUAL_POOL_SIZE;
+    /** A pool that does not tell its size gets all requests: with too few, a holder would lose its lock. */
+    private int poolSize = Integer.MAX_VALUE;
 
     /** Assumed until a connection shows that there is none. */
     private boolean behindPooler = true;
@@ -155,7 +153,7 @@ final class PooledConnectionReservation implements ConnectionSource, AutoCloseab
     private void borrow(Duration timeout) {
         try {
             Connection borrowed = pool.open(timeout);
-            int size = pool.poolSize().orElse(USUAL_POOL_SIZE);
+            int size = pool.poolSize().orElse(Integer.MAX_VALUE);
             Predicate<Connection> isNeedless;
             synchronized (this) {
                 poolSize = size;
