@@ -2,13 +2,15 @@ package io.claviger.fence;
 
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 
 /** The open claims and the committed tokens of all connections of a fenced data source. Thread-safe. */
 final class FenceClaimRegistry {
-    /** A forgotten token is committed once more, which does no harm. */
+    /** A forgotten token is committed once more, and its database is examined once more, which does no harm. */
     private static final int MAX_COMMITTED = 1_024;
 
     /**
@@ -22,6 +24,7 @@ final class FenceClaimRegistry {
 
     private final Set<RowClaim> open = ConcurrentHashMap.newKeySet();
     private final Set<CommittedToken> committed = new LinkedHashSet<>();
+    private final Map<CommittedToken, Boolean> severalWriters = new ConcurrentHashMap<>();
     private final AtomicBoolean innerCommitSeen = new AtomicBoolean();
 
     void add(RowClaim claim) {
@@ -54,7 +57,22 @@ final class FenceClaimRegistry {
                 .toList();
     }
 
-    /** Records that an inner transaction commits, and returns whether it is the first one. */
+    /** Returns the result of a query that is made once for each holder. */
+    boolean hasSeveralWriters(String database, Fence fence, BooleanSupplier query) {
+        CommittedToken holder = new CommittedToken(database, fence);
+        Boolean known = severalWriters.get(holder);
+        if (known != null) {
+            return known;
+        }
+        if (severalWriters.size() >= MAX_COMMITTED) {
+            severalWriters.clear();
+        }
+        boolean result = query.getAsBoolean();
+        severalWriters.put(holder, result);
+        return result;
+    }
+
+    /** Records that an inner transaction commits on such a cluster, and returns whether it is the first one. */
     boolean recordInnerCommit() {
         return !innerCommitSeen.getAndSet(true);
     }

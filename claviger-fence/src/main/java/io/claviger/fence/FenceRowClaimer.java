@@ -152,8 +152,8 @@ final class FenceRowClaimer {
 
     private void secure(RowClaim borrowedClaim, int timeoutSeconds) throws SQLException {
         Fence fence = borrowedClaim.fence();
-        if (!FenceTable.isPostgres(connection) && claims.recordInnerCommit()) {
-            gate.warnOfOtherWriters(fence);
+        if (hasSeveralWriters(borrowedClaim.database(), fence) && claims.recordInnerCommit()) {
+            InnerCommitGate.warnOfOtherWriters(fence);
         }
         Optional<FenceTable.RowLock> entered = gate.enter(borrowedClaim.lock(), fence, timeoutSeconds);
         if (entered.isEmpty() || !isStillHeld(borrowedClaim, timeoutSeconds)) {
@@ -271,6 +271,9 @@ final class FenceRowClaimer {
             FenceTable.compare(connection, fence);
         }
         String database = database(connection);
+        if (hasSeveralWriters(database, fence)) {
+            FenceTable.touch(connection, FenceTable.NAME, fence, timeoutSeconds);
+        }
         FenceTable.ClaimResult result =
                 FenceTable.claim(connection, fence, timeoutSeconds, progress != TransactionProgress.EMPTY);
         if (result.serverIsReadOnly()) {
@@ -296,8 +299,8 @@ final class FenceRowClaimer {
         }
         FenceRowClaimer owner = claim.owner();
         try {
-            if (owner == this) {
-                FenceTable.touch(connection, claim.lock(), claim.fence(), timeoutSeconds);
+            if (owner == this && hasSeveralWriters(claim.database(), claim.fence())) {
+                FenceTable.touch(connection, claim.lock().table(), claim.fence(), timeoutSeconds);
             }
             return FenceTable.claimAgain(owner.connection, claim.lock(), claim.fence(), timeoutSeconds);
         } catch (SQLException failed) {
@@ -315,6 +318,15 @@ final class FenceRowClaimer {
                     failed);
             return false;
         }
+    }
+
+    /**
+     * Only such a cluster needs a changed row. Elsewhere that would only make transactions of one holder conflict, under
+     * MariaDB's {@code innodb_snapshot_isolation}. Each holder asks anew, because a server can become a cluster.
+     */
+    private boolean hasSeveralWriters(String database, Fence fence) throws SQLException {
+        return !FenceTable.isPostgres(connection)
+                && claims.hasSeveralWriters(database, fence, () -> FenceTable.hasSeveralWriters(connection));
     }
 
     private static String database(Connection connection) throws SQLException {

@@ -229,44 +229,40 @@ final class FenceTable {
         }
     }
 
-    /**
-     * Makes the row of a repeated claim part of the transaction's writes, and leaves its token as it is. Call
-     * {@link #claimAgain} afterwards: the check must come last, because a driver may reconnect during any statement.
-     */
-    static void touch(Connection connection, RowLock lock, Fence fence, int timeoutSeconds) throws SQLException {
-        try {
-            // A missing row gets a number below all tokens.
-            changeTwice(connection, lock.table(), fence, "=", 0, timeoutSeconds);
-        } catch (SQLException failed) {
-            if (!isReadOnly(failed)) {
-                throw failed;
-            }
+    /** Returns whether MariaDB or MySQL is a node of a cluster whose nodes all accept writes; true if it does not say. */
+    static boolean hasSeveralWriters(Connection connection) {
+        try (Statement show = connection.createStatement();
+                ResultSet cluster = show.executeQuery("SHOW GLOBAL VARIABLES WHERE (Variable_name, Value)"
+                        + " IN (('wsrep_on', 'ON'), ('group_replication_single_primary_mode', 'OFF'))")) {
+            return cluster.next();
+        } catch (SQLException unknown) {
+            return true;
         }
     }
 
     /**
-     * Changes a row of MariaDB or MySQL to the fence's token plus one, and from there to the token. Galera finds a
-     * conflict between its nodes only in rows that have changed, and writing the same value is no change.
+     * Makes a row that already has the fence's token part of the transaction's writes. Galera finds a conflict between its
+     * nodes only in rows that have changed, and writing the same value is no change. Claim the row afterwards: the check
+     * must come last, because a driver may reconnect during any statement.
      *
-     * <p>Both steps are one statement, so they take effect together or not at all. A row that starts at the token plus
-     * one takes the same steps in the other order, and so keeps its value.
-     *
-     * @param comparison the operator that selects a row, with its token on the left and the fence's on the right
-     * @param ifAbsent the value of a new row after the first step
+     * <p>The row changes to the token minus one, and back. Both steps are one statement, so they take effect together or
+     * not at all. A row that starts at the token minus one takes them in the other order, and so keeps its value too.
      */
-    private static void changeTwice(
-            Connection connection, String table, Fence fence, String comparison, long ifAbsent, int timeoutSeconds)
-            throws SQLException {
+    static void touch(Connection connection, String table, Fence fence, int timeoutSeconds) throws SQLException {
         long token = fence.token().value();
-        Object[] values = {fence.name(), ifAbsent, fence.name(), ifAbsent, token, token + 1, token + 1, token};
+        Object[] values = {fence.name(), fence.name(), token, token - 1, token - 1, token};
         try (PreparedStatement change = connection.prepareStatement("INSERT INTO " + table + " (name, token)"
-                + " VALUES (?, ?), (?, ?) ON DUPLICATE KEY UPDATE"
-                + " token = CASE WHEN token " + comparison + " ? THEN ? WHEN token = ? THEN ? ELSE token END")) {
+                + " VALUES (?, 0), (?, 0) ON DUPLICATE KEY UPDATE"
+                + " token = CASE WHEN token = ? THEN ? WHEN token = ? THEN ? ELSE token END")) {
             change.setQueryTimeout(timeoutSeconds);
             for (int i = 0; i < values.length; i++) {
                 change.setObject(i + 1, values[i]);
             }
             change.executeUpdate();
+        } catch (SQLException failed) {
+            if (!isReadOnly(failed)) {
+                throw explained(failed, connection, fence);
+            }
         }
     }
 
@@ -305,7 +301,14 @@ final class FenceTable {
 
     private static RowLock writeOnMySql(Connection connection, String table, Fence fence, int timeoutSeconds)
             throws SQLException {
-        changeTwice(connection, table, fence, "<=", fence.token().value() + 1, timeoutSeconds);
+        try (PreparedStatement claim = connection.prepareStatement("INSERT INTO " + table + " (name, token)"
+                + " VALUES (?, ?) ON DUPLICATE KEY UPDATE token = GREATEST(token, ?)")) {
+            claim.setQueryTimeout(timeoutSeconds);
+            claim.setString(1, fence.name());
+            claim.setLong(2, fence.token().value());
+            claim.setLong(3, fence.token().value());
+            claim.executeUpdate();
+        }
         return lockOnMySql(connection, table, fence, true, timeoutSeconds)
                 .orElseThrow(() -> new SQLNonTransientException("the table " + NAME + " has not kept the row of "
                         + fence + ". Use a shorter name, or widen the column name"));

@@ -88,21 +88,13 @@ final class InnerCommitGate {
         }
     }
 
-    /** Warns if MariaDB or MySQL is a node of a cluster with several writers, since a gate exists only on its own node. */
-    void warnOfOtherWriters(Fence fence) {
-        try (Statement statement = connection.createStatement();
-                ResultSet cluster = statement.executeQuery("SHOW GLOBAL VARIABLES WHERE (Variable_name, Value)"
-                        + " IN (('wsrep_on', 'ON'), ('group_replication_single_primary_mode', 'OFF'))")) {
-            if (cluster.next()) {
-                LOG.log(
-                        Level.WARNING,
-                        "a transaction under " + fence + " commits inside another one, on a cluster whose nodes all"
-                                + " accept writes. The fence guards it only against holders on the same node. Send all"
-                                + " writes to one node, or end the outer transaction before you begin the inner one");
-            }
-        } catch (SQLException failed) {
-            LOG.log(Level.DEBUG, "cannot find out whether the database is a cluster", failed);
-        }
+    /** Warns on a cluster with several writers, since a gate exists only on its own node. */
+    static void warnOfOtherWriters(Fence fence) {
+        LOG.log(
+                Level.WARNING,
+                "a transaction under " + fence + " commits inside another one, on a cluster whose nodes all"
+                        + " accept writes. The fence guards it only against holders on the same node. Send all"
+                        + " writes to one node, or end the outer transaction before you begin the inner one");
     }
 
     private void lockOnMySql(RowLock row, Fence fence, int timeoutSeconds) throws SQLException {

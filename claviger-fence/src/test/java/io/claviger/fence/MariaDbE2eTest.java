@@ -2,6 +2,7 @@ package io.claviger.fence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.CurrentLeases;
 import io.claviger.Lease;
@@ -29,6 +30,29 @@ class MariaDbE2eTest extends MySqlFamilyContract {
     @Override
     int streaming() {
         return 1;
+    }
+
+    @Test
+    void theTransactionsOfOneHolderDoNotConflictUnderSnapshotIsolation() throws Exception {
+        DataSource source = process();
+        try (Connection reader = begin(source);
+                Connection writer = begin(source)) {
+            assumeTrue(
+                    number(
+                                    reader,
+                                    "SELECT count(*) FROM information_schema.global_variables"
+                                            + " WHERE variable_name = 'innodb_snapshot_isolation'")
+                            == 1,
+                    "needs MariaDB 10.11.8");
+            run(reader, "SET innodb_snapshot_isolation = ON");
+            client.runLocked("a", lease -> {
+                run(writer, WRITE);
+                run(reader, READ);
+                writer.commit();
+                reader.commit();
+            });
+        }
+        assertThat(balance()).isEqualTo(107);
     }
 
     @Test

@@ -249,7 +249,10 @@ abstract class MySqlFamilyContract extends InnerCommitContract {
     final void aClaimLeavesTheGreaterToken_evenIfItIsRefusedAndCommitted(long stored) throws Exception {
         execute(plain, "INSERT INTO claviger_fence VALUES ('a', " + stored + ")");
         try (Connection connection = begin(database().source(""))) {
-            Work claim = () -> FenceTable.claim(connection, new Fence("a", new FencingToken(7)), 0, false);
+            Fence fence = new Fence("a", new FencingToken(7));
+            FenceTable.touch(connection, FenceTable.NAME, fence, 0);
+            assertThat(number(connection, "SELECT token FROM claviger_fence")).isEqualTo(stored);
+            Work claim = () -> FenceTable.claim(connection, fence, 0, false);
             if (stored > 7) {
                 assertThatThrownBy(claim::run).isInstanceOf(StaleTokenException.class);
             } else {
@@ -261,14 +264,15 @@ abstract class MySqlFamilyContract extends InnerCommitContract {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {7, 8})
+    @ValueSource(longs = {6, 7})
     final void aClaimThatFailsHalfwayLeavesTheToken_evenIfItIsCommitted(long stored) throws Exception {
         execute(plain, "INSERT INTO claviger_fence VALUES ('a', " + stored + ")");
         execute(plain, """
                 CREATE TRIGGER halfway BEFORE UPDATE ON claviger_fence FOR EACH ROW
                 IF OLD.token <> %d THEN SIGNAL SQLSTATE '70100' SET MESSAGE_TEXT = 'interrupted'; END IF""".formatted(stored));
         try (Connection connection = begin(database().source(""))) {
-            assertThatThrownBy(() -> FenceTable.claim(connection, new Fence("a", new FencingToken(7)), 0, false))
+            assertThatThrownBy(
+                            () -> FenceTable.touch(connection, FenceTable.NAME, new Fence("a", new FencingToken(7)), 0))
                     .hasMessageContaining("interrupted");
             connection.commit();
             assertThat(number(connection, "SELECT token FROM claviger_fence")).isEqualTo(stored);
