@@ -7,9 +7,13 @@ import java.util.ArrayDeque;
  * Decides whether another frame with new requests may be in flight. Otherwise the requests wait, and share the next frame and its
  * cost.
  *
- * <p>A few frames keep a near server busy. With a distant one, requests would wait for each other's round trips. So with
- * {@link RemoteConfig.Builder#eagerSend}, the window has a frame for each 0.1 ms that the fastest command of this connection has
- * taken. A large fixed window, or a frame every 0.1 ms, is slower with a near server. Guarded by its owner's lock.
+ * <p>The <i>narrow</i> window has a few frames, which keep a near server busy. With a distant one, requests would wait for each
+ * other's round trips. So the <i>wide</i> window has a frame for each 0.1 ms that the fastest command of this connection has taken.
+ * A large fixed window, or a frame every 0.1 ms, is slower with a near server.
+ *
+ * <p>In an outage, only a request that was not sent can fail at the connect timeout. So unless the client has
+ * {@link RemoteConfig.Builder#eagerSend}, the wide window takes only requests that {@linkplain PendingRequest#maySendEarly are safe to
+ * give up}. They are <i>early</i>, and count as unsent until the narrow window has room for them. Guarded by its owner's lock.
  */
 final class FrameWindow {
     private static final long NANOS_PER_FRAME = 100_000;
@@ -34,10 +38,13 @@ final class FrameWindow {
     private final ArrayDeque<Frame> frames = new ArrayDeque<>();
     private long bytes;
 
+    /** The number of the last request in each frame of the narrow window. Early frames join it as one. */
+    private final ArrayDeque<Long> narrow = new ArrayDeque<>();
+
     /** 0 = unknown. */
     private long fastestNanos;
 
-    /** Creates a window that always allows {@code narrowFrames}, and more only if it is eager; see {@link Connector#framesUnderWay}. */
+    /** Creates a window that always allows {@code narrowFrames}; see {@link Connector#framesUnderWay}. */
     FrameWindow(TimeSource time, int narrowFrames, boolean eager) {
         this.time = time;
         this.narrowFrames = narrowFrames;
@@ -48,24 +55,49 @@ final class FrameWindow {
         return frames.isEmpty();
     }
 
+    /** Returns whether a frame with any requests may be sent. */
     boolean hasRoom() {
-        return frames.size() < narrowFrames
-                || (eager
-                        && frames.size() < fastestNanos / NANOS_PER_FRAME
-                        && bytes < WIDE_BYTES
-                        && time.nanoTime() - frames.getFirst().sentNanos() < OVERDUE_FACTOR * fastestNanos);
+        return narrow.size() < narrowFrames || (eager && hasEarlyRoom());
     }
 
-    /** Records a frame, with the number of its last request. */
-    void sent(long lastRequest, long sentNanos, int frameBytes) {
+    /** Returns whether the wide window has room. */
+    boolean hasEarlyRoom() {
+        return frames.size() < fastestNanos / NANOS_PER_FRAME
+                && bytes < WIDE_BYTES
+                && (frames.isEmpty()
+                        || time.nanoTime() - frames.getFirst().sentNanos() < OVERDUE_FACTOR * fastestNanos);
+    }
+
+    /** Returns whether a request in flight is early. */
+    boolean isEarly(long request) {
+        return narrow.isEmpty() || request > narrow.getLast();
+    }
+
+    /** Records a frame, with the number of its last request. Unless it is early, it takes all early frames into the narrow window. */
+    void sent(long lastRequest, long sentNanos, int frameBytes, boolean isEarly) {
         frames.add(new Frame(lastRequest, sentNanos, frameBytes));
         bytes += frameBytes;
+        if (!isEarly) {
+            narrow.add(lastRequest);
+        }
+    }
+
+    /** Takes the early frames into the narrow window, if it has room. */
+    void admitEarly() {
+        if (narrow.size() < narrowFrames
+                && !frames.isEmpty()
+                && isEarly(frames.getLast().lastRequest())) {
+            narrow.add(frames.getLast().lastRequest());
+        }
     }
 
     /** Records that all requests up to this number have their responses. */
     void completedUpTo(long request) {
         while (!frames.isEmpty() && frames.getFirst().lastRequest() <= request) {
             bytes -= frames.removeFirst().bytes();
+        }
+        while (!narrow.isEmpty() && narrow.getFirst() <= request) {
+            narrow.removeFirst();
         }
     }
 

@@ -48,6 +48,10 @@ final class InFlightRequestBuffer {
         ring[slot(sequence)] = request;
     }
 
+    boolean contains(PendingRequest request) {
+        return ring[slot(request.sequence)] == request;
+    }
+
     /** Removes the command with this number. Returns null if it has already completed. */
     @Nullable
     PendingRequest remove(long sequence) {

@@ -116,6 +116,16 @@ final class PendingRequest {
         return requestFactory.apply(sequence);
     }
 
+    /**
+     * Returns whether the request can be sent, and yet fail as if it were not. A request for a lock can be withdrawn, unless the lock
+     * has a minimum hold time, which would outlast the session. A release and a withdrawal are sent after a failure in any case.
+     */
+    boolean maySendEarly() {
+        return (command instanceof Command.Acquire acquire && acquire.minimumNanos() == 0)
+                || command instanceof Command.Release
+                || command instanceof Command.Withdraw;
+    }
+
     /** Returns whether the command frees permits that other clients may be waiting for. */
     boolean releasesPermits() {
         return command instanceof Command.Release

@@ -364,9 +364,9 @@ public final class RemoteConfig {
         }
 
         /**
-         * Sets whether a call is sent without waiting for the responses to other calls. Use it if several threads share the client, and
-         * a round trip to the server takes more than a few milliseconds. Default: false. Then two batches of calls can be in flight, and
-         * further calls wait for up to a round trip before they are sent.
+         * Sets whether every call is sent without waiting for the responses to other calls. Default: false. Then only releases, and
+         * requests for locks without a minimum hold time, are sent at once. Other calls wait for up to a round trip while two batches of
+         * calls are in flight. Use the option if several threads write records or run jobs through one client of a distant server.
          *
          * <p>The price is paid in an outage. After the first call without a response, further calls are sent for four round trips, and a
          * call that was sent does not fail at the connect timeout. So these calls fail later, and may throw

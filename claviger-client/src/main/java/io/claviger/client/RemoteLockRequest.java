@@ -351,13 +351,25 @@ final class RemoteLockRequest implements ClaimHandle {
         }
     }
 
-    /** Removes the request from the send queue. Returns false if it was ever sent, or can still be sent. Then it must be withdrawn. */
+    /**
+     * Removes the request from the send queue, or undoes it if it was sent early. Returns false if it counts as sent, or can still be
+     * sent. Then it must be withdrawn. Called on the loop or after {@link #end}, so the caller cannot get a grant meanwhile.
+     */
     private boolean removeUnsent() {
         PendingRequest requested;
         synchronized (this) {
-            requested = queued ? null : lastRequest;
+            // The notification of a grant may have come before the response.
+            requested = queued || token != 0 ? null : lastRequest;
         }
-        return requested != null && sender.removeUnsent(requested);
+        if (requested == null || !sender.removeUnsent(requested)) {
+            return false;
+        }
+        if (requested.sent != null) {
+            // Both at once, so that a retry by the caller does not find its lock taken by this request.
+            sender.submit(new Command.Withdraw(Origin.NONE, key()), PendingRequest.IGNORED);
+            sender.releaseUnused(key());
+        }
+        return true;
     }
 
     /**

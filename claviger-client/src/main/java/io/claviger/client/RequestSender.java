@@ -27,7 +27,10 @@ interface RequestSender {
         submit(new Command.Release(Origin.NONE, unused, true), PendingRequest.IGNORED);
     }
 
-    /** Removes a request from the queue. Returns false if it was already sent, or has not reached the queue yet. */
+    /**
+     * Removes a request from the queue. Returns false if it was already sent, or has not reached the queue yet. A request that was
+     * sent {@linkplain FrameWindow early} counts as unsent, and the caller must undo its effect.
+     */
     boolean removeUnsent(PendingRequest request);
 
     /** Adds a heartbeat to the next frame. Does nothing without a connection. */

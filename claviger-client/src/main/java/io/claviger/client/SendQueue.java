@@ -16,11 +16,15 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Queues the requests of a session, keeps the sent ones until their responses arrive, and makes frames of them. A
  * request gets its number when it is first sent, and keeps it when it is sent again. Guarded by its owner's lock.
+ *
+ * <p>For its caller, a request that is {@linkplain FrameWindow early} counts as unsent. If the caller gives it up, it still stays in
+ * flight, because the server needs each number.
  */
 final class SendQueue {
     /** The command that renews a session. */
@@ -37,6 +41,13 @@ final class SendQueue {
     /** Receives the number of each frame that carries a heartbeat. */
     interface HeartbeatSentListener {
         void sent(long frame, SendTime time);
+    }
+
+    /** The new requests that a frame may take. */
+    private enum Room {
+        NONE,
+        EARLY,
+        ANY
     }
 
     private final HeartbeatSentListener heartbeatSent;
@@ -83,9 +94,17 @@ final class SendQueue {
         return heldBack;
     }
 
-    /** Removes a request from the queue. Returns false if it is not there, or was ever sent. */
+    /** Removes a request from the queue, or ignores the response to an early one. Returns false for any other request. */
     boolean removeUnsent(PendingRequest request) {
+        if (isEarly(request)) {
+            request.completed = true;
+            return true;
+        }
         return request.sent == null && unsent.remove(request);
+    }
+
+    private boolean isEarly(PendingRequest request) {
+        return inFlight.contains(request) && window.isEarly(request.sequence);
     }
 
     // ------------------------------------------------------------------------------------------ frames
@@ -144,16 +163,22 @@ final class SendQueue {
         return !unsent.isEmpty() || inFlight.span() > 0;
     }
 
+    /** Returns the requests in flight, except early ones. */
     List<PendingRequest> inFlight() {
-        return inFlight.all();
+        return inFlight.all().stream().filter(request -> !isEarly(request)).toList();
     }
 
+    /** Returns the requests that are early or unsent, the oldest first. */
     List<PendingRequest> unsent() {
-        return List.copyOf(unsent);
+        return Stream.concat(early(), unsent.stream()).toList();
+    }
+
+    private Stream<PendingRequest> early() {
+        return inFlight.all().stream().filter(this::isEarly);
     }
 
     boolean hasNext() {
-        return !unnumbered.isEmpty() || !resend.isEmpty() || (!unsent.isEmpty() && takesUnsent());
+        return !unnumbered.isEmpty() || !resend.isEmpty() || takesNext(room());
     }
 
     /** Returns whether the next frame should wait a moment for more requests. Heartbeats and repeated requests never wait. */
@@ -161,18 +186,27 @@ final class SendQueue {
         return unnumbered.isEmpty() && resend.isEmpty() && batching.awaitsCallers();
     }
 
-    private boolean takesUnsent() {
-        return !heldBack && (batching.isActive() ? window.isEmpty() : window.hasRoom()) && !inFlight.isFull();
+    private Room room() {
+        if (heldBack || unsent.isEmpty() || (batching.isActive() && !window.isEmpty())) {
+            return Room.NONE;
+        }
+        return window.hasRoom() ? Room.ANY : window.hasEarlyRoom() ? Room.EARLY : Room.NONE;
+    }
+
+    /** No request overtakes another, so a release stays behind the write that its lock guards. */
+    private boolean takesNext(Room room) {
+        PendingRequest next = unsent.peek();
+        return next != null && !inFlight.isFull() && (room == Room.ANY || (room == Room.EARLY && next.maySendEarly()));
     }
 
     /** Makes the next frame. The buffer is valid until another frame is made. */
     ByteBuffer next(SendTime now) {
-        boolean fresh = takesUnsent();
+        Room room = room();
         long newest = inFlight.nextNumber() - 1;
         int begin = begin();
         boolean applies = false;
         for (int i = 0; i < MAX_REQUESTS_PER_FRAME && out.size() < MAX_BYTES_PER_FRAME; i++) {
-            Request request = nextRequest(now, fresh);
+            Request request = nextRequest(now, room);
             if (request == null) {
                 break;
             }
@@ -187,12 +221,12 @@ final class SendQueue {
             times.put(frame, now);
         }
         if (inFlight.nextNumber() - 1 > newest) {
-            window.sent(inFlight.nextNumber() - 1, now.nanos(), out.size());
+            window.sent(inFlight.nextNumber() - 1, now.nanos(), out.size(), room == Room.EARLY);
         }
         return end(begin);
     }
 
-    private @Nullable Request nextRequest(SendTime now, boolean fresh) {
+    private @Nullable Request nextRequest(SendTime now, Room room) {
         Request plain = unnumbered.poll();
         if (plain != null) {
             return plain;
@@ -204,7 +238,7 @@ final class SendQueue {
             retry.sent = retry.sent == null ? now : retry.sent;
             return retry.request();
         }
-        PendingRequest first = fresh && !inFlight.isFull() ? unsent.poll() : null;
+        PendingRequest first = takesNext(room) ? unsent.poll() : null;
         if (first == null) {
             return null;
         }
@@ -227,6 +261,10 @@ final class SendQueue {
     PendingRequest complete(Response response) {
         PendingRequest request = inFlight.remove(response.sequence());
         window.completedUpTo(inFlight.floor());
+        if (unsent.isEmpty()) {
+            // Otherwise the room is for the next frame, whose requests may not be allowed to go early.
+            window.admitEarly();
+        }
         if (request != null && request.sent != null) {
             // The time of a repeated request includes an outage.
             if (request.command != null && request.sequence >= firstOfConnection) {
@@ -251,7 +289,7 @@ final class SendQueue {
     // ------------------------------------------------------------------------------------------ the end
 
     /**
-     * Removes the requests that have waited too long to be sent, except those that must be kept.
+     * Removes the requests that have waited too long to be sent, except early ones and those that must be kept.
      *
      * @param waits selects requests that neither leave nor fail
      * @return the requests to report as failed; kept requests may be among them
@@ -259,6 +297,9 @@ final class SendQueue {
     List<PendingRequest> takeStale(
             Predicate<PendingRequest> isStale, Predicate<PendingRequest> waits, Predicate<PendingRequest> isKept) {
         List<PendingRequest> stale = new ArrayList<>();
+        early().filter(request -> !(request.command instanceof Command.Withdraw))
+                .filter(isStale.and(waits.negate()))
+                .forEach(stale::add);
         for (Iterator<PendingRequest> oldest = unsent.iterator(); oldest.hasNext(); ) {
             PendingRequest request = oldest.next();
             if (!isStale.test(request)) {

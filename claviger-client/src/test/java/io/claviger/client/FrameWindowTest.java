@@ -13,6 +13,7 @@ import io.claviger.wire.Response;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,8 +21,42 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the window through the queue that uses it. */
 class FrameWindowTest {
     private final VirtualTime time = new VirtualTime();
-    private final SendQueue queue = new SendQueue(
-            (frame, sent) -> {}, new FrameWindow(time, 2, true), new RequestBatchingPolicy(time, () -> false));
+    private SendQueue queue = queue(true);
+
+    private SendQueue queue(boolean eager) {
+        return new SendQueue(
+                (frame, sent) -> {}, new FrameWindow(time, 2, eager), new RequestBatchingPolicy(time, () -> false));
+    }
+
+    @Test
+    void earlyRequestsCountAsSentWhenTheNarrowWindowWouldHaveTakenThem() {
+        queue = queue(false);
+        roundTrip(renewal(), 20_000);
+        List<PendingRequest> releases = Stream.generate(this::release).limit(5).toList();
+        assertThat(releases).allMatch(this::send);
+        assertThat(queue.unsent()).isEqualTo(releases.subList(2, 5));
+
+        time.advance(Duration.ofMillis(20));
+        answer(releases.get(0));
+        PendingRequest later = release();
+        assertThat(send(later)).isTrue();
+        assertThat(queue.inFlight()).isEqualTo(releases.subList(1, 5));
+        assertThat(queue.unsent()).containsExactly(later);
+    }
+
+    @Test
+    void earlyRequestsDoNotKeepAnotherOneFromTheNarrowWindow() {
+        queue = queue(false);
+        roundTrip(renewal(), 20_000);
+        List<PendingRequest> releases = Stream.generate(this::release).limit(5).toList();
+        assertThat(releases).allMatch(this::send);
+        assertThat(send(renewal())).isFalse();
+
+        time.advance(Duration.ofMillis(20));
+        answer(releases.get(0));
+        queue.next(now());
+        assertThat(queue.unsent()).isEmpty();
+    }
 
     @ParameterizedTest
     @CsvSource({"0, 2", "40, 2", "299, 2", "1000, 10", "20000, 200"})
@@ -154,6 +189,10 @@ class FrameWindowTest {
 
     private PendingRequest renewal() {
         return new PendingRequest(new Command.Renew(Origin.NONE, new OwnerKey(1, 2), 5), PendingRequest.IGNORED, now());
+    }
+
+    private PendingRequest release() {
+        return new PendingRequest(new Command.Release(Origin.NONE, new OwnerKey(1, 2)), PendingRequest.IGNORED, now());
     }
 
     private SendTime now() {

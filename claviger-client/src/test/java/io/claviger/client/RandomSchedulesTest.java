@@ -3,6 +3,8 @@ package io.claviger.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockOptions;
+import io.claviger.UnavailableException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.client.SimulatedClients.Client;
 import io.claviger.client.SimulatedClients.Name;
 import io.claviger.test.VirtualTime;
@@ -11,6 +13,7 @@ import io.claviger.testkit.Gen;
 import io.claviger.testkit.Property;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
@@ -22,6 +25,7 @@ import org.junit.jupiter.api.Test;
 @Tag("random")
 class RandomSchedulesTest {
     private static final int SCHEDULES = Effort.times(500);
+    private static final int BURST = 6;
 
     private static final Name MUTEX = new Name("mutex", 1);
     private static final Name SEMAPHORE = new Name("semaphore", 3);
@@ -107,6 +111,50 @@ class RandomSchedulesTest {
     @Test
     void S1_S3_S6_S7_S9_S12_L5_norIsItWhenADurableServerRestartsOrItsDiskStalls() {
         check(DurableVirtualServer::new);
+    }
+
+    /** Each burst is followed by a fault, and some end with an outage that makes their early requests fail. */
+    @Test
+    void L5_S9_requestsThatWereSentEarlyLeaveNoLockBehind() {
+        AtomicLong failedEarly = new AtomicLong();
+        Property.of(RandomSchedulesTest.class, STEPS.lists(4, 16)).check(SCHEDULES / 5, steps -> {
+            SimulatedClients world = new SimulatedClients(VolatileVirtualServer::new);
+            for (Step step : steps) {
+                Client client = world.clients.get(step.client());
+                world.heal();
+                world.measureDistance(client);
+                client.wire.holdUp(step.amount() % 2 == 0, true);
+                int sent = client.wire.commandsSent.get();
+                int before = client.requests.size();
+                for (int i = 0; i < BURST; i++) {
+                    int amount = step.amount() / (i + 1);
+                    Optional<Duration> limit = amount % 3 == 0
+                            ? Optional.empty()
+                            : Optional.of(Duration.ofMillis(amount % 3 == 1 ? 0 : amount));
+                    world.ask(client, step.name(), permits(step.name(), amount), limit, options(amount));
+                    world.network.settle();
+                }
+                boolean areAllSent = client.wire.commandsSent.get() - sent == BURST;
+                run(step, world);
+                if (step.amount() % 5 < 3) {
+                    client.wire.refuse(true);
+                    client.wire.cutHere();
+                    world.pass(Duration.ofMillis(2L * step.amount()));
+                }
+                failedEarly.addAndGet(client.requests.stream()
+                        .skip(before)
+                        .filter(request -> areAllSent && isUnavailable(request))
+                        .count());
+            }
+            world.judge();
+        });
+        assertThat(failedEarly.get()).as("early requests that have failed").isPositive();
+    }
+
+    private static boolean isUnavailable(CompletableFuture<?> request) {
+        return request.handle((done, failure) ->
+                        failure != null && UserCallbacks.cause(failure) instanceof UnavailableException)
+                .getNow(false);
     }
 
     private static void check(BiFunction<VirtualTime, Executor, VirtualServer> server) {

@@ -138,6 +138,17 @@ final class SimulatedClients {
         });
     }
 
+    /** Gives a client a new connection whose first command takes a while, so that its server counts as distant. */
+    void measureDistance(Client client) {
+        client.wire.cut();
+        pass(SLICE.multipliedBy(4));
+        client.wire.holdUp(true);
+        put(client);
+        pass(SLICE);
+        client.wire.holdUp(false);
+        network.settle();
+    }
+
     /** Writes a record with a new key. */
     void put(Client client) {
         client.wire.execute(() -> {
