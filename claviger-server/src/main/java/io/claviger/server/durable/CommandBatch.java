@@ -36,6 +36,7 @@ final class CommandBatch {
     private final List<PendingCommand> items = new ArrayList<>();
     private final List<byte[]> encodedCommands = new ArrayList<>();
     private int bytes;
+    private long writtenNanos;
 
     /** Adds a command with its encoded form. */
     void add(PendingCommand item, byte[] encoded) {
@@ -50,6 +51,15 @@ final class CommandBatch {
 
     List<PendingCommand> items() {
         return items;
+    }
+
+    /** Records when the batch went to the log, on the monotonic clock. */
+    void written(long nanos) {
+        writtenNanos = nanos;
+    }
+
+    long writtenNanos() {
+        return writtenNanos;
     }
 
     boolean isFull() {

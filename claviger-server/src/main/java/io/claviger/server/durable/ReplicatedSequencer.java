@@ -84,6 +84,7 @@ public final class ReplicatedSequencer implements CommandSequencer {
     private final SessionObserverRegistry observers = new SessionObserverRegistry();
     private final MemoryLimitGuard memoryGuard = new MemoryLimitGuard();
     private final PendingCommandLimiter limiter;
+    private final PendingEntryWindow window;
     private final ArrayDeque<CommandBatch> inFlight = new ArrayDeque<>();
     /** The queries that wait for the log to confirm that this server still leads. */
     private final Set<CompletableFuture<?>> queries = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -113,6 +114,7 @@ public final class ReplicatedSequencer implements CommandSequencer {
             LockMachine machine,
             long waitingBytes) {
         this.limiter = new PendingCommandLimiter(waitingBytes);
+        this.window = new PendingEntryWindow(replicatedLog.maxPending(), time.nanoTime());
         this.loop = loop;
         this.isOnLoop = isOnLoop;
         this.time = time;
@@ -319,7 +321,10 @@ public final class ReplicatedSequencer implements CommandSequencer {
     }
 
     private void flush() {
-        if (inFlight.size() >= replicatedLog.maxPending() && !next.isFull()) {
+        CommandBatch oldest = inFlight.peek();
+        if (oldest != null
+                && !window.hasRoom(inFlight.size(), time.nanoTime() - oldest.writtenNanos())
+                && !next.isFull()) {
             heldBack = true;
         } else {
             write();
@@ -332,6 +337,7 @@ public final class ReplicatedSequencer implements CommandSequencer {
         }
         CommandBatch batch = next;
         next = new CommandBatch();
+        batch.written(time.nanoTime());
         inFlight.add(batch);
         if (batch.isLogged()) {
             replicatedLog.append(batch.takeEntry()).whenComplete((done, failure) -> {
@@ -372,6 +378,7 @@ public final class ReplicatedSequencer implements CommandSequencer {
             LogEntryCodec.commands(entry).forEach(command -> apply(nowNanos, command));
             return;
         }
+        window.committed(batch.writtenNanos(), time.nanoTime());
         for (CommandBatch.PendingCommand item : batch.items()) {
             limiter.remove(item);
             Command command = item.command();

@@ -67,8 +67,8 @@ public interface ReplicatedLog extends AutoCloseable {
     }
 
     /**
-     * Returns how many entries may be pending. A log for which each entry is expensive returns a small number. Then more
-     * commands share an entry.
+     * Returns how many entries may be pending while commits are fast. A log for which each entry is expensive returns a
+     * small number. Then more commands share an entry. The sequencer allows more if the other nodes are distant.
      */
     default int maxPending() {
         return Integer.MAX_VALUE;

@@ -23,6 +23,24 @@ final class MemoryLog implements ReplicatedLog {
     /** A read waits for this future. */
     CompletableFuture<Void> barrier = CompletableFuture.completedFuture(null);
 
+    private boolean isCluster;
+
+    /** Returns a log that, like a cluster's, prefers few pending entries, and stamps them when they are appended. */
+    static MemoryLog ofCluster() {
+        MemoryLog log = new MemoryLog();
+        log.isCluster = true;
+        return log;
+    }
+
+    @Override
+    public int maxPending() {
+        return isCluster ? 2 : Integer.MAX_VALUE;
+    }
+
+    int waiting() {
+        return waiting.size();
+    }
+
     Replica replica() {
         if (replica == null) {
             throw new IllegalStateException("not started");
@@ -41,7 +59,7 @@ final class MemoryLog implements ReplicatedLog {
     @Override
     public CompletionStage<Void> append(byte[] entry) {
         CompletableFuture<Void> applied = new CompletableFuture<>();
-        waiting.add(entry);
+        waiting.add(isCluster ? replica().stamp(entry) : entry);
         futures.add(applied);
         if (fast) {
             write();
@@ -56,7 +74,7 @@ final class MemoryLog implements ReplicatedLog {
     /** Makes all waiting entries durable. */
     void write() {
         while (!waiting.isEmpty()) {
-            byte[] entry = replica().stamp(waiting.remove());
+            byte[] entry = isCluster ? waiting.remove() : replica().stamp(waiting.remove());
             durable.add(entry);
             replica().apply(durable.size(), entry);
             futures.remove().complete(null);

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * thread-safe, and those that only read a value never wait for the disk.
  */
 public final class RaftLog implements ReplicatedLog, MemberNetwork {
-    /** With more pending entries, fewer commands would share one. */
+    /** For near nodes. With more pending entries, fewer commands would share one. */
     private static final int MAX_PENDING = 2;
 
     private static final long MONITOR_INTERVAL_MILLIS = 50;
