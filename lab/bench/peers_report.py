@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from statistics import median
+from statistics import mean, median
 from typing import Any
 
 from peers_settings import CLUSTERS, Row
 
 Turn = dict[str, Any]
 Results = dict[Row, dict[str, list[Turn]]]
+COLD_SHARE = 0.1
 COLUMNS = {
     "acquire p50 us": "acquire_p50_us",
     "p99 us": "acquire_p99_us",
@@ -35,6 +36,15 @@ def middle(turns: list[Turn], key: str) -> str:
 
 def spread(values: Sequence[float]) -> str:
     return f"{number(median(values))} [{number(min(values))}..{number(max(values))}]" if values else "-"
+
+
+def is_cold(turns: list[Turn]) -> bool:
+    """Returns whether Java's compiler has taken a tenth of the servers' CPU time, on average."""
+    return bool(turns) and mean(turn.get("compiler_share", 0) for turn in turns) >= COLD_SHARE
+
+
+def title(row: Row, services: dict[str, list[Turn]]) -> str:
+    return f"{row} *" if any(map(is_cold, services.values())) else str(row)
 
 
 def rate_of(row: Row) -> str:
@@ -86,7 +96,7 @@ def times(results: Results) -> str:
         for name, turns in services.items():
             count, p50 = sum(len(turn["acquires_us"]) for turn in turns), acquire_millis(turns, 50)
             figures = (p50, acquire_millis(turns, 99), p50 / limit, ours / p50)
-            lines.append([str(row), number(limit), name, str(count), *map(number, figures)])
+            lines.append([title(row, services), number(limit), name, str(count), *map(number, figures)])
     return f"{table(lines)}\nThe limit is a round trip and a sync, and in a cluster one more round trip."
 
 
@@ -106,9 +116,11 @@ def summary(results: Results, idle: dict[str, float]) -> str:
         rivals = [
             [name, middle(turns, key), spread(ratios(ours, turns, key))] for name, turns in services.items() if name != "claviger"
         ]
-        lines += [[str(row), middle(ours, key), disk_share(row, ours), *rival] for rival in rivals or [["-", "-", "-"]]]
+        lines += [[title(row, services), middle(ours, key), disk_share(row, ours), *rival] for rival in rivals or [["-", "-", "-"]]]
     text = ["", times(timed)] if timed else []
     text += ["", table(lines)] if rated else []
+    if cold := [f"{row} ({name})" for row, services in results.items() for name, turns in services.items() if is_cold(turns)]:
+        text.append(f"* Java's compiler took {COLD_SHARE:.0%} or more of a server's CPU time, so raise WARMUP: {', '.join(cold)}")
     shared = [turn for row, services in results.items() if row.load == "one" for turns in services.values() for turn in turns]
     if shared:
         violations = sum(turn["violations"] for turn in shared)

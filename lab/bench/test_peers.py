@@ -76,6 +76,14 @@ class ReportTest(unittest.TestCase):
     def test_a_stall_of_either_side_stays_in_the_ratios(self):
         self.assertEqual(report.ratios(turns("k", 0, 5, 0), turns("k", 5, 0, 0), "k"), [0, math.inf])
 
+    def test_a_row_is_marked_if_the_compiler_was_still_busy(self):
+        def results(share):
+            return {"claviger": turns("compiler_share", 0, 0), "base": turns("compiler_share", 0, share), "redis": turns("other", 0, 0)}
+
+        text = report.summary({Row("memory", "own", 1): results(0.19), Row("memory", "own", 4): results(0.2)}, {})
+        self.assertEqual([line.split("  ")[0] for line in text.splitlines() if " base " in line], ["memory:own:1", "memory:own:4 *"])
+        self.assertTrue(text.endswith("raise WARMUP: memory:own:4 (base)"), text)
+
     def test_a_profile_counts_the_turn_alone_and_threads_that_began_in_it(self):
         before = {"loop": ThreadUse(False, 900, 70), "ended": ThreadUse(False, 500, 9)}
         after = {"loop": ThreadUse(False, 930, 78), "compiler": ThreadUse(True, 10, 2)}
