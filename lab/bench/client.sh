@@ -3,6 +3,7 @@
 # shellcheck shell=bash source=/dev/null disable=SC2034
 . lab/bench/programs.sh
 build_distribution
+build_lab
 find_peer redis
 facts
 mkdir -p "$WORK"
@@ -16,3 +17,16 @@ wait_for_port "$redis_port"
 PIDS+=("$!")
 wait_for_line "$WORK/claviger.log" '^ready$'
 http_port=$(sed -n 's/^http .*://p' "$WORK/claviger.log")
+
+# Puts a distance before both servers, and sets far_arguments for the program that measures it.
+start_relays() {
+  local distance=${DISTANCE:-20} ports callers
+  coproc relays {
+    exec "$JAVA" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 io.claviger.lab.bench.client.NodeRelays \
+      "distance=$distance" "ports=$http_port,$redis_port"
+  }
+  PIDS+=("$!")
+  read -ra ports <&"${relays[0]}"
+  read -ra callers <<<"${CALLERS:-1 16 64}"
+  far_arguments=("${ports[@]}" "$distance" "${FAR_ROUNDS:-5}" "${MEASURE:-600}" "${callers[@]}")
+}
