@@ -11,7 +11,7 @@ import { ITERATIONS_TO_CONNECT, ITERATIONS_TO_READ, Timeout } from './timers';
 import { IDLE_MS } from './times';
 import type { Server } from './url';
 
-const MAX_IDLE = 32;
+const MAX_IDLE = 72;
 const MAX_BODY_BYTES = 64 << 20;
 
 export interface HttpCall {

@@ -40,10 +40,10 @@ export type Lane = 'requests' | 'renewals' | 'endings';
 export class Transport {
   readonly #lanes: Record<Lane, Semaphore> = {
     /** Requests for locks, and the application's records. */
-    requests: new Semaphore(12),
+    requests: new Semaphore(32),
     renewals: new Semaphore(8),
     /** Releases, and the records that a job needs under its lock. With fewer than `requests`, held locks would pile up. */
-    endings: new Semaphore(16),
+    endings: new Semaphore(40),
   };
   /** The waiting calls of waiters and holders. Nothing queues for them, and each watch has one more. */
   readonly waits = new Semaphore(48);
