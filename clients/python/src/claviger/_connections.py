@@ -22,7 +22,7 @@ from ._url import Server
 SHORT_WAIT = 0.001
 """The wait of a call that only takes or keeps a position in the queue."""
 
-_MAX_IDLE = 64
+_MAX_IDLE = 32
 # Below the time after which the server closes an idle connection.
 _MAX_IDLE_SECONDS = 25.0
 _RESERVED_SECONDS = 0.5
