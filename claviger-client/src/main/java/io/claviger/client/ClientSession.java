@@ -78,7 +78,7 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
         this.pings = new ServerPingMonitor(settings, time, connector::execute, listener, timers);
         this.queue = new SendQueue(
                 heartbeats::sent,
-                new FrameWindow(time, connector.framesUnderWay(), settings.eagerSend()),
+                new FrameWindow(time, connector.framesUnderWay(), FrameWindow.WideFor.of(settings)),
                 new RequestBatchingPolicy(time, connector::isShared));
         this.connection = new SessionConnection(connector, time, queue, pings, new ConnectionHandler());
         this.outage = new OutageTimeoutPolicy(settings, time, queue);
@@ -128,9 +128,12 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
 
     @Override
     public boolean removeUnsent(PendingRequest request) {
+        boolean removed;
         synchronized (connection) {
-            return outage.takeBack(request);
+            removed = outage.takeBack(request);
         }
+        connection.flush();
+        return removed;
     }
 
     @Override

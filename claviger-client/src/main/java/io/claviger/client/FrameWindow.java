@@ -30,11 +30,23 @@ final class FrameWindow {
     /** The window is also narrow with this many bytes in flight, because a heartbeat travels behind them. */
     private static final int WIDE_BYTES = 32 * 1024;
 
+    /** The requests that may use the wide window. */
+    enum WideFor {
+        NONE,
+        EARLY,
+        ALL;
+
+        /** A session without a time to live ends with its connection. Its grants can outlast it (S17), and cannot be undone then. */
+        static WideFor of(ClientSettings settings) {
+            return settings.eagerSend() ? ALL : settings.sessionTtl().isZero() ? NONE : EARLY;
+        }
+    }
+
     private record Frame(long lastRequest, long sentNanos, int bytes) {}
 
     private final TimeSource time;
     private final int narrowFrames;
-    private final boolean eager;
+    private final WideFor wideFor;
     private final ArrayDeque<Frame> frames = new ArrayDeque<>();
     private long bytes;
 
@@ -45,10 +57,10 @@ final class FrameWindow {
     private long fastestNanos;
 
     /** Creates a window that always allows {@code narrowFrames}; see {@link Connector#framesUnderWay}. */
-    FrameWindow(TimeSource time, int narrowFrames, boolean eager) {
+    FrameWindow(TimeSource time, int narrowFrames, WideFor wideFor) {
         this.time = time;
         this.narrowFrames = narrowFrames;
-        this.eager = eager;
+        this.wideFor = wideFor;
     }
 
     boolean isEmpty() {
@@ -57,12 +69,13 @@ final class FrameWindow {
 
     /** Returns whether a frame with any requests may be sent. */
     boolean hasRoom() {
-        return narrow.size() < narrowFrames || (eager && hasEarlyRoom());
+        return narrow.size() < narrowFrames || (wideFor == WideFor.ALL && hasEarlyRoom());
     }
 
     /** Returns whether the wide window has room. */
     boolean hasEarlyRoom() {
-        return frames.size() < fastestNanos / NANOS_PER_FRAME
+        return wideFor != WideFor.NONE
+                && frames.size() < fastestNanos / NANOS_PER_FRAME
                 && bytes < WIDE_BYTES
                 && (frames.isEmpty()
                         || time.nanoTime() - frames.getFirst().sentNanos() < OVERDUE_FACTOR * fastestNanos);

@@ -81,7 +81,7 @@ final class PendingRequest {
     /** The command. Null for a query, which changes nothing. */
     final @Nullable Command command;
 
-    private final LongFunction<Request> requestFactory;
+    private LongFunction<Request> requestFactory;
     final ResponseHandler handler;
     final SendTime submitted;
     long sequence;
@@ -114,6 +114,12 @@ final class PendingRequest {
 
     Request request() {
         return requestFactory.apply(sequence);
+    }
+
+    /** Ignores the response, and lets a retry send another command. The server applies only the first command of a number. */
+    void replaceBy(Command other) {
+        completed = true;
+        requestFactory = number -> new Request.Apply(number, other);
     }
 
     /**

@@ -361,15 +361,7 @@ final class RemoteLockRequest implements ClaimHandle {
             // The notification of a grant may have come before the response.
             requested = queued || token != 0 ? null : lastRequest;
         }
-        if (requested == null || !sender.removeUnsent(requested)) {
-            return false;
-        }
-        if (requested.sent != null) {
-            // Both at once, so that a retry by the caller does not find its lock taken by this request.
-            sender.submit(new Command.Withdraw(Origin.NONE, key()), PendingRequest.IGNORED);
-            sender.releaseUnused(key());
-        }
-        return true;
+        return requested != null && sender.removeUnsent(requested);
     }
 
     /**

@@ -29,7 +29,7 @@ interface RequestSender {
 
     /**
      * Removes a request from the queue. Returns false if it was already sent, or has not reached the queue yet. A request that was
-     * sent {@linkplain FrameWindow early} counts as unsent, and the caller must undo its effect.
+     * sent {@linkplain FrameWindow early} counts as unsent, and is undone.
      */
     boolean removeUnsent(PendingRequest request);
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Queues the requests of a session, keeps the sent ones until their responses arrive, and makes frames of them. A
  * request gets its number when it is first sent, and keeps it when it is sent again. Guarded by its owner's lock.
  *
- * <p>For its caller, a request that is {@linkplain FrameWindow early} counts as unsent. If the caller gives it up, it still stays in
+ * <p>For its caller, a request that is {@linkplain FrameWindow early} counts as unsent. If the caller gives it up, its number stays in
  * flight, because the server needs each number.
  */
 final class SendQueue {
@@ -94,10 +94,16 @@ final class SendQueue {
         return heldBack;
     }
 
-    /** Removes a request from the queue, or ignores the response to an early one. Returns false for any other request. */
+    /** Removes a request from the queue, or undoes an early request for a lock. Returns false for any other request. */
     boolean removeUnsent(PendingRequest request) {
-        if (isEarly(request)) {
-            request.completed = true;
+        if (request.command instanceof Command.Acquire acquire && isEarly(request)) {
+            Command withdraw = new Command.Withdraw(Origin.NONE, acquire.key());
+            // If the request has not reached the server, a new connection must not make it.
+            request.replaceBy(withdraw);
+            // If it has, both commands come first, so that no later call of this client finds the lock taken by it.
+            for (Command undo : List.of(new Command.Release(Origin.NONE, acquire.key(), true), withdraw)) {
+                unsent.addFirst(new PendingRequest(undo, PendingRequest.IGNORED, request.submitted));
+            }
             return true;
         }
         return request.sent == null && unsent.remove(request);

@@ -101,6 +101,48 @@ class DistantServerTest extends VirtualFixture {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void L5_aCallThatHasFailedDoesNotBeatOneThatStillWaits(boolean reachesServer) {
+        VirtualClient client = distantClient("");
+        client.lose(!reachesServer, true);
+        List<CompletableFuture<Lease>> calls = call(client);
+        client.refuse(true);
+        client.cut();
+        passSeconds(4);
+        CompletableFuture<Optional<Lease>> later = client.locks.lock("x2").tryAcquireAsync();
+        passSeconds(3);
+        assertThat(failure(calls.get(2))).isInstanceOf(UnavailableException.class);
+
+        heal(client);
+        passSeconds(1.5);
+        assertThat(later.getNow(Optional.empty())).isPresent();
+    }
+
+    @Test
+    void L5_aNewConnectionDoesNotMakeARequestThatHasFailed() {
+        VirtualClient client = distantClient("");
+        callInAnOutage(client);
+        heal(client);
+        client.holdUp(true);
+        passSeconds(1.5);
+
+        assertTaken(b, "x1");
+        assertFree(b, "x2");
+        client.holdUp(false);
+    }
+
+    @Test
+    void aSessionThatEndsWithItsConnectionSendsNothingEarly() {
+        VirtualClient client = distantClient("?session-ttl=0s");
+        int before = client.commandsSent.get();
+        client.holdUp(true);
+        call(client);
+
+        assertThat(client.commandsSent.get() - before).isEqualTo(2);
+        client.holdUp(false);
+    }
+
     @Test
     void L5_aTimeoutOrACancellationEndsAnEarlyCallLikeAnUnsentOne() {
         VirtualClient client = distantClient("");

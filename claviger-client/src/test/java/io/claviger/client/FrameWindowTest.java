@@ -21,16 +21,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the window through the queue that uses it. */
 class FrameWindowTest {
     private final VirtualTime time = new VirtualTime();
-    private SendQueue queue = queue(true);
+    private SendQueue queue = queue(FrameWindow.WideFor.ALL);
 
-    private SendQueue queue(boolean eager) {
+    private SendQueue queue(FrameWindow.WideFor wideFor) {
         return new SendQueue(
-                (frame, sent) -> {}, new FrameWindow(time, 2, eager), new RequestBatchingPolicy(time, () -> false));
+                (frame, sent) -> {}, new FrameWindow(time, 2, wideFor), new RequestBatchingPolicy(time, () -> false));
     }
 
     @Test
     void earlyRequestsCountAsSentWhenTheNarrowWindowWouldHaveTakenThem() {
-        queue = queue(false);
+        queue = queue(FrameWindow.WideFor.EARLY);
         roundTrip(renewal(), 20_000);
         List<PendingRequest> releases = Stream.generate(this::release).limit(5).toList();
         assertThat(releases).allMatch(this::send);
@@ -46,7 +46,7 @@ class FrameWindowTest {
 
     @Test
     void earlyRequestsDoNotKeepAnotherOneFromTheNarrowWindow() {
-        queue = queue(false);
+        queue = queue(FrameWindow.WideFor.EARLY);
         roundTrip(renewal(), 20_000);
         List<PendingRequest> releases = Stream.generate(this::release).limit(5).toList();
         assertThat(releases).allMatch(this::send);

@@ -101,7 +101,7 @@ class RequestBatchingPolicyTest {
         Model(boolean gathers, int writeMicros, int distanceMicros) {
             this.queue = new SendQueue(
                     (frame, sent) -> heartbeats++,
-                    new FrameWindow(time, 2, true),
+                    new FrameWindow(time, 2, FrameWindow.WideFor.ALL),
                     new RequestBatchingPolicy(time, () -> gathers));
             this.writeMicros = writeMicros;
             this.distanceMicros = distanceMicros;

@@ -27,7 +27,7 @@ class SendQueueTest {
     void S7_aRequestOfARefusedConnectionCountsFromItsNextSending() {
         SendQueue queue = new SendQueue(
                 (frame, time) -> {},
-                new FrameWindow(new VirtualTime(), 2, false),
+                new FrameWindow(new VirtualTime(), 2, FrameWindow.WideFor.EARLY),
                 new RequestBatchingPolicy(new VirtualTime(), () -> false));
         SendTime first = SendTime.now(SystemTimeSource.INSTANCE);
         queue.opening(new Request.Open("", 1, ""), first);
@@ -49,7 +49,7 @@ class SendQueueTest {
         VirtualTime time = new VirtualTime();
         SendQueue queue = new SendQueue(
                 (frame, sent) -> {},
-                new FrameWindow(new VirtualTime(), 2, false),
+                new FrameWindow(new VirtualTime(), 2, FrameWindow.WideFor.EARLY),
                 new RequestBatchingPolicy(new VirtualTime(), () -> false));
         queue.opening(new Request.Open("", 1, ""), SendTime.now(time));
         PendingRequest first = send(queue, time);
@@ -200,7 +200,7 @@ class SendQueueTest {
     private static SendQueue newQueue() {
         return new SendQueue(
                 (frame, sent) -> {},
-                new FrameWindow(new VirtualTime(), 100, false),
+                new FrameWindow(new VirtualTime(), 100, FrameWindow.WideFor.EARLY),
                 new RequestBatchingPolicy(new VirtualTime(), () -> false));
     }
 
