@@ -116,7 +116,7 @@ public final class ProcessTerminator {
         if (!killing) {
             killing = true;
             String when =
-                    atOnce || grace.isZero() ? "now" : seconds(grace) + " s after " + (lacksTerm ? "INT" : "TERM");
+                    atOnce || grace.isZero() ? "now" : seconds(grace) + (lacksTerm ? " s after INT" : " s after TERM");
             reporter.accept("WARNING: still running " + when + ", sending KILL: " + pids(running));
         }
         running.forEach(ProcessHandle::destroyForcibly);
