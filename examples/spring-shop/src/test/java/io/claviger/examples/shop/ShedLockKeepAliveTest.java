@@ -11,6 +11,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,12 +34,13 @@ class ShedLockKeepAliveTest {
         ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1);
         try {
             LockProvider provider = lockProvider(locks.client(), scheduler);
-            assertThat(provider.lock(job())).isPresent();
+            SimpleLock lock = provider.lock(job()).orElseThrow();
             locks.advance(Duration.ofMinutes(40));
             scheduler.getQueue().iterator().next().run();
             locks.advance(Duration.ofMinutes(40));
 
             assertThat(provider.lock(job())).isEmpty();
+            lock.unlock();
         } finally {
             scheduler.shutdownNow();
         }
