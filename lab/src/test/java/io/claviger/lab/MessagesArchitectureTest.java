@@ -39,6 +39,7 @@ class MessagesArchitectureTest {
             "TlsFailure.java",
             "PeerTlsErrorFormatter.java",
             "JsonErrorPosition.java",
+            "LinkageErrorFormatter.java",
             "_background.py",
             // AWS
             "SdkErrorKind.java",
