@@ -111,7 +111,7 @@ class RunServerE2eTest {
     @Tag("full") // waits for the end of a session; RunLossE2eTest has the same in virtual time
     void serverThatGoesAway_stopsTheCommandInTime() throws Exception {
         String script = "trap 'echo term; exit 0' TERM; touch " + file("up") + "; while :; do sleep 0.05; done";
-        try (Program run = claviger("run", "--session-ttl=6s", "--grace=1s", "n", "--", "sh", "-c", script)) {
+        try (Program run = claviger("run", "--session-ttl=12s", "--grace=3s", "n", "--", "sh", "-c", script)) {
             await("the command runs").until(() -> Files.exists(file("up")));
             server.close();
             Program.Result result = run.await();
