@@ -15,13 +15,16 @@ import java.util.stream.Stream;
  * limit. The time runs from the first call. Not thread-safe.
  *
  * <p>A process that has got INT may be cleaning up, and a second signal would make many programs skip that. So it gets
- * its TERM only when the grace ends, and the grace then begins again.
+ * its TERM only when the grace ends, and KILL at most one second later.
  */
 public final class ProcessTerminator {
     /** The program of a shell. A login shell has a hyphen before its name. */
     private static final Pattern SHELL = Pattern.compile("(.*/)?-?((a|ba|rba|da|k|mk|ok|z|c|tc|fi|ya|po)?sh|ksh93)");
 
-    private final Duration grace;
+    /** The longest time by which a late TERM delays KILL. */
+    private static final Duration LATE_TERM_LIMIT = Duration.ofSeconds(1);
+
+    private Duration grace;
     private final Duration killLimit;
     private final Consumer<String> reporter;
 
@@ -71,7 +74,7 @@ public final class ProcessTerminator {
                 .anyMatch(SHELL.asMatchPredicate());
     }
 
-    /** Keeps the grace from beginning again, because the next holder may be waiting or working. */
+    /** Keeps a late TERM from delaying KILL, because the next holder may be waiting or working. */
     public void onLockLost() {
         lockLost = true;
     }
@@ -101,6 +104,7 @@ public final class ProcessTerminator {
         if (overdueNanos >= 0 && lacksTerm && !lockLost && !atOnce) {
             signalled.removeAll(interrupted);
             interrupted.clear();
+            grace = grace.compareTo(LATE_TERM_LIMIT) < 0 ? grace : LATE_TERM_LIMIT;
             startNanos = System.nanoTime();
             overdueNanos = -grace.toNanos();
         }

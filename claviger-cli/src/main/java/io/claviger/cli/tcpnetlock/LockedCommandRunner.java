@@ -79,7 +79,7 @@ final class LockedCommandRunner {
      *
      * <p><b>Blocks</b> as long as the command runs, even after a signal. After the loss of the server, the time is
      * limited to {@link #GRACE} plus {@link #KILL_LIMIT}. The same limit applies to processes that a signalled command
-     * leaves behind. After INT, these can get a second grace.
+     * leaves behind. After INT, these can get one more second.
      */
     RunResult await() throws InterruptedException {
         RunResult outcome = handleEvents();

@@ -76,6 +76,15 @@ class ProcessTerminatorTest {
     }
 
     @Test
+    void aLateTermDelaysKillByOneSecondAtMost() throws Exception {
+        Process process = start("sh", "-c", "trap '' TERM; exec cat");
+        await("the trap").until(() -> process.info().command().orElse("").endsWith("cat"));
+        assertThat(statusAfterAllSteps(after(Signals.Kind.INT, process, Duration.ofMillis(1100)), process))
+                .isEqualTo(BY_KILL);
+        assertThat(reported).singleElement().asString().contains("still running 1 s after TERM, sending KILL");
+    }
+
+    @Test
     void aProcessThatOutlastsTermGetsKill() throws Exception {
         Process process = start("cat");
         assertThat(statusAfterAllSteps(after(Signals.Kind.TERM, process, SHORT), process))
@@ -84,7 +93,7 @@ class ProcessTerminatorTest {
     }
 
     @Test
-    void withoutTheLockThereIsNoSecondGrace_andTheWarningNamesInt() throws Exception {
+    void withoutTheLockThereIsNoLateTerm_andTheWarningNamesInt() throws Exception {
         Process process = start("cat");
         ProcessTerminator terminator = after(Signals.Kind.INT, process, SHORT);
         terminator.onLockLost();
