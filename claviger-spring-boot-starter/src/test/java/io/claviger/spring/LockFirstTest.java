@@ -3,6 +3,7 @@ package io.claviger.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.CurrentLeases;
+import io.claviger.LockClient;
 import io.claviger.spring.internal.advice.CustomValidatorFinder;
 import jakarta.servlet.Filter;
 import jakarta.validation.Constraint;
@@ -211,6 +212,38 @@ class LockFirstTest {
         assertThat(log.getAll().lines().filter(line -> line.contains("claviger.lock-first")))
                 .noneMatch(line -> line.contains("AsyncExecutionInterceptor"));
         assertThat(log.getAll()).doesNotContain("takes no lock");
+    }
+
+    static class Reports {
+        static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+
+        public String tenant() {
+            return TENANT.get();
+        }
+
+        @Async
+        @Locked("{@reports.tenant()}/report")
+        public CompletableFuture<String> write(LockClient client) {
+            return CompletableFuture.completedFuture(
+                    client.lock("shop/report").tryAcquire().isPresent() ? "free" : "held");
+        }
+    }
+
+    @Test
+    void withLockFirst_aMethodThatReturnsAStageIsLockedInItsCallersThread() {
+        bare.withUserConfiguration(EarlyAsync.class, Beans.class)
+                .withBean("reports", Reports.class)
+                .withPropertyValues("claviger.lock-first=true")
+                .run(context -> {
+                    Reports.TENANT.set("shop");
+                    try {
+                        assertThat(context.getBean(Reports.class).write(context.getBean(LockClient.class)))
+                                .succeedsWithin(Duration.ofMinutes(1))
+                                .isEqualTo("held");
+                    } finally {
+                        Reports.TENANT.remove();
+                    }
+                });
     }
 
     @EnableAsync(order = Ordered.HIGHEST_PRECEDENCE)

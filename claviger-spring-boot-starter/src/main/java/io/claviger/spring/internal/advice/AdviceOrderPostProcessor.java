@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiPredicate;
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -31,7 +32,8 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Moves the advice that must precede a lock in front of it (SPEC S20). Methods without {@link Locked} keep their order.
- * With {@code claviger.lock-first=true}, it moves only {@code @Async} and the advice of run-once jobs.
+ * With {@code claviger.lock-first=true}, it moves only the advice of run-once jobs, and an {@code @Async} that would
+ * let its method run without the lock.
  *
  * <p>Order numbers cannot do this: validation and Spring's retry ignore them, a transaction can have any number, and
  * the position of a retry differs from method to method. So each such advisor is split in two: one before the lock, and
@@ -170,7 +172,10 @@ public final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartI
 
     private AdvicePosition positionOf(Advisor advisor, List<Advisor> inside, Method method, Class<?> type) {
         AdviceKind kind = kindOf(advisor);
-        if (kind != AdviceKind.ASYNC && !reordered.matches(method, type)) {
+        // A lock is kept until a returned stage completes, so only other methods would run after the release.
+        boolean wouldLoseLock =
+                kind == AdviceKind.ASYNC && !CompletionStage.class.isAssignableFrom(method.getReturnType());
+        if (!wouldLoseLock && !reordered.matches(method, type)) {
             return AdvicePosition.INSIDE;
         }
         Method specific = AopUtils.getMostSpecificMethod(method, type);
