@@ -18,6 +18,9 @@ import java.util.ArrayDeque;
 final class FrameWindow {
     private static final long NANOS_PER_FRAME = 100_000;
 
+    /** With faster commands, CPU time limits the rate, and early frames only cost more of it. */
+    private static final long EARLY_FROM_NANOS = 1_000_000;
+
     /** A command that takes longer has met a stall, and tells nothing about the distance. */
     private static final long FARTHEST_NANOS = 400_000_000;
 
@@ -74,7 +77,7 @@ final class FrameWindow {
 
     /** Returns whether the wide window has room. */
     boolean hasEarlyRoom() {
-        return wideFor != WideFor.NONE
+        return (wideFor == WideFor.ALL || (wideFor == WideFor.EARLY && fastestNanos >= EARLY_FROM_NANOS))
                 && frames.size() < fastestNanos / NANOS_PER_FRAME
                 && bytes < WIDE_BYTES
                 && (frames.isEmpty()

@@ -66,6 +66,15 @@ class FrameWindowTest {
         assertThat(framesUntilFull()).isEqualTo(frames);
     }
 
+    @ParameterizedTest
+    @CsvSource({"999, 2", "1000, 5"})
+    void aNearServerGetsNoEarlyRequests(int micros, int sent) {
+        queue = queue(FrameWindow.WideFor.EARLY);
+        roundTrip(renewal(), micros);
+
+        assertThat(Stream.generate(this::release).limit(5).filter(this::send)).hasSize(sent);
+    }
+
     @Test
     void aBusyServerIsNoDistantOne() {
         roundTrip(renewal(), 40);
