@@ -3,12 +3,14 @@ package io.claviger;
 import io.claviger.backend.GrantFuture;
 import io.claviger.backend.TimeLimitedLease;
 import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.LimitShares;
 import io.claviger.internal.holds.LockNamespace;
 import io.claviger.internal.holds.LockTarget;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -34,7 +36,9 @@ final class BackendLock extends AbstractDistributedLock implements DistributedSe
 
     @Override
     public String toString() {
-        return "Lock[" + name() + ", " + permits + " of " + capacity + "]";
+        OptionalInt limit = LimitShares.limit(permits, capacity);
+        return "Lock[" + name() + ", " + (limit.isPresent() ? "limit " + limit.getAsInt() : permits + " of " + capacity)
+                + "]";
     }
 
     @Override

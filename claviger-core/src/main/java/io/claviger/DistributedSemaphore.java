@@ -5,7 +5,8 @@ package io.claviger;
  * takes one permit.
  *
  * <p>Thread-safe. While a name is held or waited for, all clients must request it with the same capacity. A request
- * with another capacity fails with a {@link RejectedException} (SPEC S10).
+ * with another capacity fails with a {@link RejectedException} (SPEC S10). For a number of holders that can
+ * change, use {@link LockClient#limit}.
  */
 public interface DistributedSemaphore extends DistributedLock {
 

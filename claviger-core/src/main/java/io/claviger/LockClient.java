@@ -1,5 +1,6 @@
 package io.claviger;
 
+import io.claviger.internal.LimitShares;
 import io.claviger.internal.holds.LockedTaskRunner;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.once.CalendarPeriod;
@@ -91,6 +92,33 @@ public interface LockClient extends AutoCloseable {
      * @throws UnsupportedOperationException if the backend lacks {@link Capability#SEMAPHORES}
      */
     DistributedSemaphore semaphore(String name, int capacity, LockOptions options);
+
+    /**
+     * Returns a lock that up to {@code limit} callers hold at once. A grant lasts until it is released or this client
+     * is closed.
+     *
+     * @see #limit(String, int, LockOptions)
+     */
+    default DistributedLock limit(String name, int limit) {
+        return limit(name, limit, LockOptions.DEFAULT);
+    }
+
+    /**
+     * Returns a lock that up to {@code limit} callers hold at once. Unlike the capacity of a semaphore, the limit can
+     * change while the name is in use, for example during a rollout.
+     *
+     * <p>The holders never outnumber the greatest limit among them. If all callers agree, the limit is exact (SPEC
+     * S21). A name that is in use as another kind of lock refuses the request with a {@link RejectedException}. So does
+     * DynamoDB, if one item cannot serve that many holders.
+     *
+     * @param limit the number of holders, from 1 to 46,340
+     * @throws IllegalArgumentException if the name or the limit is not allowed
+     * @throws UnsupportedOperationException if the backend lacks {@link Capability#SEMAPHORES}
+     */
+    default DistributedLock limit(String name, int limit, LockOptions options) {
+        int permits = LimitShares.permits(limit);
+        return semaphore(name, LimitShares.CAPACITY, options).permits(permits);
+    }
 
     /** Returns a reader-writer lock. A grant lasts until it is released or this client is closed. */
     default DistributedReadWriteLock readWriteLock(String name) {

@@ -7,6 +7,7 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
 import io.claviger.internal.AccessDenialReason;
+import io.claviger.internal.LimitShares;
 import io.claviger.internal.Reasons;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.wire.RecordLimit;
@@ -56,14 +57,21 @@ public final class EngineErrorTranslator {
     private static String describe(AcquireRequest request, Rejection reason) {
         String name = "'" + request.name() + "'";
         return switch (reason) {
-            case CAPACITY_MISMATCH ->
-                name + " is in use with another capacity than " + request.capacity()
-                        + "; all who use a name must agree on its capacity";
+            case CAPACITY_MISMATCH -> name + describeOtherCapacity(request);
             case TOO_MANY_WAITERS ->
                 name + " has " + EngineLimits.MAX_WAITERS_PER_NAME + " waiters, which is the limit; try again later";
             case TOO_MANY_CLAIMS, UNKNOWN_SESSION, NO_MEMORY, NO_STORAGE -> describe(reason);
             default -> name + " was refused: " + describe(reason);
         };
+    }
+
+    private static String describeOtherCapacity(AcquireRequest request) {
+        if (LimitShares.limit(request.permits(), request.capacity()).isPresent()) {
+            return " is in use as another kind of lock, not with a limit. Give the limit a name of its own";
+        }
+        return " is in use with another capacity than " + request.capacity()
+                + "; all who use a name must agree on its capacity. For a number of holders that can change, let all"
+                + " of them use a limit";
     }
 
     /** Returns a message for the reason of a rejection. */

@@ -21,7 +21,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Tests for mutual exclusion, tokens, cancelled requests and capacities: S1 to S3, S9 to S11. */
+/** Tests for mutual exclusion, tokens, cancelled requests and capacities: S1 to S3, S9 to S11, S21. */
 @SuppressWarnings("MemberName")
 abstract class SafetyContract extends ContractFixture {
     private static final int RACES = Effort.times(40);
@@ -233,6 +233,38 @@ abstract class SafetyContract extends ContractFixture {
                     .hasMessageContaining("2");
         }
         take(semaphore.permits(2));
+    }
+
+    @Test
+    final void S21_aLimitCanChangeWhileItIsInUse() {
+        assumeCapability(Capability.SEMAPHORES);
+        Lease first = take(a.limit(name(), 2));
+        Lease second = take(a.limit(name(), 2));
+        assertTaken(b.limit(name(), 2));
+        assertTaken(b.limit(name(), 4));
+
+        first.close();
+        Lease third = take(b.limit(name(), 4));
+        take(b.limit(name(), 4));
+        assertTaken(c.limit(name(), 4));
+
+        second.close();
+        take(c.limit(name(), 4));
+        take(c.limit(name(), 4));
+        assertTaken(a.limit(name(), 4));
+
+        third.close();
+        assertTaken(a.limit(name(), 2));
+    }
+
+    @Test
+    final void S21_aLimitSharesNoNameWithACapacity() {
+        assumeCapability(Capability.SEMAPHORES);
+        Lease semaphore = take(a.semaphore(name(), 2));
+        assertThat(failure(b.limit(name(), 2).acquireAsync())).isInstanceOf(RejectedException.class);
+        semaphore.close();
+        take(b.limit(name(), 2));
+        assertThat(failure(a.semaphore(name(), 2).acquireAsync())).isInstanceOf(RejectedException.class);
     }
 
     @Test

@@ -114,6 +114,10 @@ final class ReadmeExamples {
         client.runLocked(slots.permits(3), three -> System.out.println("counts as three"));
     }
 
+    void oneOfTwenty(LockClient client) throws InterruptedException {
+        client.runLocked(client.limit("api", 20), slot -> System.out.println("one of twenty"));
+    }
+
     void readersAndWriters(LockClient client) throws InterruptedException {
         DistributedReadWriteLock catalogue = client.readWriteLock("catalogue");
         client.runLocked(catalogue.readLock(), lease -> System.out.println("one of many readers"));

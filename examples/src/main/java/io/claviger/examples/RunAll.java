@@ -60,6 +60,7 @@ public final class RunAll {
             examples.waitForAWhile(client);
             examples.inSteps(client, List.of("invoice 1", "invoice 2"));
             examples.oneOfTen(client);
+            examples.oneOfTwenty(client);
             examples.readersAndWriters(client);
             examples.withoutBlocking(client).join();
             ReadmeExamples.asAJavaLock(client);

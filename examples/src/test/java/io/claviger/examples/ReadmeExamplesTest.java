@@ -52,6 +52,7 @@ class ReadmeExamplesTest {
             assertThat(ReadmeExamples.withAResult(client, new HashMap<>(Map.of("next", "invoice 3"))))
                     .isEqualTo("invoice 3");
             examples.oneOfTen(client);
+            examples.oneOfTwenty(client);
             examples.readersAndWriters(client);
             examples.withoutBlocking(client).join();
             ReadmeExamples.asAJavaLock(client);

@@ -4,8 +4,10 @@ import io.claviger.Capability;
 import io.claviger.Lease;
 import io.claviger.LockOptions;
 import io.claviger.engine.EngineLimits;
+import io.claviger.internal.LimitShares;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * The permits of a name that a lock takes. Decides what a grant means for a nested request (SPEC R3, R4).
@@ -82,6 +84,10 @@ public record LockTarget(
     private String kind() {
         if (isReadWrite()) {
             return permits == capacity ? "as a writer" : "as a reader";
+        }
+        OptionalInt limit = LimitShares.limit(permits, capacity);
+        if (limit.isPresent()) {
+            return "with a limit of " + limit.getAsInt();
         }
         return capacity == 1 ? "as a mutex" : "with " + permits + " of " + capacity + " permits";
     }

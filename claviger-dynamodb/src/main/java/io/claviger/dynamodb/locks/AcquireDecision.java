@@ -116,18 +116,10 @@ final class AcquireDecision {
     /** Returns why the table could not renew the request's grant beside the others; empty = it could. */
     Optional<String> overload() {
         LockItemView view = expiryTracker.view();
-        StoredGrant requested = new StoredGrant(
-                RenewalLoadEstimator.slotPrefix(head.requested.options()),
-                "",
-                head.leaseNanos,
-                head.requested.permits(),
-                0,
-                label,
-                head.requested.options().actor().orElse(""));
         return RenewalLoadEstimator.overloadReason(
                 head.requested.name(),
                 view == null ? List.of() : liveGrants(view).toList(),
-                requested);
+                RenewalLoadEstimator.plannedGrant(head, label));
     }
 
     private boolean fitsBeside(List<StoredGrant> grants) {

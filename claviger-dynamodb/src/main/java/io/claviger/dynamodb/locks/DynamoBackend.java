@@ -186,6 +186,10 @@ public final class DynamoBackend implements LockBackend {
         }
         requested.options().lease().ifPresent(DynamoLockClaim::checkLease);
         DynamoLockRequest request = new DynamoLockRequest(requested, leaseNanos(requested.options()));
+        Optional<String> tooLarge = RenewalLoadEstimator.limitError(request, settings.label());
+        if (tooLarge.isPresent()) {
+            return CompletableFuture.failedFuture(new RejectedException(tooLarge.get()));
+        }
         request.outcome().whenComplete((lease, failure) -> {
             if (request.outcome().isCancelled()) {
                 onLoop(() -> queue(requested.name()).withdraw(request));

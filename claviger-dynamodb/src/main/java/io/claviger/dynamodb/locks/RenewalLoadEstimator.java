@@ -3,6 +3,7 @@ package io.claviger.dynamodb.locks;
 import io.claviger.LockOptions;
 import io.claviger.dynamodb.items.MultiPermitItemLayout;
 import io.claviger.dynamodb.items.StoredGrant;
+import io.claviger.internal.LimitShares;
 import java.util.List;
 import java.util.Optional;
 
@@ -35,13 +36,57 @@ final class RenewalLoadEstimator {
             bytes += MultiPermitItemLayout.bytes(grant);
             renewals += renewalsPerSecond(grant);
         }
-        long units = (long) Math.ceil(renewals * Math.ceil((double) bytes / UNIT_BYTES));
+        long units = unitsPerSecond(renewals, bytes);
         if (present.isEmpty() || units <= MAX_UNITS_PER_SECOND) {
             return Optional.empty();
         }
         return Optional.of("'" + name + "' has " + present.size() + " holders and cannot take this one: their renewals"
                 + " would need " + units + " write units a second, but DynamoDB gives a partition "
                 + MAX_UNITS_PER_SECOND + ". Use a longer lease, fewer holders, or several names");
+    }
+
+    /**
+     * Returns why an item could not serve all holders of a limit, if they were like this one; empty = it could, or the
+     * request has no limit.
+     */
+    static Optional<String> limitError(DynamoLockRequest request, String label) {
+        String name = request.requested.name();
+        int limit = LimitShares.limit(request.requested.permits(), request.requested.capacity())
+                .orElse(1);
+        if (limit == 1) {
+            return Optional.empty();
+        }
+        StoredGrant grant = plannedGrant(request, label);
+        long emptyBytes = MultiPermitItemLayout.bytesWithoutGrants(name);
+        long grantBytes = MultiPermitItemLayout.bytes(grant);
+        int possible = Math.min(limit, AcquireDecision.MAX_GRANTS);
+        while (possible > 1
+                && unitsPerSecond(possible * renewalsPerSecond(grant), emptyBytes + possible * grantBytes)
+                        > MAX_UNITS_PER_SECOND) {
+            possible--;
+        }
+        return possible == limit
+                ? Optional.empty()
+                : Optional.of("the limit " + limit + " is too large for DynamoDB: '" + name + "' can have " + possible
+                        + " holders with this lease. Use a smaller limit"
+                        + (limit > AcquireDecision.MAX_GRANTS ? "" : ", a longer lease,") + " or several names");
+    }
+
+    /** Returns a grant with the size and the renewals of the one that a request would get. */
+    static StoredGrant plannedGrant(DynamoLockRequest request, String label) {
+        LockOptions options = request.requested.options();
+        return new StoredGrant(
+                slotPrefix(options),
+                "",
+                request.leaseNanos,
+                request.requested.permits(),
+                0,
+                label,
+                options.actor().orElse(""));
+    }
+
+    private static long unitsPerSecond(double renewalsPerSecond, long itemBytes) {
+        return (long) Math.ceil(renewalsPerSecond * Math.ceil((double) itemBytes / UNIT_BYTES));
     }
 
     private static double renewalsPerSecond(StoredGrant grant) {

@@ -102,6 +102,22 @@ class CrowdsTest extends VirtualTimeFixture {
 
         assertThat(refusal).hasMessageContaining("'x' is in use with another capacity than 1");
         assertThat(Reasons.has(refusal, Rejection.CAPACITY_MISMATCH)).isTrue();
+        assertThat(refusal).hasMessageContaining("use a limit");
+        assertThat(failure(b.limit("x", 2).acquireAsync()))
+                .hasMessageContaining("'x' is in use as another kind of lock");
+    }
+
+    @Test
+    void S21_aLimitThatOneItemCannotServeIsRefusedAtOnce() {
+        assertThat(failure(b.limit("x", 300).acquireAsync()))
+                .hasMessageContainingAll("the limit 300 is too large for DynamoDB", "a longer lease");
+        assertThat(failure(b.limit("x", 1_001, LockOptions.lease(Duration.ofHours(1)))
+                        .acquireAsync()))
+                .hasMessageEndingWith("can have 1000 holders with this lease. Use a smaller limit or several names");
+        assertThat(tableOfB.writes).isEmpty();
+
+        assertThat(b.limit("x", 300, LONG_LEASE).tryAcquire()).isPresent();
+        assertThat(b.semaphore("y", 5_000).tryAcquire()).as("a capacity").isPresent();
     }
 
     private List<Lease> takeAll(DistributedSemaphore semaphore, int count) {
