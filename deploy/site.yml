@@ -90,6 +90,7 @@ nav:
   - Contribute:
       - Contributing: contributing.md
       - Architecture: ARCHITECTURE.md
+      - How a job starts: internals/jobs.md
       - Memory of a server: internals/memory.md
       - Changes to JRaft: internals/jraft.md
       - Stored formats: reference/stored-formats.md
