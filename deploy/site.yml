@@ -83,6 +83,7 @@ nav:
       - Changelog: changelog.md
   - Migrate:
       - ShedLock: migration/shedlock.md
+      - Redisson: migration/redisson.md
       - tcpnetlock: migration/tcpnetlock.md
       - LDLM: migration/ldlm.md
       - lynk: migration/lynk.md
