@@ -39,7 +39,12 @@ export interface PoolOptions extends LeaseOptions {
 }
 
 export interface LockOptions extends PoolOptions {
-  /** The permits of a semaphore. */
+  /**
+   * The number of holders, from 1 to 46,340. Callers may name different limits, as during a rollout. The holders then
+   * never outnumber the greatest limit among them.
+   */
+  limit?: number;
+  /** The permits of a semaphore. All callers must name the same capacity. */
   capacity?: number;
   /** The number of permits to take. Default: 1. */
   permits?: number;

@@ -6,13 +6,17 @@ import { quote, warnOnce } from './messages';
 import { DEFAULT_TTL_MS } from './times';
 
 const MAX_TTL_MS = 7 * DAY_MS;
+/** A limit takes its share of this capacity, in all languages. */
+const CAPACITY_OF_LIMITS = 2 ** 31 - 2;
+/** Above it, the rounded share can admit more holders. */
+const MAX_LIMIT = 46_340;
 
 export const LEASE_OPTIONS = ['timeoutMs', 'ttlMs', 'atMostMs', 'signal'];
 export const POOL_OPTIONS = [...LEASE_OPTIONS, 'atLeastMs', 'actor'];
-export const LOCK_OPTIONS = [...POOL_OPTIONS, 'capacity', 'permits', 'mode'];
+export const LOCK_OPTIONS = [...POOL_OPTIONS, 'limit', 'capacity', 'permits', 'mode'];
 
 /** The checked arguments of a request. They are the same in each of its calls (H2). */
-export interface LockSpec extends Omit<LockOptions, 'signal'> {
+export interface LockSpec extends Omit<LockOptions, 'signal' | 'limit'> {
   readonly name: string;
   readonly ttlMs: number;
   readonly timeoutMs: number;
@@ -28,16 +32,8 @@ export function specOf(
   defaultTimeoutMs = Infinity,
 ): LockSpec {
   check.options(options, known);
-  const {
-    timeoutMs = defaultTimeoutMs,
-    ttlMs = DEFAULT_TTL_MS,
-    atMostMs,
-    atLeastMs = 0,
-    actor,
-    capacity,
-    permits,
-    mode,
-  } = options;
+  const { timeoutMs = defaultTimeoutMs, ttlMs = DEFAULT_TTL_MS, atMostMs, atLeastMs = 0, actor, mode } = options;
+  const { capacity, permits } = options.limit === undefined ? options : shareOfLimit(options);
   if (mode !== undefined && mode !== 'read' && mode !== 'write') throw new RangeError("mode must be 'read' or 'write'");
   if (mode && (capacity ?? permits) !== undefined)
     throw new RangeError('mode cannot be combined with capacity or permits');
@@ -58,4 +54,16 @@ export function specOf(
     mode,
     cancel: Cancellation.of(options.signal),
   };
+}
+
+function shareOfLimit({ limit, capacity, permits, mode }: LockOptions): { capacity: number; permits: number } {
+  if (capacity !== undefined || permits !== undefined || mode !== undefined) {
+    throw new RangeError(
+      'limit cannot be combined with capacity, permits or mode, because it counts each holder once. Pass either limit or these',
+    );
+  }
+  if (typeof limit === 'number' && limit > MAX_LIMIT)
+    throw new RangeError(`limit must be at most ${MAX_LIMIT} to be exact, but it is ${limit}. For more, use capacity`);
+  const share = Math.floor(CAPACITY_OF_LIMITS / check.count('limit', limit, MAX_LIMIT));
+  return { capacity: CAPACITY_OF_LIMITS, permits: share };
 }

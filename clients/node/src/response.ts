@@ -92,6 +92,8 @@ export class Response {
         ? `${name} refuses the password. Check password, passwordFile or their variables`
         : `${name} needs a password. Pass passwordFile, or set CLAVIGER_PASSWORD_FILE${inJob}`;
     }
+    if (this.code === 'other_capacity')
+      return `${this.reason}. Only the option limit may differ between callers, if all of them pass it`;
     if (this.code || (this.status === 403 && this.fields.error)) return this.reason;
     if (this.status >= 300 && this.status < 400)
       return `${name} redirects the call, and the client follows no redirect. Use the final URL`;

@@ -28,6 +28,35 @@ test('semaphores and reader-writer locks admit what fits', async ({ client, name
   }
 });
 
+test('S21 an agreed limit is exact, and a limit changes while it is in use', async ({ client, name }) => {
+  const take = limit => client.tryAcquire(name, { limit });
+  const old = [await take(2), await take(2)];
+  assert.equal(await take(4), undefined);
+  await old[0].release();
+  const leases = [await take(4), await take(4)];
+  assert.equal(await take(4), undefined);
+  await old[1].release();
+  leases.push(await take(4));
+  assert.equal(await take(2), undefined);
+  assert.equal(await client.withLock(name, () => take(4), { limit: 4, timeoutMs: 0 }), undefined);
+  await assert.rejects(client.tryAcquire(name, { capacity: 4 }), /Only the option limit may differ/);
+  for (const lease of leases) await lease.release();
+});
+
+test('S21 a limit takes the same share as in the other languages', async ({ client, name }) => {
+  for (const [limit, permits] of [
+    [1, 2147483646],
+    [10, 214748364],
+    [20, 107374182],
+    [46_340, 46341],
+  ]) {
+    const lease = await client.acquire(name, { limit });
+    assert.equal((await server.state(name)).holders[0].permits, permits);
+    assert.equal(await client.tryAcquire(name, { capacity: 2147483646, permits: 2147483646 - permits + 1 }), undefined);
+    await lease.release();
+  }
+});
+
 for (const [cause, options, stop] of [
   [/revoked/, {}, (_, name) => server.revoke(name)],
   [/atMostMs/, { atMostMs: 500 }, () => {}],
@@ -182,6 +211,13 @@ test('wrong arguments are refused with their cause', async ({ client, name }) =>
     [() => client.acquire(name, { timeoutMs: NaN }), /timeoutMs/],
     [() => client.acquire(name, AbortSignal.abort()), /Pass \{ signal \}/],
     [() => client.acquire(name, { permits: 2 }), /needs the capacity/],
+    ...[0, 1.5, NaN, '10', null].map(limit => [() => client.acquire(name, { limit }), /limit must be an? /]),
+    [() => client.acquire(name, { limit: 46_341 }), /at most 46340 .* use capacity/],
+    ...[{ capacity: 3 }, { permits: 1 }, { mode: 'read' }].map(other => [
+      () => client.acquire(name, { limit: 3, ...other }),
+      /limit cannot be combined .* Pass either/,
+    ]),
+    [() => client.pool(name, ['a']).acquire({ limit: 1 }), /"limit" is not an option/],
     [() => client.acquire('\ud800'), /surrogate/],
     [() => client.withLock(name, Promise.resolve()), /a function, not a promise/],
     [() => client.withLock(name, async function* () {}), /generator/],

@@ -88,8 +88,13 @@ def test_an_example_says_why_it_has_no_answer_and_shows_no_secret(example):
     assert "refused" in line.lower() and "sesame" not in line and "requests/" not in line
 
 
+def test_the_limit_and_the_semaphore(server, start):
+    output, errors = start(recipe("partner.py"), CLAVIGER_URL=server.url).communicate(timeout=LIMIT)
+    assert (output, errors) == ("one of twenty\na quarter of the permits\n", "")
+
+
 def test_the_one_time_job(server, start):
-    outputs = [start(blocks("python")[1], CLAVIGER_URL=server.url).communicate(timeout=LIMIT)[0] for _ in range(2)]
+    outputs = [start(blocks("python")[2], CLAVIGER_URL=server.url).communicate(timeout=LIMIT)[0] for _ in range(2)]
     assert outputs == ["migrated here\n", "migrated before\n"]
 
 

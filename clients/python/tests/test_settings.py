@@ -52,6 +52,7 @@ def test_wrong_urls(url, message):
         *(("ttl", value) for value in ("30", True, math.nan, math.inf, 0, None, 604_801, 10**400)),
         *(("name", value) for value in ("", b"a", None, "\ud800", "😀" * 32_769)),
         *(("timeout", value) for value in (-1, False, math.nan)),
+        *(("limit", value) for value in (0, -1, 2.0, True, False, "10", 46_341)),
         *(("capacity", value) for value in (0, 2.0, True)),
         *(("permits", 2), ("mode", "shared"), ("at_least", "1m"), ("on_lost", 1)),
     ],
@@ -60,6 +61,12 @@ def test_wrong_urls(url, message):
 def test_a_wrong_argument_is_refused_by_name(client, argument, value):
     with pytest.raises((TypeError, ValueError), match=f"^{argument} "):
         client.lock(**{"name": "a", argument: value})
+
+
+@pytest.mark.parametrize("other", [{"capacity": 3}, {"permits": 1}, {"mode": "read"}])
+def test_a_limit_stands_alone(client, other):
+    with pytest.raises(ValueError, match=r"^limit cannot be combined .* Pass either"):
+        client.lock("a", limit=3, **other)
 
 
 def test_a_server_without_a_port_keeps_its_meaning_and_gets_a_warning():

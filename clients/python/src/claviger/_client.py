@@ -28,6 +28,8 @@ L = TypeVar("L", bound=Lockable[Any])
 DEFAULT_TTL = 30.0
 MAX_TTL = 604_800
 _MAX_CAPACITY = 2**31 - 2
+# A limit takes its share of that capacity, in all languages. Above this one, the rounded share can admit more holders.
+_MAX_LIMIT = 46_340
 
 
 def connect(
@@ -92,6 +94,7 @@ class Client:
         ttl: Duration = DEFAULT_TTL,
         at_least: Duration = 0,
         at_most: Duration | None = None,
+        limit: int | None = None,
         capacity: int | None = None,
         permits: int | None = None,
         mode: Literal["read", "write"] | None = None,
@@ -105,14 +108,17 @@ class Client:
         ttl: how long the lock stays taken after its last renewal, from 1 s to 7 days.
         at_least: how long the lock stays taken after its grant, even if it is released earlier.
         at_most: the time limit of the work. The holder then sees a loss, but the lock stays until it is released.
-        capacity, permits: the permits of a semaphore, and the number to take, by default 1.
+        limit: the number of holders, from 1 to 46,340. Callers may name different limits, as during a rollout. The
+            holders then never outnumber the greatest limit among them.
+        capacity, permits: the permits of a semaphore, and the number to take, by default 1. All callers must name the
+            same capacity.
         mode: the side of a reader-writer lock.
         actor: the name of the job. The server refuses a request that would deadlock with other named jobs.
         on_lost: a callback, as for `Lease.on_lost`.
         template: True lets a decorator fill a name such as "account/{account_id}" from the arguments of each call.
             False takes such a name as it is, without a warning.
         """
-        spec = _spec(name, ttl, at_least, at_most, actor, on_lost, _kind(capacity, permits, mode))
+        spec = _spec(name, ttl, at_least, at_most, actor, on_lost, _kind(limit, capacity, permits, mode))
         return _with_template(Lock(self._contexts, spec, _arguments.timeout(timeout), on_lost), template)
 
     def pool(
@@ -295,8 +301,17 @@ def _spec(
     return LockSpec(checked, round(_arguments.seconds("ttl", ttl, 1, MAX_TTL), 3), more, limit)
 
 
-def _kind(capacity: object, permits: object, mode: object) -> dict[str, object]:
+def _kind(limit: object, capacity: object, permits: object, mode: object) -> dict[str, object]:
     """Returns the fields that specify which kind of lock a request takes."""
+    if limit is not None:
+        if capacity is not None or permits is not None or mode is not None:
+            raise ValueError(
+                "limit cannot be combined with capacity, permits or mode, because it counts each holder once."
+                " Pass either limit or these"
+            )
+        if isinstance(limit, int) and limit > _MAX_LIMIT:
+            raise ValueError(f"limit must be at most {_MAX_LIMIT} to be exact, but it is {limit}. For more, use capacity")
+        return {"capacity": _MAX_CAPACITY, "permits": _MAX_CAPACITY // _arguments.count("limit", limit, _MAX_LIMIT)}
     if mode is not None:
         if mode not in ("read", "write"):
             raise ValueError(f"mode must be 'read' or 'write', but it is {mode!r}")

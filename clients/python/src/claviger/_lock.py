@@ -1,4 +1,4 @@
-"""A lock, a semaphore, or one side of a reader-writer lock."""
+"""A lock, a limit, a semaphore, or one side of a reader-writer lock."""
 
 from __future__ import annotations
 

@@ -87,6 +87,8 @@ class Response:
             cause = f"{self.server} needs the right password. Pass password_file=, or set CLAVIGER_PASSWORD_FILE"
             if os.environ.get("CLAVIGER_LOCK") and not any(os.environ.get(name) for name in _PASSWORD_VARIABLES):
                 cause += ". This program is within a job, for which claviger run has removed CLAVIGER_PASSWORD"
+        elif self.code == "other_capacity":
+            cause = f"{self.reason}. Only limit= may differ between callers, if all of them pass it"
         elif self.code or (self.status == 403 and self.text("error")):
             cause = self.reason
         elif 300 <= self.status < 400:

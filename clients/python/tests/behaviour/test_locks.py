@@ -54,6 +54,42 @@ def test_S10_a_semaphore_counts_permits(client, name):
         assert refused.value.code == "other_capacity" and not refused.value.maybe_applied
 
 
+@pytest.mark.parametrize("limit", [1, 2, 10])
+def test_S21_an_agreed_limit_is_exact(client, name, limit):
+    lock = client.lock(name, limit=limit)
+    leases = [lock.try_acquire() for _ in range(limit)]
+    assert all(leases) and lock.try_acquire() is None
+    leases.pop().release()
+    assert lock.try_acquire()
+
+
+def test_S21_a_limit_changes_while_threads_coroutines_and_decorators_use_it(client, name):
+    old, new = client.lock(name, limit=2), client.lock(name, limit=4)
+    decorated = client.lock("{name}", limit=4, template=True).skip_if_taken(lambda name: "ran")
+
+    async def two_new_holders():
+        async with new, new:
+            return await new.try_acquire_async(), decorated(name)
+
+    with old:
+        assert decorated(name) == "ran" and asyncio.run(two_new_holders()) == (None, None)
+    with new, new, new:
+        assert decorated(name) == "ran" and old.try_acquire() is None
+
+
+@pytest.mark.parametrize(("limit", "permits"), [(1, 2147483646), (10, 214748364), (20, 107374182), (46_340, 46341)])
+def test_S21_a_limit_takes_the_same_share_as_in_the_other_languages(client, name, limit, permits):
+    with client.lock(name, limit=limit), client.watch(name) as watch:
+        assert [holder.permits for holder in next(watch).holders] == [permits]
+        assert client.lock(name, capacity=2147483646, permits=2147483646 - permits + 1).try_acquire() is None
+
+
+def test_a_limit_and_a_capacity_refuse_each_other_and_name_the_remedy(client, name):
+    for held, asked in ({"capacity": 3}, {"limit": 3}), ({"limit": 3}, {"capacity": 3}):
+        with client.lock(name, **held), pytest.raises(claviger.RejectedError, match="Only limit= may differ"):
+            client.lock(name, **asked).acquire()
+
+
 def test_S11_readers_share_and_a_writer_is_alone(client, name):
     reader, writer = client.lock(name, mode="read"), client.lock(name, mode="write")
     with reader, reader:
