@@ -1,9 +1,13 @@
 const MAX_REMEMBERED = 1000;
+const SECRET = /-----BEGIN|claviger-handle\.[\w-]{20}/;
+/** The runners of GitHub and Azure obey these commands anywhere in a line of their log. */
+const COMMAND = /(##\w*)\[/g;
 const warned = new Set<string>();
 
 /** Returns a user's text for a message of one line. */
 export function quote(text: string): string {
-  return JSON.stringify(text.length > 200 ? `${text.slice(0, 200)}…` : text);
+  if (SECRET.test(text)) return '(a key or a handle, which is not shown)';
+  return JSON.stringify(text.length > 200 ? `${text.slice(0, 200)}…` : text).replace(COMMAND, '$1\\u005b');
 }
 
 export function warn(message: string): void {

@@ -140,6 +140,9 @@ function defaultLabel(): string {
   } catch {
     // A container may run under a user without a name.
   }
-  const label = `${user}${hostname()} pid ${process.pid} ${basename(process.argv[1] ?? 'node')}`;
+  // After node -e, the place of the script has the first argument, which may be a secret.
+  const hasScript = !process.execArgv.some(each => /^(-e|-p|-pe|--eval|--print)(=|$)/.test(each));
+  const program = (hasScript ? process.argv[1] : undefined) ?? 'node';
+  const label = `${user}${hostname()} pid ${process.pid} ${basename(program)}`;
   return label.slice(0, check.MAX_LABEL_LENGTH).toWellFormed();
 }

@@ -1,11 +1,13 @@
-// Reads the URL of one or more servers.
-import { quote, warnOnce } from './messages';
+// Reads the URL of one or more servers. Its errors quote no invalid part, because that may be a misplaced secret.
+import { warnOnce } from './messages';
 import { clean } from './values';
 
 const HTTP_PORT = 3145;
 const NATIVE_PORT = 7654;
 const FORM = `Expected http://HOST:${HTTP_PORT}, or several of them with commas`;
 const SERVER = /^(?:(\w+):\/\/)?(\[[\da-f:.]+\]|[\p{L}\w.-]+)(?::(\d+))?(\/[\w.~/-]*)?$/iu;
+/** No host name has such a part, but a handle does. */
+const TOO_LONG = /[^.]{64}/;
 // The last three are options of the Java client. A URL with them works here too.
 const OPTIONS = [
   'tls',
@@ -46,7 +48,8 @@ export function parseUrl(text: string, httpPort: string | undefined): Url {
   }
   const entries = authority.split(',').map((entry, index) => {
     const [, scheme, host, port, path = ''] = SERVER.exec(clean(entry)) ?? [];
-    if (!host) throw new RangeError(`invalid URL: its part ${index + 1} is not a server. ${FORM}`);
+    if (!host || TOO_LONG.test(host))
+      throw new RangeError(`invalid URL: its part ${index + 1} is not a server. ${FORM}`);
     return { scheme: scheme?.toLowerCase(), host, port, path: path.replace(/(\/api\/v1)?\/*$/, '') };
   });
   const scheme = entries[0]?.scheme ?? 'claviger';
@@ -56,7 +59,7 @@ export function parseUrl(text: string, httpPort: string | undefined): Url {
     if ((entry.scheme ?? scheme) !== scheme) throw new RangeError('invalid URL: all servers must have the same scheme');
     let port = entry.port === undefined ? undefined : portOf('the port of the URL', entry.port);
     if (scheme === 'claviger') {
-      if (path) throw new RangeError(`invalid URL: ${host} has a path. ${FORM}`);
+      if (path) throw new RangeError(`invalid URL: a server has a path, which needs http:// or https://. ${FORM}`);
       if (entries.some(each => each.host === host && each.port !== entry.port)) {
         throw new RangeError(`the URL names several servers on one host, but not their HTTP ports. ${FORM}`);
       }
@@ -82,7 +85,7 @@ function usualHttpPort(host: string, port = NATIVE_PORT): number {
 
 function portOf(what: string, text: string): number {
   if (/^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= 65535) return Number(text);
-  throw new RangeError(`${what} must be from 1 to 65535, but it is ${quote(text)}`);
+  throw new RangeError(`${what} must be from 1 to 65535`);
 }
 
 function optionsOf(query: string): Map<string, string> {
@@ -90,7 +93,9 @@ function optionsOf(query: string): Map<string, string> {
   for (const pair of new URLSearchParams(query)) {
     const [name, value] = [clean(pair[0]), clean(pair[1])];
     if (!OPTIONS.includes(name))
-      throw new RangeError(`${quote(name)} is not an option of a URL. There are: ${OPTIONS.join(', ')}`);
+      throw new RangeError(
+        `the name at position ${options.size + 1} after the ? is not an option of a URL. There are: ${OPTIONS.join(', ')}`,
+      );
     if (!value || options.has(name)) throw new RangeError(`the option ${name} of the URL needs exactly one value`);
     options.set(name, value);
   }

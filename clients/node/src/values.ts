@@ -1,10 +1,10 @@
 // Reads the values of variables, URL options and password files, in the forms that the command line accepts.
+// No error quotes a value, because it may be a password or a key in the wrong variable.
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute } from 'node:path';
 import * as check from './check';
 import { DAY_MS, HOUR_MS } from './clock';
-import { quote } from './messages';
 
 const MAX_PASSWORD_BYTES = 4096;
 const QUOTES: Record<string, string> = { '"': '"', "'": "'", '“': '”', '‘': '’', '„': '“', '«': '»' };
@@ -27,7 +27,7 @@ export function clean(text: string): string {
 export function boolean(what: string, text: string): boolean {
   if (/^(true|yes|on|1|t|y)$/i.test(text)) return true;
   if (/^(false|no|off|0|f|n)$/i.test(text)) return false;
-  throw new RangeError(`${what} must be true or false, but it is ${quote(text)}`);
+  throw new RangeError(`${what} must be true or false`);
 }
 
 /** Reads milliseconds from a text such as 5, 500ms, 1m 30s or PT30S. */
@@ -38,7 +38,7 @@ export function duration(what: string, text: string): number {
     sum += Number(amount) * (UNITS[unit] ?? 1000);
     return '';
   });
-  if (rest) throw new RangeError(`${what} must be a duration such as 5s, but it is ${quote(text)}`);
+  if (rest) throw new RangeError(`${what} must be a duration such as 5s`);
   return sum;
 }
 
@@ -47,11 +47,11 @@ export function file(what: string, name: unknown): Buffer {
   try {
     return readFileSync(path);
   } catch (failure) {
-    // The name is left out: it may be a password or a key that was passed in place of its file.
     const { code } = failure as NodeJS.ErrnoException;
     // A secret is mounted at an absolute path when the program runs.
     throw new (code === 'ENOENT' && isAbsolute(path) ? MissingSettingError : RangeError)(
-      `${what} names a file that cannot be read (${code}). Relative names start from ${process.cwd()}`,
+      `${what} names a file that cannot be read (${code}). It takes the name of a file, not its content.` +
+        ` Relative names start from ${process.cwd()}`,
     );
   }
 }

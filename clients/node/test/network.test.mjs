@@ -177,6 +177,50 @@ test('URLs are read as in Python, and a wrong setting is refused without its sec
   }
 });
 
+const KEY = '-----BEGIN PRIVATE KEY-----\nMIGHsesame/AgEA\n-----END PRIVATE KEY-----\n';
+const HANDLE = `claviger-handle.${'sesame'.repeat(13)}.0badcafe`;
+
+test('no error repeats a secret that was passed in the wrong place', async ({ client, name }) => {
+  const refuses = (call, place) =>
+    assert.rejects(
+      async () => call(),
+      error => !inspect(error, { depth: 9, showHidden: true }).includes('sesame'),
+      place,
+    );
+  for (const secret of [KEY, HANDLE, 'sesame!', 'sesame/2']) {
+    const options = ['password', 'password-file', 'ca', 'tls', 'connect-timeout'].map(each => `127.0.0.1?${each}=`);
+    for (const start of ['', '127.0.0.1,', 'http://127.0.0.1:', 'http://me:', '127.0.0.1?', ...options])
+      await refuses(() => connect(start + secret), start);
+    for (const option of ['passwordFile', 'tls', 'tlsCa', 'tlsCert', 'tlsKey', 'connectTimeoutMs'])
+      await refuses(() => connect('127.0.0.1', { [option]: secret }), option);
+    for (const variable of 'URL HTTP_PORT PASSWORD_FILE TLS TLS_CA TLS_CERT TLS_KEY CONNECT_TIMEOUT'.split(' ')) {
+      Object.assign(process.env, { CLAVIGER_URL: '127.0.0.1', [`CLAVIGER_${variable}`]: secret });
+      const refused = refuses(connect, variable);
+      for (const each of ['URL', variable]) delete process.env[`CLAVIGER_${each}`];
+      await refused;
+    }
+  }
+  for (const secret of [KEY, HANDLE]) {
+    await refuses(() => client.records.put(name, 'a', { guard: { name, token: secret } }), 'guard');
+    await refuses(() => client.oncePer(name, secret), 'period');
+    await refuses(() => client.oncePer(name, 'day', { zone: secret }), 'zone');
+  }
+});
+
+test("a holder's label shows no secret, and is no command of a CI runner", async ({ client, open, name }) => {
+  for (const [label, shown] of [
+    [HANDLE, /Held by \(a key or a handle, which is not shown\)$/],
+    ['##[error]\n::stop::', /Held by "##\\u005berror\]\\n::stop::"$/],
+  ]) {
+    await open(server.url, { label }).withLock(name, () =>
+      assert.rejects(client.acquire(name, { timeoutMs: 0 }), shown),
+    );
+  }
+  const code = `const client = require('claviger').connect('${server.url}');
+    client.withLock('${name}', () => client.acquire('${name}', { timeoutMs: 0 })).catch(error => console.log(error.message));`;
+  assert.match(await run(process.execPath, ['-e', code, 'sesame']), /Held by ".* pid \d+ node"$/);
+});
+
 test('a connection that has died in silence costs no call', async ({ open, faultProxy, name }) => {
   const calls = [
     async client => (await client.tryAcquire(`${name}/try`)).release(),

@@ -1,5 +1,6 @@
 """URLs, variables, TLS, passwords and wrong arguments."""
 
+import base64
 import datetime
 import http.server
 import math
@@ -133,7 +134,7 @@ def stranger():
             self.send_response(self.server.status)
             self.send_header("Location", self.server.url + "/elsewhere")
             self.end_headers()
-            self.wfile.write(f'{{"code": "odd", "message": "{self.path}"}}'.encode())
+            self.wfile.write(f'{{"code": "odd", "message": "{self.path} {self.headers["Authorization"]}"}}'.encode())
 
         do_GET = do_DELETE = do_PUT
 
@@ -145,15 +146,16 @@ def stranger():
 
 
 @pytest.mark.parametrize("status", [200, 202, 307, 404, 429])
-def test_another_server_grants_nothing_and_no_error_shows_the_id(stranger, status):
+def test_another_server_grants_nothing_and_no_error_shows_a_secret(stranger, status):
     stranger.status = status
-    with claviger.connect(stranger.url) as client:
+    with claviger.connect(stranger.url, password="sesame") as client:
         with pytest.raises(claviger.RejectedError) as refused:
             client.lock("a").acquire()
         with pytest.raises(claviger.RejectedError):
             client.records.get("a")
     shown = "".join(traceback.format_exception(refused.type, refused.value, refused.tb))
     assert stranger.paths[0].rpartition("/")[2] not in shown and "/elsewhere" not in stranger.paths
+    assert base64.b64encode(b":sesame").decode() not in shown
 
 
 def test_a_proxy_of_the_environment_gets_nothing(server, stranger, name, start):

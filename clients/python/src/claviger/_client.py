@@ -10,6 +10,7 @@ from typing import Any, Literal, TypeVar
 
 from . import _arguments, _background, _mistakes, _occurrences, _settings, _templates
 from ._arguments import MAX_NAME_LENGTH, Duration
+from ._errors import quoted
 from ._lease import Lease, check_callback
 from ._lock import Lock, Lockable
 from ._once import DEFAULT_ATTEMPTS, Once
@@ -186,7 +187,7 @@ class Client:
         """
         unit = _arguments.text("period", period, MAX_NAME_LENGTH).strip().lower()
         if unit not in _occurrences.RETENTIONS:
-            raise ValueError(f"period must be hour, day, week or month, but it is {period!r}")
+            raise ValueError(f"period must be hour, day, week or month, but it is {quoted(period)}")
         if zone is not None and not isinstance(zone, datetime.tzinfo):
             raise TypeError(f"zone must be a tzinfo such as ZoneInfo('Europe/Paris'), not {type(zone).__name__}")
         periods = _occurrences.Period(unit, zone, _occurrences.tolerance(tolerance))
@@ -314,7 +315,7 @@ def _kind(limit: object, capacity: object, permits: object, mode: object) -> dic
         return {"capacity": _MAX_CAPACITY, "permits": _MAX_CAPACITY // _arguments.count("limit", limit, _MAX_LIMIT)}
     if mode is not None:
         if mode not in ("read", "write"):
-            raise ValueError(f"mode must be 'read' or 'write', but it is {mode!r}")
+            raise ValueError(f"mode must be 'read' or 'write', but it is {quoted(mode)}")
         if capacity is not None or permits is not None:
             raise ValueError("mode cannot be combined with capacity or permits")
         return {"mode": mode}

@@ -99,7 +99,7 @@ class ConnectionPool:
                 self._headers = _headers(_values.password_of_file("password_file", self._password_file))
 
     def _exchange(self, server: Server, call: Call, timeout: float, retried: bool) -> Response:
-        idle, sent, status = self._idle[server], None, 0
+        idle, headers, sent, status = self._idle[server], self._headers, None, 0
         # A waiting call leaves the last connection to renewals, in case the process cannot open another.
         leave = 1 if call.wait > SHORT_WAIT else 0
         if call.wait and steady() < self._reserved_until:
@@ -115,7 +115,7 @@ class ConnectionPool:
                 call.canceller.attach(connection.socket)
             sent = Instant.now()
             path = f"{server.path}/api/v1/{call.path}"
-            connection.http.request(call.method, path, call.body, {**self._headers, **call.headers})
+            connection.http.request(call.method, path, call.body, {**headers, **call.headers})
             connection.socket.flush(timeout + call.wait)
             with connection.http.getresponse() as response:
                 status = response.status
@@ -147,7 +147,9 @@ class ConnectionPool:
         if call.secret:
             body = body.replace(call.secret.encode(), b"ID")
         etag = "" if call.secret else response.getheader("ETag", "")
-        return Response(server, response.status, body, etag, sent, retried)
+        result = Response(server, response.status, body, etag, sent, retried)
+        result.credentials = headers.get("Authorization", "").removeprefix("Basic ")
+        return result
 
     def close(self) -> None:
         """Closes the idle connections now, and each other one after its call."""

@@ -8,7 +8,7 @@ from collections.abc import Callable, Generator, Mapping
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _task_queues
-from ._errors import LockBusyError
+from ._errors import LockBusyError, quoted
 from ._lease import Lease
 from ._log import log
 from ._templates import NameTemplate
@@ -100,7 +100,7 @@ class _DecoratedCall:
 
 def _check(function: object) -> None:
     if isinstance(function, (type, staticmethod, classmethod)) or not callable(function):
-        raise TypeError(f"a lock decorates a function, not {function!r}. Write it directly above the 'def'")
+        raise TypeError(f"a lock decorates a function, not {quoted(function)}. Write it directly above the 'def'")
     _task_queues.check_order(function)
     if inspect.isasyncgenfunction(function):
         raise TypeError("a lock cannot decorate an asynchronous generator. Use 'async with lock' inside of it")

@@ -2,6 +2,18 @@
 
 from __future__ import annotations
 
+import re
+
+_SECRET = re.compile(r"-----BEGIN|claviger-handle\.[\w-]{20}")
+# The runners of GitHub and Azure obey these commands anywhere in a line of their log.
+_COMMAND = re.compile(r"(##\w*)\[")
+
+
+def quoted(value: object) -> str:
+    """Returns a refused argument, or the label of another client, for a message."""
+    text = repr(value)
+    return "(a key or a handle, which is not shown)" if _SECRET.search(text) else _COMMAND.sub(r"\1\\x5b", text)
+
 
 class ClavigerError(Exception):
     """The base class of all failures. Wrong arguments raise TypeError or ValueError instead."""

@@ -13,7 +13,7 @@ from ._background import Timer
 from ._claim import Claim
 from ._clock import steady
 from ._connections import SHORT_WAIT
-from ._errors import ClavigerError, LockBusyError, RejectedError, UnavailableError
+from ._errors import ClavigerError, LockBusyError, RejectedError, UnavailableError, quoted
 from ._process import ProcessContext, closed
 from ._renewals import LeaseRenewer, cause_of_loss, valid_seconds
 from ._response import Call, Response
@@ -295,4 +295,4 @@ def withdrawn(name: str) -> RejectedError:
 def _holders(response: Response) -> str:
     holders = response.fields.get("holders")
     labels = [each.get("label") for each in holders if isinstance(each, dict)] if isinstance(holders, list) else []
-    return ". Held by " + ", ".join(repr(label) for label in labels[:3]) if labels else ""
+    return ". Held by " + ", ".join(quoted(label) for label in labels[:3]) if labels else ""

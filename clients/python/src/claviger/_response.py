@@ -39,7 +39,7 @@ class Call(NamedTuple):
 
 
 class Response:
-    __slots__ = ("_fields", "body", "etag", "password_file", "retried", "sent", "server", "status")
+    __slots__ = ("_fields", "body", "credentials", "etag", "password_file", "retried", "sent", "server", "status")
 
     def __init__(self, server: Server, status: int, body: bytes, etag: str, sent: Instant, retried: bool) -> None:
         self.server, self.status, self.body, self.etag = server, status, body, etag
@@ -49,6 +49,8 @@ class Response:
         """Whether an earlier try of the call may have reached a server."""
         self.password_file: str | None = None
         """The source of the password that the server has refused."""
+        self.credentials = ""
+        """The encoded password of the call. The error of a proxy may quote it."""
         self._fields: dict[str, object] | None = None
 
     @property
@@ -75,8 +77,10 @@ class Response:
     def reason(self) -> str:
         if self.code:
             # The errors of this package end with their own statement about the effect.
-            return self.text("message").rstrip(".").removesuffix(f". {NOTHING_CHANGED}") or self.code
-        return self.text("error").rstrip(".") or f"HTTP status {self.status}"
+            text = self.text("message").rstrip(".").removesuffix(f". {NOTHING_CHANGED}") or self.code
+        else:
+            text = self.text("error").rstrip(".") or f"HTTP status {self.status}"
+        return text.replace(self.credentials, "PASSWORD") if self.credentials else text
 
     def rejection(self, failed: str, *, changes: bool = False) -> RejectedError:
         """Returns the error for a response that the caller does not expect. `failed` begins its message."""

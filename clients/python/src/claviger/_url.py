@@ -1,7 +1,8 @@
-"""Reads the URL of one or more servers."""
+"""Reads the URL of one or more servers. Its errors quote no invalid part, because that may be a misplaced secret."""
 
 from __future__ import annotations
 
+import contextlib
 import re
 import urllib.parse
 from dataclasses import dataclass
@@ -46,7 +47,7 @@ def parse(text: str, http_port: str | None) -> Url:
         raise ValueError(f"a {authority.partition(':')[0]}: URL works only in Java and on the command line. {_FORM}")
     if "@" in authority or "@" in query.partition("=")[0]:
         raise ValueError("the URL must not contain a user or a password. Pass password=, or set CLAVIGER_PASSWORD")
-    entries = [_entry(clean(entry)) for entry in authority.split(",")]
+    entries = [_entry(number, clean(entry)) for number, entry in enumerate(authority.split(","), 1)]
     scheme = (entries[0]["scheme"] or "claviger").lower()
     if scheme not in ("http", "https", "claviger"):
         raise ValueError(f"invalid URL: {scheme}:// is not supported. {_FORM}")
@@ -62,15 +63,13 @@ def parse(text: str, http_port: str | None) -> Url:
     return Url(scheme, servers, _options(query))
 
 
-def _entry(text: str) -> re.Match[str]:
+def _entry(number: int, text: str) -> re.Match[str]:
     entry = _SERVER.fullmatch(text)
-    if entry is None:
-        raise ValueError(f"invalid URL: {text!r} is not a server. {_FORM}")
-    try:
-        (entry["host"] or "").encode("idna")
-    except UnicodeError:
-        raise ValueError(f"invalid URL: {entry['host']!r} is not a host name") from None
-    return entry
+    if entry is not None:
+        with contextlib.suppress(UnicodeError):
+            (entry["host"] or "").encode("idna")  # It refuses a part of over 63 characters, as in a handle.
+            return entry
+    raise ValueError(f"invalid URL: its part {number} is not a server. {_FORM}")
 
 
 def _server(scheme: str, entry: re.Match[str], http_port: str | None) -> Server:
@@ -79,7 +78,7 @@ def _server(scheme: str, entry: re.Match[str], http_port: str | None) -> Server:
     if scheme != "claviger":
         return Server(host, port or (443 if scheme == "https" else 80), path)
     if path:
-        raise ValueError(f"invalid URL: {entry[0]!r} has a path. {_FORM}")
+        raise ValueError(f"invalid URL: a server has a path, which needs http:// or https://. {_FORM}")
     if http_port is not None:
         return Server(host, _port("CLAVIGER_HTTP_PORT", http_port))
     if port not in (None, _NATIVE_PORT, HTTP_PORT):
@@ -93,16 +92,16 @@ def _server(scheme: str, entry: re.Match[str], http_port: str | None) -> Server:
 
 def _port(what: str, text: str) -> int:
     if not re.fullmatch("[0-9]{1,5}", text) or not 1 <= int(text) <= 65535:
-        raise ValueError(f"{what} must be from 1 to 65535, but it is {text!r}")
+        raise ValueError(f"{what} must be from 1 to 65535")
     return int(text)
 
 
 def _options(query: str) -> dict[str, str]:
     options: dict[str, str] = {}
-    for pair in query.split("&") if query else ():
+    for number, pair in enumerate(query.split("&") if query else (), 1):
         name, _, value = (clean(part) for part in pair.partition("="))
         if name not in _OPTIONS:
-            raise ValueError(f"{name!r} is not an option of a URL. There are: {', '.join(_OPTIONS)}")
+            raise ValueError(f"the name at position {number} after the ? is not an option of a URL. There are: {', '.join(_OPTIONS)}")
         if not value or name in options:
             raise ValueError(f"the option {name!r} of the URL needs exactly one value")
         options[name] = urllib.parse.unquote_plus(value)

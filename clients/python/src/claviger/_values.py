@@ -1,4 +1,7 @@
-"""Reads the values of variables, URL options and password files, in the forms that the command line accepts."""
+"""Reads the values of variables, URL options and password files, in the forms that the command line accepts.
+
+No error quotes a value, because it may be a password or a key in the wrong variable.
+"""
 
 from __future__ import annotations
 
@@ -34,14 +37,14 @@ def boolean(what: str, text: str) -> bool:
         return True
     if text.lower() in ("false", "no", "off", "0", "f", "n"):
         return False
-    raise ValueError(f"{what} must be true or false, but it is {text!r}")
+    raise ValueError(f"{what} must be true or false")
 
 
 def duration(what: str, text: str) -> float:
     """Reads seconds from a text such as 5, 500ms, 1m 30s or PT30S."""
     amounts = text.lower().removeprefix("pt")
     if not re.fullmatch(f"(?:{_AMOUNT})+", amounts):
-        raise ValueError(f"{what} must be a duration such as 5s, but it is {text!r}")
+        raise ValueError(f"{what} must be a duration such as 5s")
     return sum(float(number) * _UNITS[unit] for number, unit in re.findall(_AMOUNT, amounts))
 
 
@@ -51,8 +54,10 @@ def file_name(what: str, name: object) -> str:
         raise TypeError(f"{what} must be a str or a path, not {type(name).__name__}")
     path = os.path.expanduser(re.sub(r"^\$(HOME|\{HOME\})(?=/)", "~", os.fsdecode(name)))
     if not os.path.exists(path):
-        # The name is left out: it may be a password or a key that was passed in place of its file.
-        raise ValueError(f"{what} names a file that does not exist. Relative names start from {os.getcwd()}")
+        raise ValueError(
+            f"{what} names a file that does not exist. It takes the name of a file, not its content."
+            f" Relative names start from {os.getcwd()}"
+        )
     return path
 
 
