@@ -96,6 +96,7 @@
     <logback.version>1.6.6</logback.version>
     <mariadb.version>3.5.11</mariadb.version>
     <micrometer.version>1.18.0</micrometer.version>
+    <mysql.version>26.10.0</mysql.version>
     <netty.version>4.2.18.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.version>2.103.0</palantir.version>

@@ -17,7 +17,6 @@
   <properties>
     <fixtures.excluded>io/claviger/fixtures/*/*</fixtures.excluded>
     <module.name>io.claviger.fence</module.name>
-    <mysql.version>26.10.0</mysql.version>
   </properties>
 
   <dependencies>
@@ -58,6 +57,11 @@
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>url-connection-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.claviger</groupId>
+      <artifactId>claviger-test</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -27,6 +27,7 @@ nav:
       - Node: node.md
       - HTTP: http.md
       - Fencing: fencing.md
+      - Receipts: receipts.md
       - Records: records.md
       - Watches: watches.md
       - PostgreSQL: postgresql.md

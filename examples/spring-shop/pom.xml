@@ -55,6 +55,11 @@
     </dependency>
     <dependency>
       <groupId>io.claviger</groupId>
+      <artifactId>claviger-fence</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.claviger</groupId>
       <artifactId>claviger-test</artifactId>
       <scope>test</scope>
     </dependency>

@@ -81,6 +81,11 @@
           <version>${claviger.version}</version>
         </dependency>
         <dependency>
+          <groupId>io.claviger</groupId>
+          <artifactId>claviger-fence</artifactId>
+          <version>${claviger.version}</version>
+        </dependency>
+        <dependency>
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-data-jpa</artifactId>
         </dependency>

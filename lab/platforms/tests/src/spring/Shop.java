@@ -3,6 +3,7 @@ package spring;
 import io.claviger.spring.Locked;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
+import jakarta.persistence.Table;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -13,6 +14,7 @@ import org.springframework.transaction.annotation.Transactional;
 @EnableAutoConfiguration
 class Shop {
     @Entity
+    @Table(name = "charge")
     static class Charge {
         @Id
         long id;

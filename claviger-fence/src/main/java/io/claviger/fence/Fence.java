@@ -3,6 +3,7 @@ package io.claviger.fence;
 import io.claviger.CurrentLeases;
 import io.claviger.FencingToken;
 import io.claviger.Lease;
+import io.claviger.fence.internal.FenceBypass;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +29,9 @@ public record Fence(String name, FencingToken token) {
      * its {@link CurrentLeases}. Leases that are not exclusive are left out, because several holders may write then.
      */
     public static List<Fence> current() {
+        if (FenceBypass.isActive()) {
+            return List.of();
+        }
         return Stream.concat(
                         RECEIVED.get().stream(),
                         CurrentLeases.get().stream().filter(Lease::isExclusive).map(Fence::of))

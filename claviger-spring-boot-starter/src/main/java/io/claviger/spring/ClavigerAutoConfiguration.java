@@ -137,7 +137,10 @@ class ClavigerAutoConfiguration {
 
     @Bean
     static SmartInitializingSingleton clavigerJobDeclarations(LockedPostProcessor locks) {
-        return locks::declareJobs;
+        return () -> {
+            locks.checkReceipts();
+            locks.declareJobs();
+        };
     }
 
     @Bean(ShutdownOrderPostProcessor.BEAN)

@@ -85,6 +85,13 @@ public @interface Locked {
     /** The number of permits that a call takes. */
     int permits() default 1;
 
+    /**
+     * The number of calls that can hold the lock at the same time, as in {@link io.claviger.LockClient#limit(String, int)}.
+     * Unlike a {@link #capacity}, it can change while the name is in use. It excludes a capacity, permits and a mode. The
+     * default, 0, sets none. A composed annotation can set it only with {@code @AliasFor}.
+     */
+    int limit() default 0;
+
     /** The time after which the lock ends without a renewal; see {@link LockOptions#lease}. By default it has none. */
     String lease() default "";
 
@@ -147,6 +154,20 @@ public @interface Locked {
      * {@code 1h}. By default, that is 5 minutes after a scheduled time, or the end of the period.
      */
     String tolerance() default "";
+
+    /**
+     * Whether the transaction of a {@linkplain #once run-once} method commits together with a <i>receipt</i>, so that it commits
+     * exactly once. Without one, a crash between the commit and the record of the success repeats the job.
+     *
+     * <p>The method must begin its own transaction with {@code @Transactional}, and must not be asynchronous. It needs the
+     * artifact {@code claviger-fence}, and the table {@code claviger_receipt} in the database of that transaction. Every
+     * exception rolls back, even a checked one. If the work has committed, the call returns its result despite any failure. If the
+     * database cannot tell, the caller gets an {@link io.claviger.IndeterminateException}.
+     *
+     * <p><b>Only this one transaction is covered.</b> Calls to other services can still repeat. A composed annotation can
+     * set this member only with {@code @AliasFor}.
+     */
+    boolean receipt() default false;
 
     /** The calls that can hold a lock at the same time. */
     enum Mode {

@@ -66,6 +66,51 @@ class ComposedAnnotationTest {
         }
     }
 
+    @Locked(value = "api", limit = 3, skip = true)
+    @Retention(RetentionPolicy.RUNTIME)
+    @interface Throttled {
+        @AliasFor(annotation = Locked.class, attribute = "limit")
+        int value() default 2;
+    }
+
+    @Throttled
+    @Retention(RetentionPolicy.RUNTIME)
+    @interface Serial {
+        @AliasFor(annotation = Throttled.class, attribute = "value")
+        int calls() default 1;
+    }
+
+    static class Api {
+        @Throttled
+        public String two() {
+            return "ran";
+        }
+
+        @Serial
+        public String one() {
+            return "ran";
+        }
+
+        @Locked(value = "api", limit = 20, skip = true)
+        public String twenty() {
+            return "ran";
+        }
+    }
+
+    @Test
+    void S21_aLimitComesFromTheAnnotationOrItsLastAlias() throws Exception {
+        try (var context = LockedBeans.start(client, Api.class)) {
+            Api api = context.getBean(Api.class);
+            assertThat(api.one()).isEqualTo("ran");
+            client.limit("api", 2).acquire();
+            assertThat(api.two()).isEqualTo("ran");
+            assertThat(api.one()).isNull();
+            client.limit("api", 10).acquire();
+            assertThat(api.two()).isNull();
+            assertThat(api.twenty()).isEqualTo("ran");
+        }
+    }
+
     @Test
     void aLockThatWouldBeIgnoredIsRefused() {
         assertThatThrownBy(() -> LockedBeans.start(client, Twice.class))

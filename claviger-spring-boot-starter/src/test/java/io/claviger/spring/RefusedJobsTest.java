@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.mock.env.MockEnvironment;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 import reactor.core.publisher.Mono;
 
@@ -118,6 +119,43 @@ class RefusedJobsTest {
         @Says("'attempts' needs 'once' or 'oncePer'")
         @Locked(value = "a", attempts = 5)
         void attemptsAlone();
+
+        @Says("has a receipt, but is no run-once job")
+        @Locked(value = "a", receipt = true)
+        void receiptAlone();
+
+        @Says("has a receipt, but is asynchronous")
+        @Locked(value = "a", once = "v1", receipt = true)
+        CompletableFuture<String> receiptOfAFuture();
+
+        @Says("has a receipt, but is asynchronous")
+        @Locked(value = "a", once = "v1", receipt = true)
+        Mono<String> receiptOfAMono();
+
+        @Says("has a receipt, but is asynchronous")
+        @Locked(value = "a", once = "v1", receipt = true)
+        @Async
+        void receiptInAnotherThread();
+
+        @Says("can have no 'limit'")
+        @Locked(value = "a", once = "v1", limit = 2)
+        void limitedJob();
+
+        @Says("'limit' excludes")
+        @Locked(value = "a", limit = 2, capacity = 2)
+        void limitAndCapacity();
+
+        @Says("'limit' excludes")
+        @Locked(value = "a", limit = 2, permits = 2)
+        void limitAndPermits();
+
+        @Says("'limit' excludes")
+        @Locked(value = "a", limit = 2, mode = Locked.Mode.READ)
+        void limitAndMode();
+
+        @Says("from 1 to 46340")
+        @Locked(value = "a", limit = 46_341)
+        void largeLimit();
 
         @Says("has no int to return")
         @Locked(value = "a", once = "v1")

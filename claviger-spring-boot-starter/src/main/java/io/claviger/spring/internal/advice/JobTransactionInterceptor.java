@@ -26,6 +26,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class JobTransactionInterceptor implements MethodInterceptor {
     private static final String JOB = RunOnceJobCall.class.getName();
+    private static final String REPLACEMENT = JobTransactionInterceptor.class.getName();
 
     private final Function<MethodInvocation, LockedMethod> methods;
 
@@ -42,8 +43,16 @@ final class JobTransactionInterceptor implements MethodInterceptor {
         join(job);
     }
 
+    /** Lets another interceptor take this position inside the transaction, for one call. */
+    static void replaceWith(MethodInterceptor replacement, ProxyMethodInvocation call) {
+        call.setUserAttribute(REPLACEMENT, replacement);
+    }
+
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
+        if (((ProxyMethodInvocation) call).getUserAttribute(REPLACEMENT) instanceof MethodInterceptor replacement) {
+            return replacement.invoke(call);
+        }
         if (((ProxyMethodInvocation) call).getUserAttribute(JOB) instanceof RunOnceJobCall job) {
             join(job);
             return call.proceed();

@@ -1,5 +1,6 @@
 package io.claviger.spring.internal.advice;
 
+import io.claviger.AttemptsExhaustedException;
 import io.claviger.ClavigerException;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
@@ -36,14 +37,17 @@ final class LockedInterceptor implements MethodInterceptor {
     private final Function<MethodInvocation, LockedMethod> methods;
     private final Supplier<LockClient> client;
     private final BooleanSupplier isShuttingDown;
+    private final Optional<JobTransactionChecks> transactions;
 
     LockedInterceptor(
             Function<MethodInvocation, LockedMethod> methods,
             Supplier<LockClient> client,
-            BooleanSupplier isShuttingDown) {
+            BooleanSupplier isShuttingDown,
+            Optional<JobTransactionChecks> transactions) {
         this.methods = methods;
         this.client = client;
         this.isShuttingDown = isShuttingDown;
+        this.transactions = transactions;
     }
 
     @Override
@@ -66,7 +70,7 @@ final class LockedInterceptor implements MethodInterceptor {
         };
     }
 
-    private static @Nullable Object direct(
+    private @Nullable Object direct(
             MethodLockRequest request, Optional<StandByJob> scheduled, ProxyMethodInvocation call) throws Exception {
         Optional<RunOnceJobCall> job = request.newJob();
         job.ifPresent(started -> started.start().begin());
@@ -80,8 +84,12 @@ final class LockedInterceptor implements MethodInterceptor {
             return standsBy ? skipped(job.orElseThrow(), call) : notGranted(request, job, call);
         }
         SharedLease shared = held.get();
+        Optional<ReceiptAttempt> receipt = request.method().hasReceipt()
+                ? Optional.of(new ReceiptAttempt(
+                        transactions.orElseThrow().receiptsOf(request.method()), job.orElseThrow(), shared.lease()))
+                : Optional.empty();
         try {
-            if (job.isPresent() && !begin(job.get(), shared, threadLease.isPresent())) {
+            if (job.isPresent() && !begin(job.get(), receipt, shared, threadLease.isPresent())) {
                 return job.get().earlierResult();
             }
         } catch (ClavigerException failure) {
@@ -103,6 +111,9 @@ final class LockedInterceptor implements MethodInterceptor {
         Runnable release = shared::close;
         try {
             Callable<@Nullable Object> work = () -> hold.run(() -> run(call, shared, job));
+            if (receipt.isPresent()) {
+                return receipt.get().run(call, work);
+            }
             Object result = job.isPresent() ? attempt(job.get(), call, work) : work.call();
             // A generic method can return a publisher, whose work begins only with a subscription.
             Optional<Object> publisher = OptionalLibraries.HAS_REACTOR && transaction.isDone() && shared.isAlone()
@@ -136,10 +147,14 @@ final class LockedInterceptor implements MethodInterceptor {
     }
 
     /** Returns whether the method must run. If not, or if this throws, the caller's share is released. */
-    private static boolean begin(RunOnceJobCall job, SharedLease shared, boolean isNested) {
+    private static boolean begin(
+            RunOnceJobCall job, Optional<ReceiptAttempt> receipt, SharedLease shared, boolean isNested) {
         try {
             UserCallbacks.join(job.begin(shared));
             return job.isAttempt();
+        } catch (AttemptsExhaustedException exhausted) {
+            receipt.orElseThrow(() -> exhausted).recover(exhausted);
+            return false;
         } finally {
             if (!job.isAttempt()) {
                 Runnable release = isNested ? shared::close : shared::closeUnused;

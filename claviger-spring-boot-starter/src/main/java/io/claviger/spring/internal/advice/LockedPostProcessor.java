@@ -2,6 +2,7 @@ package io.claviger.spring.internal.advice;
 
 import io.claviger.LockClient;
 import io.claviger.spring.Locked;
+import io.claviger.spring.internal.method.ExplicitMembers;
 import io.claviger.spring.internal.method.InvalidSettingException;
 import io.claviger.spring.internal.method.LockedMethod;
 import io.claviger.spring.internal.method.MethodCronSchedule;
@@ -55,14 +56,18 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
     /** Finds the transaction in which a run-once job runs. It comes after all other advisors. */
     private final Optional<Advisor> innermost;
 
+    private final Optional<JobTransactionChecks> transactions;
+
     public LockedPostProcessor(
             ObjectProvider<LockClient> client, ConfigurableListableBeanFactory beans, BooleanSupplier isShuttingDown) {
         this.client = client;
         this.beans = beans;
         this.unlockedCalls = new UnlockedCallWarnings(beans);
+        this.transactions =
+                OptionalLibraries.HAS_TRANSACTIONS ? Optional.of(new JobTransactionChecks(beans)) : Optional.empty();
         this.advisor = new DefaultPointcutAdvisor(
                 new LockedMethodPointcut(method -> true),
-                new LockedInterceptor(this::methodOf, client::getObject, isShuttingDown));
+                new LockedInterceptor(this::methodOf, client::getObject, isShuttingDown, transactions));
         this.innermost = OptionalLibraries.HAS_TRANSACTIONS
                 ? Optional.of(new DefaultPointcutAdvisor(
                         new LockedMethodPointcut(LockedMethod::isJob), new JobTransactionInterceptor(this::methodOf)))
@@ -85,7 +90,13 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         if (processed instanceof Advised proxy && proxy.indexOf(advisor()) >= 0) {
             innermost.ifPresent(proxy::addAdvisor);
             addJobTasks(processed);
-            warnOfMistakes(name, bean, ClassUtils.getUserClass(AopUtils.getTargetClass(processed)));
+            Class<?> type = ClassUtils.getUserClass(AopUtils.getTargetClass(processed));
+            warnOfMistakes(name, bean, type);
+            methodsOf(type).forEach((method, settings) -> {
+                if (settings.isJob() && transactions.isPresent()) {
+                    transactions.get().add(proxy, type, method, settings);
+                }
+            });
         }
         return processed;
     }
@@ -141,6 +152,13 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
                 .flatMap(method -> Stream.of(method, ClassUtils.getInterfaceMethodIfPossible(method, type)))
                 .flatMap(method -> ScheduledTaskRun.taskNames(method, proxy.getClass()))
                 .forEach(jobTasks::add);
+    }
+
+    /** Refuses the methods whose receipts have no database or no table. */
+    public void checkReceipts() {
+        if (transactions.isPresent()) {
+            transactions.get().checkDatabases();
+        }
     }
 
     /** Declares the schedules of all periodic jobs, for the check for overdue jobs. It does not wait for the writes. */
@@ -231,7 +249,7 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
 
     /** Spring would use the nearest annotation, and the other lock would be missing. */
     private static void checkSingle(Method method) {
-        if (AnnotatedElementUtils.getAllMergedAnnotations(method, Locked.class).size() > 1) {
+        if (ExplicitMembers.countLocks(method) > 1) {
             throw new InvalidSettingException(
                     ClassUtils.getShortName(method.getDeclaringClass()) + "." + method.getName()
                             + " has more than one @Locked, directly or in composed annotations.",

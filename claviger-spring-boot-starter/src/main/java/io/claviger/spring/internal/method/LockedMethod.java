@@ -5,6 +5,7 @@ import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.engine.EngineLimits;
 import io.claviger.internal.Durations;
+import io.claviger.internal.LimitShares;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.holds.LockTarget;
 import io.claviger.internal.holds.LockTargets;
@@ -26,6 +27,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.MethodParameter;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 
 /** A method with {@link Locked}, checked when the application starts. */
@@ -33,6 +36,7 @@ public final class LockedMethod {
     private final Method method;
     private final ReturnTypeKind kind;
     private final Locked settings;
+    private final ExplicitMembers explicit;
     private final UnaryOperator<String> placeholders;
     private final LockNameTemplate name;
     private final LockOptions options;
@@ -50,9 +54,11 @@ public final class LockedMethod {
         this.method = method;
         this.kind = ReturnTypeKind.of(method);
         this.settings = settings;
+        this.explicit = ExplicitMembers.of(method);
         this.placeholders = placeholders;
         checkMethod();
         try {
+            checkLimit();
             checkPermits();
             this.name = new LockNameTemplate(placeholders.apply(settings.value()), "lock", method, beans);
             this.options = options();
@@ -68,6 +74,43 @@ public final class LockedMethod {
                     beans);
         } catch (IllegalArgumentException invalid) {
             throw new InvalidSettingException(location() + ": " + invalid.getMessage(), "Correct the annotation.");
+        }
+        if (hasReceipt()) {
+            checkReceipt();
+        }
+    }
+
+    private void checkReceipt() {
+        if (!isJob()) {
+            throw new InvalidSettingException(
+                    location() + " has a receipt, but is no run-once job.", "Add 'once' or 'oncePer'.");
+        }
+        if (kind != ReturnTypeKind.DIRECT
+                || CompletionStage.class.isAssignableFrom(method.getReturnType())
+                || AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class)) {
+            throw new InvalidSettingException(
+                    location() + " has a receipt, but is asynchronous.",
+                    "Move the transaction into a blocking method of another bean, and call that from this one.");
+        }
+        if (!OptionalLibraries.isPresent("io.claviger.fence.Receipts")
+                || !OptionalLibraries.isPresent("org.springframework.jdbc.datasource.DataSourceUtils")) {
+            throw new InvalidSettingException(
+                    location() + " has a receipt, which needs two more libraries.",
+                    "Add io.claviger:claviger-fence and spring-boot-starter-jdbc to the dependencies of the application.");
+        }
+    }
+
+    private void checkLimit() {
+        if (explicit.limit() == 0) {
+            return;
+        }
+        LimitShares.permits(explicit.limit());
+        if (settings.capacity() != 1 || settings.permits() != 1 || settings.mode() != Locked.Mode.EXCLUSIVE) {
+            throw new IllegalArgumentException("'limit' excludes 'capacity', 'permits' and 'mode'");
+        }
+        if (!settings.once().equals(Locked.UNSET) || hasPeriod()) {
+            throw new IllegalArgumentException("a run-once job needs an exclusive lock, so it can have no 'limit'");
         }
     }
 
@@ -190,6 +233,10 @@ public final class LockedMethod {
         return job.isPresent();
     }
 
+    public boolean hasReceipt() {
+        return explicit.receipt();
+    }
+
     /** Returns what selects the runs of the job; empty if the method is no job, or if its schedule is disabled. */
     public Optional<JobIdentity> jobIdentity() {
         if (!isJob() && settings.skip() && options.atLeast().isPresent() && MethodCronSchedule.isScheduled(method)) {
@@ -234,15 +281,29 @@ public final class LockedMethod {
     }
 
     private LockTarget targetOf(LockClient client, DistributedLock lock) {
-        int capacity =
-                settings.mode() == Locked.Mode.EXCLUSIVE ? settings.capacity() : EngineLimits.READ_WRITE_CAPACITY;
-        int permits = settings.mode() == Locked.Mode.WRITE ? capacity : settings.permits();
         return LockTargets.of(lock)
                 .orElseGet(() ->
-                        new LockTarget(new CustomClientNamespace(client), lock.name(), permits, capacity, options));
+                        new LockTarget(new CustomClientNamespace(client), lock.name(), permits(), capacity(), options));
+    }
+
+    private int capacity() {
+        if (explicit.limit() != 0) {
+            return LimitShares.CAPACITY;
+        }
+        return settings.mode() == Locked.Mode.EXCLUSIVE ? settings.capacity() : EngineLimits.READ_WRITE_CAPACITY;
+    }
+
+    private int permits() {
+        if (explicit.limit() != 0) {
+            return LimitShares.permits(explicit.limit());
+        }
+        return settings.mode() == Locked.Mode.WRITE ? capacity() : settings.permits();
     }
 
     private DistributedLock lock(LockClient client, String lockName) {
+        if (explicit.limit() != 0) {
+            return client.limit(lockName, explicit.limit(), options);
+        }
         return switch (settings.mode()) {
             case READ -> client.readWriteLock(lockName, options).readLock();
             case WRITE -> client.readWriteLock(lockName, options).writeLock();

@@ -1,5 +1,6 @@
 package io.claviger.spring.internal.method;
 
+import io.claviger.Lease;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.holds.SharedLease;
 import io.claviger.kv.Value;
@@ -178,6 +179,33 @@ public final class RunOnceJobCall {
     /** Returns the result of a call that makes no attempt; see {@link JobResultCodec#decode}. */
     public @Nullable Object earlierResult() {
         return result.decode(storedResult);
+    }
+
+    /** Returns the number of the attempt that {@link #begin} has recorded. */
+    public int attemptNumber() {
+        return attempt().number();
+    }
+
+    /** Returns the text that later calls get for a value of the method. */
+    public Optional<String> textOf(@Nullable Object value) {
+        return result.encode(value);
+    }
+
+    /** Returns the value of the method for such a text. */
+    public @Nullable Object resultOf(Optional<String> text) {
+        return result.decode(text.map(Value::text));
+    }
+
+    /**
+     * Records the success of an earlier attempt, after {@link #begin} has found none left. That counts as one more attempt.
+     * {@link #earlierResult} then has the result.
+     */
+    public CompletableFuture<Void> succeededEarlier(Lease lease, Optional<String> text) {
+        storedResult = text.map(Value::text);
+        return job.again()
+                .begin(lease)
+                .thenApply(Attempt.class::cast)
+                .thenCompose(extra -> storedResult.map(extra::succeeded).orElseGet(extra::succeeded));
     }
 
     /** Makes the success depend on a transaction, instead of the previous one. */

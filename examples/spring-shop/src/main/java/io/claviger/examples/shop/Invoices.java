@@ -6,7 +6,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Sends each invoice once. A repeated call gets the receipt of the first one. */
+/** Sends each invoice once. A repeated call gets the reference of the first one. */
 @Service
 public class Invoices {
     /** An invoice and the address of its customer. */
@@ -19,12 +19,12 @@ public class Invoices {
     }
 
     @Locked(value = "invoice/{#invoice.id}", once = "{#invoice.id}", keep = "90d")
-    @Transactional
+    @Transactional(rollbackFor = Exception.class)
     public String send(Invoice invoice) {
-        String receipt = UUID.randomUUID().toString();
+        String reference = UUID.randomUUID().toString();
         database.sql("INSERT INTO mail VALUES (?, ?)")
-                .params(receipt, invoice.address())
+                .params(reference, invoice.address())
                 .update();
-        return receipt;
+        return reference;
     }
 }

@@ -22,7 +22,14 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.support.TransactionTemplate;
 
 @SpringBootTest(
-        classes = {Orders.class, CleanUp.class, Invoices.class, OrdersTest.Locks.class, OrdersTest.Calendar.class})
+        classes = {
+            Orders.class,
+            CleanUp.class,
+            Invoices.class,
+            Payments.class,
+            OrdersTest.Locks.class,
+            OrdersTest.Calendar.class
+        })
 class OrdersTest {
     @RegisterExtension
     static final TestLocks LOCKS = new TestLocks();
@@ -60,6 +67,9 @@ class OrdersTest {
     private Invoices invoices;
 
     @Autowired
+    private Payments payments;
+
+    @Autowired
     private TransactionTemplate transaction;
 
     @Autowired
@@ -93,12 +103,21 @@ class OrdersTest {
     }
 
     @Test
-    void anInvoiceIsSentOnceAndKeepsItsReceipt() {
+    void anInvoiceIsSentOnceAndKeepsItsResult() {
         Invoices.Invoice invoice = new Invoices.Invoice(7, "ann@example.com");
         assertThat(invoices.send(invoice)).isEqualTo(invoices.send(invoice));
         assertThat(database.sql("SELECT count(*) FROM mail")
                         .query(Integer.class)
                         .single())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void aReceiptOutlastsTheRecordOfItsJob() {
+        String payment = payments.charge(7);
+        LOCKS.reset();
+        assertThat(payments.charge(7)).isEqualTo(payment);
+        assertThat(database.sql("DELETE FROM charge WHERE order_id = 7").update())
                 .isEqualTo(1);
     }
 

@@ -1,0 +1,211 @@
+package io.claviger.fence.internal;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The table {@code claviger_receipt} in format 1, which has a row for each run whose work has committed. Only its
+ * definition differs between the databases.
+ *
+ * <p>The methods that take their own connection bypass the fence. They are no part of a job's work, and must also give
+ * their result to a caller that has lost its lock.
+ */
+public final class ReceiptTable {
+    /** How long a statement waits for the open transaction of another attempt. */
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private static final int TRIM_BATCH = 500;
+
+    /** The last two SQL states are those of H2. */
+    private static final Set<String> NO_SUCH_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
+
+    /** Gives a connection that has no transaction. */
+    public interface ConnectionSource {
+        Connection open() throws SQLException;
+    }
+
+    /** The proof that the work of a run has committed, with its result. */
+    public record Receipt(Optional<String> result) {}
+
+    private interface Statements<T> {
+        T run(Connection connection) throws SQLException;
+    }
+
+    private final ConnectionSource connections;
+
+    public ReceiptTable(ConnectionSource connections) {
+        this.connections = connections;
+    }
+
+    /** Returns the statements that create the table. On MariaDB and MySQL, a text column may refuse some characters. */
+    public static List<String> definition(Connection connection) throws SQLException {
+        boolean mysql =
+                Set.of("MariaDB", "MySQL").contains(connection.getMetaData().getDatabaseProductName());
+        return List.of(
+                "CREATE TABLE claviger_receipt (id char(64) PRIMARY KEY, "
+                        + (mysql
+                                ? "job blob NOT NULL, run_key blob NOT NULL, result mediumblob,"
+                                        + " created timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP) ENGINE = InnoDB"
+                                : "job text NOT NULL, run_key text NOT NULL, result bytea,"
+                                        + " created timestamp with time zone NOT NULL DEFAULT CURRENT_TIMESTAMP)"),
+                "CREATE INDEX claviger_receipt_created ON claviger_receipt (created)");
+    }
+
+    /** Returns the primary key of a run. A hash fits every index, and no collation takes two keys for one. */
+    static String id(String name, String key) {
+        String text = name.getBytes(StandardCharsets.UTF_8).length + ":" + name + key;
+        try {
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
+        } catch (NoSuchAlgorithmException everyJvmHasIt) {
+            throw new AssertionError(everyJvmHasIt);
+        }
+    }
+
+    /**
+     * Reads a receipt in a transaction of its own. At {@code SERIALIZABLE}, a read in the transaction of the work would
+     * make unrelated runs conflict.
+     *
+     * @throws IllegalStateException if the table is missing. The message has its definition
+     */
+    public Optional<Receipt> find(String name, String key) throws SQLException {
+        return unfenced(connection -> {
+            try (connection;
+                    PreparedStatement read = prepare(connection, "SELECT result FROM claviger_receipt WHERE id = ?")) {
+                read.setString(1, id(name, key));
+                try (ResultSet row = query(connection, read)) {
+                    return row.next()
+                            ? Optional.of(new Receipt(Optional.ofNullable(row.getBytes(1))
+                                    .map(bytes -> new String(bytes, StandardCharsets.UTF_8))))
+                            : Optional.empty();
+                } finally {
+                    if (!connection.getAutoCommit()) {
+                        connection.rollback();
+                    }
+                }
+            }
+        });
+    }
+
+    /** Writes a receipt in the caller's transaction. It fails if the run has one. */
+    static void insert(Connection connection, String name, String key, Receipt receipt) throws SQLException {
+        try (PreparedStatement write =
+                prepare(connection, "INSERT INTO claviger_receipt (id, job, run_key, result) VALUES (?, ?, ?, ?)")) {
+            write.setString(1, id(name, key));
+            // These two are only for people, and PostgreSQL stores no NUL in a text.
+            write.setString(2, name.replace('\0', '?'));
+            write.setString(3, key.replace('\0', '?'));
+            write.setBytes(
+                    4,
+                    receipt.result()
+                            .map(text -> text.getBytes(StandardCharsets.UTF_8))
+                            .orElse(null));
+            write.executeUpdate();
+        }
+    }
+
+    /**
+     * Inserts a receipt and rolls back, so it returns only if the run has not committed. Unlike a read, it waits for a
+     * commit that is on its way.
+     */
+    void probe(String name, String key) throws SQLException {
+        unfenced(connection -> {
+            try (JdbcTransaction probe = new JdbcTransaction(connection)) {
+                insert(probe.connection(), name, key, new Receipt(Optional.empty()));
+                return true;
+            }
+        });
+    }
+
+    /** Deletes the receipts that are older than this by the database's clock, and returns their number. */
+    public long trim(long ageSeconds) throws SQLException {
+        String isOld = "created < CURRENT_TIMESTAMP - INTERVAL '" + ageSeconds + "' SECOND";
+        long deleted = 0;
+        List<String> batch;
+        do {
+            batch = unfenced(connection -> ids(connection, isOld));
+            List<String> ids = batch;
+            deleted += ids.isEmpty() ? 0 : unfenced(connection -> delete(connection, ids, isOld));
+        } while (batch.size() == TRIM_BATCH);
+        return deleted;
+    }
+
+    private static List<String> ids(Connection connection, String condition) throws SQLException {
+        try (JdbcTransaction reading = new JdbcTransaction(connection);
+                PreparedStatement read = prepare(
+                        reading.connection(),
+                        "SELECT id FROM claviger_receipt WHERE " + condition + " LIMIT " + TRIM_BATCH);
+                ResultSet rows = query(connection, read)) {
+            List<String> ids = new ArrayList<>();
+            while (rows.next()) {
+                ids.add(rows.getString(1));
+            }
+            return ids;
+        }
+    }
+
+    /** Deletes row by row. For a range or a list, InnoDB may lock the gaps into which jobs insert. */
+    private static long delete(Connection connection, List<String> ids, String condition) throws SQLException {
+        try (JdbcTransaction deleting = new JdbcTransaction(connection);
+                PreparedStatement delete =
+                        prepare(connection, "DELETE FROM claviger_receipt WHERE id = ? AND " + condition)) {
+            // Two callers that lock in the same order cannot deadlock.
+            for (String id : ids.stream().sorted().toList()) {
+                delete.setString(1, id);
+                delete.addBatch();
+            }
+            int[] counts = delete.executeBatch();
+            deleting.commit();
+            return Arrays.stream(counts).filter(count -> count != 0).count();
+        }
+    }
+
+    private <T> T unfenced(Statements<T> statements) throws SQLException {
+        FenceBypass.begin();
+        try {
+            return statements.run(connections.open());
+        } finally {
+            FenceBypass.end();
+        }
+    }
+
+    private static PreparedStatement prepare(Connection connection, String sql) throws SQLException {
+        try {
+            PreparedStatement statement = connection.prepareStatement(sql);
+            statement.setQueryTimeout((int) TIMEOUT.toSeconds());
+            return statement;
+        } catch (SQLException failed) {
+            throw unlessTableIsMissing(connection, failed);
+        }
+    }
+
+    private static ResultSet query(Connection connection, PreparedStatement read) throws SQLException {
+        try {
+            return read.executeQuery();
+        } catch (SQLException failed) {
+            throw unlessTableIsMissing(connection, failed);
+        }
+    }
+
+    private static SQLException unlessTableIsMissing(Connection connection, SQLException failed) throws SQLException {
+        if (NO_SUCH_TABLE.contains(String.valueOf(failed.getSQLState()))) {
+            throw new IllegalStateException(
+                    "receipts need the table claviger_receipt. Create it with: "
+                            + String.join("; ", definition(connection)),
+                    failed);
+        }
+        return failed;
+    }
+}

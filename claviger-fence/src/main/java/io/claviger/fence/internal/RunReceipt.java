@@ -1,0 +1,154 @@
+package io.claviger.fence.internal;
+
+import io.claviger.IndeterminateException;
+import io.claviger.Lease;
+import io.claviger.fence.internal.ReceiptTable.Receipt;
+import io.claviger.kv.Value;
+import io.claviger.once.Once;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The receipt of one run of a job (SPEC O30 to O32). An attempt calls {@link #find} before its work, {@link #write}
+ * just before its commit, and {@link #settle} unless that commit was confirmed.
+ *
+ * <p>The receipt comes last in its transaction. At the start, it would let a paused attempt block its successor.
+ */
+public final class RunReceipt {
+    private static final System.Logger LOG = System.getLogger("io.claviger.fence.Receipts");
+
+    /** After a network fault, a pool can hand out more broken connections. A probe can also lose a deadlock. */
+    private static final int MAX_PROBES = 5;
+
+    private final ReceiptTable table;
+    private final String name;
+    private final String key;
+
+    public RunReceipt(ReceiptTable table, String name, String key) {
+        this.table = table;
+        this.name = name;
+        this.key = key;
+    }
+
+    /**
+     * Returns the receipt of an earlier attempt, and logs that the work does not run.
+     *
+     * @param attempt the number of the caller's attempt
+     * @throws IllegalStateException if the table is missing
+     * @throws IndeterminateException if the database cannot be read
+     */
+    public Optional<Receipt> find(int attempt) {
+        Optional<Receipt> earlier;
+        try {
+            earlier = table.find(name, key);
+        } catch (SQLException failed) {
+            throw unknown(failed, null);
+        }
+        if (earlier.isPresent() && attempt == 1) {
+            LOG.log(
+                    Level.WARNING,
+                    this + " does not run, because the database has its receipt. To repeat the work, forget the run,"
+                            + " and execute: DELETE FROM claviger_receipt WHERE id = '" + ReceiptTable.id(name, key)
+                            + "'");
+        } else if (earlier.isPresent()) {
+            LOG.log(
+                    Level.INFO,
+                    this + " does not run again, because the database has the receipt of an earlier attempt");
+        }
+        return earlier;
+    }
+
+    /**
+     * Writes the receipt in the transaction of the work, which must commit next.
+     *
+     * @throws io.claviger.LeaseLostException if the lock is lost
+     */
+    public Receipt write(Connection connection, Optional<String> result, Lease lease) throws SQLException {
+        Receipt receipt = new Receipt(result.filter(this::canBeKept));
+        ReceiptTable.insert(connection, name, key, receipt);
+        // A later holder may have settled before this insert, and told its caller that nothing has committed.
+        lease.checkpoint();
+        return receipt;
+    }
+
+    private boolean canBeKept(String result) {
+        String problem = "it has more than " + Once.MAX_RESULT_BYTES + " bytes";
+        try {
+            if (Value.text(result).length() <= Once.MAX_RESULT_BYTES) {
+                return true;
+            }
+        } catch (IllegalArgumentException malformed) {
+            problem = String.valueOf(malformed.getMessage());
+        }
+        LOG.log(Level.WARNING, "the receipt of " + this + " does not keep the result: " + problem);
+        return false;
+    }
+
+    /**
+     * Finds out whether the run has committed. It takes one connection at a time, so the caller must have returned its own.
+     *
+     * @param failure what the caller has seen instead of a commit
+     * @throws IndeterminateException if the database cannot tell
+     */
+    public Optional<Receipt> settle(@Nullable Exception failure) {
+        long startNanos = System.nanoTime();
+        boolean isInterrupted = false;
+        try {
+            for (int probes = 1; ; probes++) {
+                // The loss of the lock interrupts this thread, and a pool gives such a thread no connection.
+                isInterrupted |= Thread.interrupted();
+                try {
+                    Optional<Receipt> committed = probe();
+                    if (committed.isPresent() && failure != null) {
+                        LOG.log(
+                                Level.WARNING,
+                                this + " has committed, so its call succeeds despite this failure",
+                                failure);
+                    }
+                    return committed;
+                } catch (SQLException failed) {
+                    if (probes == MAX_PROBES || System.nanoTime() - startNanos >= ReceiptTable.TIMEOUT.toNanos()) {
+                        throw unknown(failed, failure);
+                    }
+                }
+            }
+        } finally {
+            if (isInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private Optional<Receipt> probe() throws SQLException {
+        try {
+            table.probe(name, key);
+            return Optional.empty();
+        } catch (SQLException refused) {
+            return Optional.of(table.find(name, key).orElseThrow(() -> refused));
+        }
+    }
+
+    /** Reports that the work has committed, but that its success may be missing in the job's record. */
+    public void warnUnrecorded(Exception failure) {
+        LOG.log(Level.WARNING, this + " has committed, but its record may not show that until its next call", failure);
+    }
+
+    private IndeterminateException unknown(SQLException cause, @Nullable Exception failure) {
+        IndeterminateException unknown = new IndeterminateException("the database cannot tell whether " + this
+                + " has committed. Call the job again, which repeats no committed work. The error was: "
+                + cause.getMessage());
+        unknown.initCause(cause);
+        if (failure != null) {
+            unknown.addSuppressed(failure);
+        }
+        return unknown;
+    }
+
+    @Override
+    public String toString() {
+        return ("the job '" + name + "' with the key '" + key + "'").replaceAll("\\p{Cc}", "?");
+    }
+}

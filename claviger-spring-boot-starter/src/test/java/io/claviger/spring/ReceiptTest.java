@@ -1,0 +1,344 @@
+package io.claviger.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.claviger.AttemptsExhaustedException;
+import io.claviger.IndeterminateException;
+import io.claviger.LeaseLostException;
+import io.claviger.LockClient;
+import io.claviger.LossReason;
+import io.claviger.fence.Receipts;
+import io.claviger.fence.internal.ReceiptTable;
+import io.claviger.once.JobRun;
+import io.claviger.once.JobRuns;
+import io.claviger.test.TestLocks;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Tests methods with a receipt on H2, with a pool of one connection. */
+@ExtendWith(OutputCaptureExtension.class)
+class ReceiptTest {
+    private static final String NAME = "invoice/7";
+
+    private enum Fault {
+        NONE,
+        COMMIT_IS_LOST,
+        REPLY_IS_LOST,
+        FAILS_AFTER_THE_COMMIT,
+        IS_DOWN,
+        LOCK_IS_LOST_IN_THE_COMMIT
+    }
+
+    private final TestLocks locks = new TestLocks();
+    private final LockClient client = locks.client();
+    private final HikariDataSource pool = new HikariDataSource();
+    private final DataSource faulty = new FaultyDataSource();
+    private final JdbcTemplate direct = new JdbcTemplate(pool, true);
+    private final PlatformTransactionManager transactions = new JdbcTransactionManager(faulty);
+    private volatile Fault fault = Fault.NONE;
+
+    private final ApplicationContextRunner bare = new ApplicationContextRunner()
+            .withConfiguration(AutoConfigurations.of(ClavigerAutoConfiguration.class))
+            .withUserConfiguration(Transactions.class)
+            .withBean(LockClient.class, () -> client, definition -> definition.setDestroyMethodName(""))
+            .withBean(PlatformTransactionManager.class, () -> transactions);
+    private final ApplicationContextRunner shop = bare.withBean(Invoices.class, () -> new Invoices(faulty));
+
+    @EnableTransactionManagement(proxyTargetClass = true)
+    static class Transactions {}
+
+    private final class FaultyDataSource extends DelegatingDataSource {
+        FaultyDataSource() {
+            super(pool);
+        }
+
+        @Override
+        public Connection getConnection() throws SQLException {
+            if (fault == Fault.IS_DOWN) {
+                throw new SQLException("the database is down", "08001");
+            }
+            Connection real = pool.getConnection();
+            return (Connection) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {Connection.class}, (self, method, arguments) -> {
+                        if (method.getName().equals("commit")) {
+                            commit(real);
+                            return null;
+                        }
+                        return AopUtils.invokeJoinpointUsingReflection(
+                                real, method, arguments == null ? new Object[0] : arguments);
+                    });
+        }
+
+        private void commit(Connection real) throws SQLException {
+            if (fault == Fault.COMMIT_IS_LOST) {
+                real.rollback();
+            }
+            real.commit();
+            if (fault == Fault.LOCK_IS_LOST_IN_THE_COMMIT) {
+                locks.lose(NAME, LossReason.EXPIRED);
+            } else if (fault != Fault.NONE) {
+                fault = fault == Fault.FAILS_AFTER_THE_COMMIT ? Fault.IS_DOWN : Fault.NONE;
+                throw new SQLException("the connection is lost", "08006");
+            }
+        }
+    }
+
+    static class Invoices {
+        private final JdbcTemplate database;
+
+        Invoices(DataSource source) {
+            this.database = new JdbcTemplate(source, true);
+        }
+
+        @Locked(value = NAME, once = "7", attempts = 1, keep = "90d", receipt = true)
+        @Transactional
+        public String charge(Callable<String> rest) throws Exception {
+            database.update("INSERT INTO charge VALUES (7)");
+            return rest.call();
+        }
+
+        @Locked(value = "interest", oncePer = "month", attempts = 1, receipt = true)
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        public Optional<String> payInterest(String result) {
+            database.update("INSERT INTO charge VALUES (0)");
+            return Optional.of(result);
+        }
+    }
+
+    @BeforeEach
+    void createTables() throws SQLException {
+        pool.setJdbcUrl("jdbc:h2:mem:" + UUID.randomUUID());
+        pool.setMaximumPoolSize(1);
+        List<String> definition;
+        try (Connection connection = pool.getConnection()) {
+            definition = ReceiptTable.definition(connection);
+        }
+        definition.forEach(direct::execute);
+        direct.execute("CREATE TABLE charge (id int)");
+    }
+
+    @AfterEach
+    void close() {
+        pool.close();
+    }
+
+    private int charges() {
+        return direct.queryForList("SELECT id FROM charge").size();
+    }
+
+    private JobRun run() {
+        return JobRuns.of(client).get(NAME, "7").orElseThrow();
+    }
+
+    @Test
+    void O30_aForgottenRunFindsItsReceipt_whichPlainJavaSharesAndTrims(CapturedOutput log) {
+        shop.run(context -> {
+            Invoices invoices = context.getBean(Invoices.class);
+            assertThat(invoices.charge(() -> "a")).isEqualTo("a");
+            JobRuns.of(client).forget(NAME, "7");
+            assertThat(invoices.charge(() -> "b")).isEqualTo("a");
+            assertThat(charges()).isEqualTo(1);
+            assertThat(run().state()).isEqualTo(JobRun.State.SUCCEEDED);
+            assertThat(Receipts.in(pool).call(client.once(NAME, "7").again(), (attempt, connection) -> "c"))
+                    .contains("a");
+
+            direct.update("UPDATE claviger_receipt SET created = created - INTERVAL '91' DAY");
+            assertThat(Receipts.in(pool).trim(Duration.ofDays(36_500))).isZero();
+            assertThat(Receipts.in(pool).trim(Duration.ofDays(90))).isEqualTo(1);
+        });
+        assertThat(log.getAll()).doesNotContain("twice");
+    }
+
+    @Test
+    void O31_aLostReplyAndALateLossOfTheLockAreSuccesses() {
+        for (Fault late : List.of(Fault.REPLY_IS_LOST, Fault.LOCK_IS_LOST_IN_THE_COMMIT)) {
+            shop.run(context -> {
+                fault = late;
+                assertThat(context.getBean(Invoices.class).charge(() -> "a")).isEqualTo("a");
+                assertThat(context.getBean(Invoices.class).charge(() -> "b")).isEqualTo("a");
+                assertThat(run().state()).isEqualTo(JobRun.State.SUCCEEDED);
+                assertThat(direct.update("DELETE FROM charge")).isEqualTo(1);
+                direct.update("DELETE FROM claviger_receipt");
+                JobRuns.of(client).forget(NAME, "7");
+            });
+        }
+    }
+
+    @Test
+    void O31_aFailureAfterTheCommitDoesNotFailTheJob() {
+        shop.run(context -> {
+            String result = context.getBean(Invoices.class).charge(() -> {
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void afterCommit() {
+                        throw new IllegalStateException("no mail");
+                    }
+                });
+                return "a";
+            });
+            assertThat(result).isEqualTo("a");
+            assertThat(run().state()).isEqualTo(JobRun.State.SUCCEEDED);
+        });
+    }
+
+    @Test
+    void O31_workThatHasNotCommittedIsAFailure() {
+        shop.run(context -> {
+            Invoices invoices = context.getBean(Invoices.class);
+            assertThatThrownBy(() -> invoices.charge(() -> {
+                        throw new IOException("no printer");
+                    }))
+                    .isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> invoices.charge(() -> "b")).isInstanceOf(AttemptsExhaustedException.class);
+
+            JobRuns.of(client).forget(NAME, "7");
+            fault = Fault.COMMIT_IS_LOST;
+            assertThatThrownBy(() -> invoices.charge(() -> "c")).hasRootCauseMessage("the connection is lost");
+
+            JobRuns.of(client).forget(NAME, "7");
+            invoices.charge(() -> {
+                TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
+                return "d";
+            });
+            assertThat(run().state()).isEqualTo(JobRun.State.FAILED);
+
+            JobRuns.of(client).forget(NAME, "7");
+            assertThatThrownBy(() -> invoices.charge(() -> {
+                        locks.lose(NAME, LossReason.EXPIRED);
+                        Thread.interrupted();
+                        return "e";
+                    }))
+                    .isInstanceOf(LeaseLostException.class);
+            assertThat(charges()).isZero();
+        });
+    }
+
+    @Test
+    void O32_theNextCallMendsTheLastAttempt_andKeepsItsSettings() {
+        shop.run(context -> {
+            Invoices invoices = context.getBean(Invoices.class);
+            fault = Fault.FAILS_AFTER_THE_COMMIT;
+            assertThatThrownBy(() -> invoices.charge(() -> "a")).isInstanceOf(IndeterminateException.class);
+            fault = Fault.NONE;
+            assertThat(invoices.charge(() -> "b")).isEqualTo("a");
+            assertThat(run().state()).isEqualTo(JobRun.State.SUCCEEDED);
+            locks.advance(Duration.ofDays(91));
+            assertThat(JobRuns.of(client).get(NAME, "7")).isEmpty();
+
+            fault = Fault.FAILS_AFTER_THE_COMMIT;
+            assertThatThrownBy(() -> invoices.payInterest("c")).isInstanceOf(IndeterminateException.class);
+            fault = Fault.NONE;
+            assertThat(invoices.payInterest("d")).contains("c");
+            assertThat(charges()).isEqualTo(2);
+        });
+    }
+
+    @Test
+    void anOutageAndACallersTransactionUseNoAttempt() {
+        pool.setMaximumPoolSize(2);
+        fault = Fault.IS_DOWN;
+        shop.run(context -> {
+            Invoices invoices = context.getBean(Invoices.class);
+            assertThatThrownBy(() -> invoices.charge(() -> "a")).isInstanceOf(IndeterminateException.class);
+            fault = Fault.NONE;
+            new TransactionTemplate(transactions).executeWithoutResult(caller -> {
+                assertThatThrownBy(() -> invoices.charge(() -> "b")).hasMessageContaining("REQUIRES_NEW");
+                assertThat(invoices.payInterest("c")).contains("c");
+                caller.setRollbackOnly();
+            });
+            assertThat(invoices.payInterest("d")).contains("c");
+            assertThat(invoices.charge(() -> "e")).isEqualTo("e");
+            assertThat(charges()).isEqualTo(2);
+        });
+    }
+
+    static class WithoutTransaction {
+        @Locked(value = "a", once = "v1", receipt = true)
+        public void run() {}
+    }
+
+    static class Joining {
+        @Locked(value = "a", once = "v1", receipt = true)
+        @Transactional(propagation = Propagation.MANDATORY)
+        public void run() {}
+    }
+
+    static class OfAnotherManager {
+        @Locked(value = "a", once = "v1", receipt = true)
+        @Transactional("reactive")
+        public void run() {}
+    }
+
+    @Test
+    void aUseWithoutThePromiseIsRefusedAtTheStart() {
+        for (Class<?> bean : List.of(WithoutTransaction.class, Joining.class)) {
+            bare.withBean(bean)
+                    .run(context -> assertThat(context).getFailure().hasStackTraceContaining("begins no transaction"));
+        }
+        bare.withBean(OfAnotherManager.class)
+                .withBean("reactive", RecordedTransactions.class, () -> new RecordedTransactions(client))
+                .run(context -> assertThat(context).getFailure().hasMessageContaining("has no DataSource"));
+        direct.execute("DROP TABLE claviger_receipt");
+        shop.run(context -> assertThat(context).getFailure().hasMessageContaining("CREATE TABLE claviger_receipt"));
+    }
+
+    static class Printer {
+        @Locked(value = "a", once = "v1")
+        @Transactional
+        public void commits() throws IOException {}
+
+        @Locked(value = "b", once = "v1")
+        @Transactional(rollbackFor = Exception.class)
+        public void rollsBack() throws IOException {}
+
+        @Locked(value = "c", once = "v1")
+        @Transactional(readOnly = true)
+        public void reads() throws IOException {}
+
+        @Locked(value = "d", once = "v1")
+        public void hasNoTransaction() throws IOException {}
+
+        @Locked("e")
+        @Transactional
+        public void isNoJob() throws IOException {}
+    }
+
+    @Test
+    void aCheckedExceptionThatWouldCommitCausesAWarning(CapturedOutput log) {
+        bare.withBean(Printer.class).run(context -> assertThat(context).hasNotFailed());
+        assertThat(log.getAll().lines().filter(line -> line.contains("twice")))
+                .singleElement()
+                .asString()
+                .contains("Printer.commits", "rollbackFor = IOException.class");
+    }
+}

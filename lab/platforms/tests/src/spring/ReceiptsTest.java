@@ -1,0 +1,144 @@
+package spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.claviger.CurrentLeases;
+import io.claviger.LockClient;
+import io.claviger.once.JobRuns;
+import io.claviger.spring.Locked;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import java.io.IOException;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.annotation.AliasFor;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Receipts with JPA and a pool of one connection, and composed annotations whose members have Claviger's names. */
+@SpringBootTest(properties = {
+    "claviger.url=local:",
+    "spring.datasource.hikari.maximum-pool-size=1",
+    "spring.datasource.hikari.connection-init-sql=CREATE TABLE IF NOT EXISTS claviger_receipt (id char(64) PRIMARY KEY,"
+            + " job text NOT NULL, run_key text NOT NULL, result bytea,"
+            + " created timestamp with time zone NOT NULL DEFAULT CURRENT_TIMESTAMP)"
+})
+@Import(ReceiptsTest.Invoices.class)
+class ReceiptsTest {
+    @Locked(value = "mail", once = "v1")
+    @Retention(RetentionPolicy.RUNTIME)
+    @interface Mail {
+        boolean receipt() default true;
+
+        int limit() default 5;
+    }
+
+    @Locked("print")
+    @Retention(RetentionPolicy.RUNTIME)
+    @interface Print {
+        String receipt() default "paper";
+
+        String limit() default "5 pages";
+    }
+
+    @Locked(value = "invoice/{#id}", once = "{#id}")
+    @Transactional
+    @Retention(RetentionPolicy.RUNTIME)
+    @interface Payment {
+        @AliasFor(annotation = Locked.class)
+        boolean receipt() default true;
+    }
+
+    static class Invoices {
+        private final EntityManager entities;
+
+        Invoices(EntityManager entities) {
+            this.entities = entities;
+        }
+
+        @Payment
+        public String charge(long id, Callable<String> rest) throws Exception {
+            Shop.Charge charge = new Shop.Charge();
+            charge.id = id;
+            entities.persist(charge);
+            return rest.call();
+        }
+
+        @Mail
+        public String mail() {
+            return "sent";
+        }
+
+        @Print
+        public boolean isExclusive() {
+            return CurrentLeases.get().get(0).isExclusive();
+        }
+    }
+
+    @Autowired
+    private Invoices invoices;
+
+    @Autowired
+    private LockClient client;
+
+    @Autowired
+    private JdbcTemplate database;
+
+    @Autowired
+    private EntityManagerFactory factory;
+
+    @Test
+    void onlyAnAliasSetsAReceiptOrALimit() {
+        assertThat(invoices.mail()).isEqualTo("sent");
+        assertThat(invoices.isExclusive()).isTrue();
+    }
+
+    @Test
+    void anEntityCommitsWithItsReceipt() throws Exception {
+        failAndCharge(1);
+        assertCommitted(1);
+    }
+
+    /** Keeps the only connection between the transactions, as a web request with open-in-view does. */
+    @Test
+    void aRequestThatHasTheLastConnectionCanSettle() throws Exception {
+        try (EntityManager ofRequest = factory.createEntityManager()) {
+            TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(ofRequest));
+            try {
+                ofRequest.find(Shop.Charge.class, 0L);
+                failAndCharge(2);
+            } finally {
+                TransactionSynchronizationManager.unbindResource(factory);
+            }
+        }
+        assertCommitted(2);
+    }
+
+    @Test
+    void aFlushThatFailsLeavesNoReceipt() throws Exception {
+        database.update("INSERT INTO charge (id) VALUES (3)");
+        assertThatThrownBy(() -> invoices.charge(3, () -> "a")).hasStackTraceContaining("Unique index or primary key violation");
+        assertThat(database.queryForList("SELECT id FROM claviger_receipt WHERE job = 'invoice/3'")).isEmpty();
+    }
+
+    private void failAndCharge(long id) throws Exception {
+        assertThatThrownBy(() -> invoices.charge(id, () -> {
+            throw new IOException("no printer");
+        })).isInstanceOf(IOException.class);
+        assertThat(invoices.charge(id, () -> "a")).isEqualTo("a");
+    }
+
+    private void assertCommitted(long id) throws Exception {
+        JobRuns.of(client).forget("invoice/" + id, Long.toString(id));
+        assertThat(invoices.charge(id, () -> "b")).isEqualTo("a");
+        assertThat(database.queryForList("SELECT id FROM charge WHERE id = ?", id)).hasSize(1);
+    }
+}
