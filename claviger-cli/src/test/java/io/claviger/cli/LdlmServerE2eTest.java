@@ -227,7 +227,7 @@ class LdlmServerE2eTest {
                 "--tls_cert /no/c --tls_key /no/k | TLS certificate file /no/c: no such file",
                 "--client_cert_verify | --client_cert_verify and --client_ca need --tls_cert and --tls_key",
                 "--client_ca ca | --client_cert_verify and --client_ca need --tls_cert and --tls_key",
-                "--password_file /no/p | password file /no/p: no such file",
+                "--password_file /no/p | password file /***: no such file. The name is hidden, because it may be the password itself",
                 "--ipc_socket_file /no/s | the socket /no/s cannot be created: there is no such directory"
             })
     void cannotStart_isOneLine(String args, String message) throws Exception {

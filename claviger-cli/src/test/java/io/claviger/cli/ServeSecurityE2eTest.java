@@ -133,7 +133,7 @@ class ServeSecurityE2eTest {
                 "--client-ca=a.pem                         | --client-ca needs --tls-cert as well",
                 "--tls-cert= --tls-key=x                   | --tls-cert '' is not a file name",
                 "--tls-cert=absent.pem --tls-key=absent    | TLS certificate file absent.pem: no such file",
-                "--password-file=absent                    | password file absent: no such file",
+                "--password-file=absent                    | password file ***: no such file",
                 "--access-file=absent                      | access file absent: no such file",
                 "--trusted-proxy=::1,proxy                 | --trusted-proxy is invalid: 'proxy' is no IP address",
                 "--password-file=/                         | password file /: is a directory",

@@ -66,6 +66,10 @@ final class RemoteUri {
             throw new IllegalArgumentException(StrayCharacters.quoted(uri) + " names no host. For a socket, write "
                     + StrayCharacters.quoted(SOCKET_SCHEME + ":" + hosts));
         }
+        if (hosts.contains("@")) {
+            throw new IllegalArgumentException(
+                    "a user or a password before '@' is no host name. Remove it, and use password-file=FILE");
+        }
         List<ServerAddress> servers = new ArrayList<>();
         for (String host : ServerListParser.split(hosts)) {
             servers.add(ServerAddress.parse(host));
@@ -75,7 +79,7 @@ final class RemoteUri {
 
     private static void apply(UrlOptions options, RemoteConfig.Builder builder) {
         tls(options).ifPresent(builder::tls);
-        options.file("password-file").ifPresent(file -> builder.password(PasswordFileReader.read(file), file));
+        options.passwordFile().ifPresent(file -> builder.password(PasswordFileReader.read(file), file));
         options.duration("session-ttl").ifPresent(builder::sessionTtl);
         options.duration("connect-timeout").ifPresent(builder::connectTimeout);
         options.text("label").ifPresent(builder::label);

@@ -91,7 +91,7 @@ class RemoteConfigTest {
             claviger://${HOST}                    | placeholder
             claviger://h?ca=${DIR}/ca.pem         | placeholder
             claviger+unix:$RUNTIME/socket         | placeholder
-            claviger://h?password-file=/no/such   | /no/such
+            claviger://h?password-file=/no/such   | password file /***: no such file
             """)
     void badAddresses(String uri, String told) {
         assertThatThrownBy(() -> RemoteConfig.parse(uri))
@@ -99,6 +99,16 @@ class RemoteConfigTest {
                 .hasMessageContaining(told)
                 .message()
                 .doesNotContain("\n");
+    }
+
+    @Test
+    void noErrorRepeatsAPasswordInTheAddress() {
+        for (String uri :
+                List.of("claviger://app:sesame@h", "claviger://?password=sesame", "postgresql://app:sesame@h/db")) {
+            assertThatThrownBy(() -> RemoteConfig.parse(uri))
+                    .isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageNotContaining("sesame");
+        }
     }
 
     @Test

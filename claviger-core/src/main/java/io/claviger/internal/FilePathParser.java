@@ -19,6 +19,10 @@ public final class FilePathParser {
     /** The base of names that are relative to the working directory. They stay relative. */
     public static final Path WORKING_DIRECTORY = Path.of("");
 
+    /** Replaces the message of this parser for a password file, because that message quotes the value. */
+    public static final String BAD_PASSWORD_FILE = "is not a file name, or has a placeholder that Claviger does not"
+            + " expand. Write an absolute path. " + SecretMasker.MAY_BE_PASSWORD;
+
     private static final List<String> HOME_PREFIXES = List.of("~", "$HOME", "${HOME}");
     private static final int MAX_CHARACTERS = 4_096;
 

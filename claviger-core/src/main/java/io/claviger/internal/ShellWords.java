@@ -15,8 +15,8 @@ public final class ShellWords {
     /** Matches a word without special characters. zsh expands {@code =ls}, and fish expands {@code %self}. */
     private static final Pattern PLAIN = Pattern.compile("[\\w./:@+,-]+");
 
-    /** Finds characters that are invisible, or that copying may change. */
-    private static final Pattern UNPRINTABLE = Pattern.compile("(?! )[\\p{C}\\p{Z}]| {2}");
+    /** Finds characters that are invisible, that copying may change, or that a CI runner reads as its command. */
+    private static final Pattern UNPRINTABLE = Pattern.compile("(?! )[\\p{C}\\p{Z}]| {2}|##\\w*\\[");
 
     private static final Pattern QUOTED_OR_ESCAPED = Pattern.compile("([^'\\\\]+)|['\\\\]");
 

@@ -57,8 +57,9 @@ public final class StrayCharacters {
         return isQuoted(text) ? Optional.of("has quotation marks around it") : Optional.empty();
     }
 
-    /** Returns a text for a message: in quotation marks, on one line, shortened, with invisible characters escaped. */
-    public static String quoted(String text) {
+    /** Returns a text for a message: in quotation marks, on one line, shortened, with invisible characters escaped and secrets hidden. */
+    public static String quoted(String value) {
+        String text = SecretMasker.hideAll(value);
         StringBuilder shown = new StringBuilder("'");
         for (int i = 0; i < Math.min(text.length(), MAX_SHOWN); i++) {
             char c = text.charAt(i);

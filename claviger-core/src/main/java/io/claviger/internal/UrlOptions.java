@@ -23,6 +23,8 @@ import java.util.function.Function;
  * correct the option.
  */
 public final class UrlOptions {
+    private static final String PASSWORD_FILE = "password-file";
+
     /** The values as they stand in the address. */
     private final Map<String, String> values;
 
@@ -71,7 +73,7 @@ public final class UrlOptions {
             return URLDecoder.decode(value, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException bad) {
             throw new IllegalArgumentException(
-                    name + ": " + StrayCharacters.quoted(value)
+                    name + ": " + StrayCharacters.quoted(name.equals(PASSWORD_FILE) ? SecretMasker.HIDDEN : value)
                             + " has a % that is not followed by two hexadecimal digits",
                     bad);
         }
@@ -123,6 +125,16 @@ public final class UrlOptions {
      */
     public Optional<Path> file(String name) {
         return read(name, text -> new FilePathParser(System.getenv()).file(text));
+    }
+
+    /** Like {@link #file}, for the option {@code password-file}. No message repeats its value. */
+    @SuppressWarnings("UnusedException") // The message of the cause has the value.
+    public Optional<Path> passwordFile() {
+        try {
+            return file(PASSWORD_FILE);
+        } catch (IllegalArgumentException wrong) {
+            throw new IllegalArgumentException(PASSWORD_FILE + " " + FilePathParser.BAD_PASSWORD_FILE);
+        }
     }
 
     private <T> Optional<T> read(String name, Function<String, T> parser) {

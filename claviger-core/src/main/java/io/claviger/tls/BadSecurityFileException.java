@@ -1,5 +1,6 @@
 package io.claviger.tls;
 
+import io.claviger.internal.SecretMasker;
 import java.nio.file.Path;
 
 /**
@@ -16,6 +17,7 @@ public final class BadSecurityFileException extends Exception {
      * @param problem the problem, in words
      */
     public BadSecurityFileException(String what, Path file, String problem) {
-        super(what + " file " + file + ": " + problem);
+        super(what + " file " + SecretMasker.hideKeys(file.toString()) + ": " + problem
+                + (SecretMasker.hasKey(file.toString()) ? ". Pass the name of a file, not its content" : ""));
     }
 }

@@ -14,7 +14,7 @@ public final class PasswordFileReader {
      */
     public static String read(Path file) {
         try {
-            return PasswordParser.ofClientFile(SmallFileReader.read("password", file));
+            return PasswordParser.ofClientFile(SmallFileReader.readPassword(file));
         } catch (BadSecurityFileException unreadable) {
             throw new IllegalArgumentException(unreadable.getMessage(), unreadable);
         } catch (IllegalArgumentException wrong) {

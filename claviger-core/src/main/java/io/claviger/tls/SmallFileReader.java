@@ -1,8 +1,10 @@
 package io.claviger.tls;
 
+import io.claviger.internal.SecretMasker;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -39,12 +41,30 @@ public final class SmallFileReader {
                 }
                 return bytes;
             }
-        } catch (NoSuchFileException absent) {
-            throw new BadSecurityFileException(what, file, "no such file");
-        } catch (AccessDeniedException denied) {
-            throw new BadSecurityFileException(what, file, "permission denied");
         } catch (IOException failed) {
-            throw new BadSecurityFileException(what, file, "cannot be read: " + failed.getMessage());
+            throw new BadSecurityFileException(what, file, describe(failed));
         }
+    }
+
+    /** Like {@link #read}, for a file whose name may be a password by mistake. */
+    public static byte[] readPassword(Path file) throws BadSecurityFileException {
+        Path shown = SecretMasker.passwordFile(file);
+        if (!shown.equals(file)) {
+            String problem = Files.notExists(file) ? "no such file" : "cannot be read";
+            throw new BadSecurityFileException("password", shown, problem + ". " + SecretMasker.MAY_BE_PASSWORD);
+        }
+        return read("password", file);
+    }
+
+    private static String describe(IOException failed) {
+        if (failed instanceof NoSuchFileException) {
+            return "no such file";
+        }
+        if (failed instanceof AccessDeniedException) {
+            return "permission denied";
+        }
+        // The message of a FileSystemException repeats the name.
+        return "cannot be read: "
+                + (failed instanceof FileSystemException ofFile ? ofFile.getReason() : failed.getMessage());
     }
 }

@@ -1,5 +1,6 @@
 package io.claviger.ldlm;
 
+import io.claviger.internal.SecretMasker;
 import io.grpc.LoadBalancerRegistry;
 import io.grpc.NameResolverRegistry;
 import io.grpc.internal.DnsNameResolverProvider;
@@ -93,13 +94,13 @@ final class GrpcChannelFactory {
             return builder.build();
         } catch (SSLException | IllegalArgumentException bad) {
             throw new IllegalArgumentException(
-                    "TLS cannot be used with " + describeFiles(tls) + ": " + reason(bad), bad);
+                    "TLS cannot be used with " + SecretMasker.hideKeys(describeFiles(tls)) + ": " + reason(bad), bad);
         }
     }
 
     private static File readable(Path file) {
         if (!Files.isReadable(file) || Files.isDirectory(file)) {
-            throw new IllegalArgumentException("'" + file + "' cannot be read");
+            throw new IllegalArgumentException("'" + SecretMasker.hideKeys(file.toString()) + "' cannot be read");
         }
         return file.toFile();
     }

@@ -93,7 +93,7 @@ public final class PostgresConfig {
                 new UrlConnectionSource(parsed, Optional.empty()),
                 RemoteConfig.builder().servers(parsed.hosts().subList(0, 1)));
         UrlOptions options = parsed.options();
-        options.file("password-file").ifPresent(builder::passwordFile);
+        options.passwordFile().ifPresent(builder::passwordFile);
         options.duration("session-ttl").ifPresent(builder::sessionTtl);
         options.duration("connect-timeout").ifPresent(builder::connectTimeout);
         options.text("label").ifPresent(builder::label);

@@ -1,5 +1,6 @@
 package io.claviger.postgresql;
 
+import io.claviger.internal.SecretMasker;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.KeyStoreFactory;
 import io.claviger.tls.PemFile;
@@ -58,7 +59,14 @@ final class TlsClientKeyLoader {
         } else if (key.isEmpty() || (!settings.containsKey("sslcert") && !Files.exists(certificate))) {
             return new KeyManager[0];
         } else if (!isPem(key)) {
-            return new KeyManager[] {new LazyKeyManager(certificate.toString(), key, passwordCallback, false)};
+            // The driver's errors repeat both names.
+            return new KeyManager[] {
+                new LazyKeyManager(
+                        SecretMasker.hideKeys(certificate.toString()),
+                        SecretMasker.hideKeys(key),
+                        passwordCallback,
+                        false)
+            };
         }
         X509Certificate[] chain = PemFile.read("sslcert", certificate).certificates();
         return KeyStoreFactory.managers(pemKey(Path.of(key), chain[0], password), chain);

@@ -35,12 +35,11 @@ final class Password {
 
     /** Reads a password from a file. */
     static Password read(Path file) throws BadSecurityFileException {
-        String what = "password";
-        byte[] bytes = SmallFileReader.read(what, file);
+        byte[] bytes = SmallFileReader.readPassword(file);
         try {
             return of(TextFileDecoder.decode(bytes));
         } catch (IllegalArgumentException bad) {
-            throw new BadSecurityFileException(what, file, String.valueOf(bad.getMessage()));
+            throw new BadSecurityFileException("password", file, String.valueOf(bad.getMessage()));
         }
     }
 

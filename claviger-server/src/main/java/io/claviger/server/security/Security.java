@@ -1,5 +1,6 @@
 package io.claviger.server.security;
 
+import io.claviger.internal.SecretMasker;
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
@@ -112,7 +113,9 @@ public final class Security {
     /** Returns the settings, without secrets. */
     @Override
     public String toString() {
-        String shownPassword = !hasPassword() ? "none" : passwordFile == null ? "set" : "in " + passwordFile;
+        String shownPassword = !hasPassword()
+                ? "none"
+                : passwordFile == null ? "set" : "in " + SecretMasker.passwordFile(passwordFile);
         return "Security[tls=" + (tls == null ? "none" : tls) + ", password=" + shownPassword
                 + (accessFile == null ? "" : ", access=" + accessFile) + "]";
     }

@@ -82,7 +82,9 @@ class PasswordTest {
     void fileThatCannotBeRead() throws Exception {
         assertThatThrownBy(() -> Password.read(folder)).hasMessage("password file " + folder + ": is a directory");
         Path absent = folder.resolve("absent");
-        assertThatThrownBy(() -> Password.read(absent)).hasMessage("password file " + absent + ": no such file");
+        assertThatThrownBy(() -> Password.read(absent))
+                .hasMessage("password file " + absent.resolveSibling("***")
+                        + ": no such file. The name is hidden, because it may be the password itself");
         Path binary = Files.write(folder.resolve("b"), new byte[] {(byte) 0xff, 1});
         assertThatThrownBy(() -> Password.read(binary)).hasMessageEndingWith("is not UTF-8");
         Path zero = Path.of("/dev/zero");
