@@ -81,12 +81,14 @@ public final class AdminConsoleService {
      * Revokes the grant of one holder.
      *
      * @param token the token of the grant
+     * @param urgency when its permits become free
      * @param administrator the administrator who revokes it, for the history
      */
-    public CompletionStage<Views.Unlocked> unlock(Caller caller, String name, long token, String administrator) {
+    public CompletionStage<Views.Unlocked> unlock(
+            Caller caller, String name, long token, Command.Urgency urgency, String administrator) {
         RequestDeniedException.throwUnlessAllowed(gate, caller, Operation.UNLOCK, name);
         loop.run(() -> server.history().unlocking(name, caller.label(administrator)));
-        Command revoke = new Command.Revoke(name, Optional.empty(), token, token, Command.Urgency.WHEN_SAFE);
+        Command revoke = new Command.Revoke(name, Optional.empty(), token, token, urgency);
         return gate.submit(caller, revoke).thenApply(reply -> {
             if (reply instanceof Event.Rejected rejection && rejection.isNotAllowed()) {
                 throw new RequestDeniedException(rejection);

@@ -9,6 +9,7 @@ import io.claviger.engine.IncrementalLockCopy;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
+import io.claviger.internal.LimitShares;
 import io.claviger.server.access.Caller;
 import io.claviger.server.admin.PrometheusExporter.EngineCounts;
 import io.claviger.server.gate.AuthorizationGate;
@@ -161,7 +162,7 @@ public final class LockQueries {
                                     counts.longHeld,
                                     counts.semaphores,
                                     shown.stream()
-                                            .flatMap(lock -> view(machine, lock, 1, 0))
+                                            .flatMap(lock -> view(machine, lock, listedHolders(lock), 0))
                                             .toList()));
                         },
                         executor)
@@ -214,6 +215,11 @@ public final class LockQueries {
 
     private static Stream<LockSummary> visible(Caller caller, IncrementalLockCopy all) {
         return caller.maySeeServer() ? all.stream() : all.stream().filter(lock -> caller.maySeeLock(lock.name()));
+    }
+
+    /** The holders of a limit may have different shares, so the first one does not show how many there are. */
+    private static int listedHolders(LockSummary lock) {
+        return lock.capacity() == LimitShares.CAPACITY ? MAX_HOLDERS : 1;
     }
 
     private Stream<Views.Lock> view(LockMachine machine, LockSummary lock, int maxHolders, int maxWaiters) {

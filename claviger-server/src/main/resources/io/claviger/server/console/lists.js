@@ -1,5 +1,5 @@
 // The lists: locks, sessions, records and events. The server searches, sorts and pages.
-import {Chip, Example, First, Lease, Lock, Name, Nothing, Onward, Pager, Revoked, Table, Top, Who, parameter, unlessReadsAll, url} from './parts.js';
+import {Chip, Example, First, Lease, Lock, Name, Nothing, Onward, Pager, Revoked, Table, Top, Who, limitUsage, parameter, unlessReadsAll, url} from './parts.js';
 import {html} from './preact.js';
 import {PAGE, began, lasting, load, now, state, to, toLock, update} from './state.js';
 import {clock, command, count, details, many, person, plain, shown, size, stamp, whole} from './text.js';
@@ -25,13 +25,16 @@ const order = (by, label, kind = '') => [kind, html`<${Order} by=${by} label=${l
 
 function LockRow({lock}) {
   const [holder] = lock.holders;
-  const others = lock.capacity > 1 && holder ? lock.capacity - lock.available - holder.permits : 0;
+  const limit = limitUsage(lock);
+  const others = lock.capacity > 1 && holder && !limit ? lock.capacity - lock.available - holder.permits : 0;
+  const who = limit && lock.holders.length > 1 ? html`<span>${limit.used} holders${limit.limits}</span>`
+    : holder && html`<${Who} client=${holder.client} />${limit && html`<span class="dim">${` (${limit.used})`}</span>`}`;
   const held = holder && whole(lasting(holder.seconds));
   return html`<tr data-row>
     <td><${Lock} name=${lock.name} />${holder && html`<div class="under one">
-      <${Revoked} claims=${[holder]} /><${Who} client=${holder.client} />, ${held}</div>`}</td>
-    <td class="w1" title=${holder?.client.label}>${holder && html`<${Revoked} claims=${[holder]} /><${Who} client=${holder.client} />`}
-      ${others > 0 && html`<span class="dim">${' and '}${count(others)} more</span>`}</td>
+      <span class="line"><${Revoked} claims=${lock.holders} />${who}, ${held}</span></div>`}</td>
+    <td class="w1" title=${holder?.client.label}><span class="line"><${Revoked} claims=${lock.holders} />${who}
+      ${others > 0 && html`<span class="dim">${' and '}${count(others)} more</span>`}</span></td>
     <td class="w1">${holder && html`${clock(began(holder))}${'\u2002'}<span class="dim">${held}</span>`}</td>
     <td class="num w1">${holder && html`<${Lease} claim=${holder} />`}</td>
     <td class="num wait">${lock.waiting ? count(lock.waiting) : ''}</td><td class="num dim w2">${holder?.token}</td></tr>`;

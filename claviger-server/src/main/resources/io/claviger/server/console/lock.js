@@ -1,5 +1,5 @@
 // One lock: why clients wait, who is next, what happened before, and how to revoke the lock.
-import {Command, Lease, Table, Who, url, unlisted} from './parts.js';
+import {Command, Lease, Table, Who, isDetached, limitOf, limitUsage, url, unlisted} from './parts.js';
 import {html, useEffect, useRef} from './preact.js';
 import {ask, began, lasting, load, now, state, update} from './state.js';
 import {command, count, details, isHiddenWait, isLdlmClient, isRunCommand, many, person, plain, shown, stamp, whole} from './text.js';
@@ -12,6 +12,8 @@ const isReadWrite = lock => lock.capacity === READERS;
 /** The server sends one wait without a client for the locks of a circle that the caller may not see. */
 const waitsFor = ({client, lock}) => isHiddenWait(client, lock) ? 'other clients wait for locks that you may not see'
   : `${plain(client)} waits for ${lock}`;
+
+const leaseLeft = claim => whole(Math.ceil(claim.lease_left_seconds - lasting(0) / 1000) * 1000);
 
 /** One sentence: who holds the lock, whether that is normal, and who waits. */
 function why({lock, usual_seconds: usual, suspected_cycle: circle}) {
@@ -27,7 +29,13 @@ function why({lock, usual_seconds: usual, suspected_cycle: circle}) {
     return `${plain(holder.client)} has ended, but --at-least keeps the lock for another ${left}${waits}`;
   }
   if (holder.parked) return `The holder has handed this lock off, and no client has adopted it yet${waits}`;
+  if (holder.revoked && isDetached(holder)) {
+    return `This lock was revoked from ${plain(holder.client)}, which has no process to notify.`
+      + ` It stays until claviger release, or for another ${leaseLeft(holder)}${waits}`;
+  }
   if (holder.revoked) return `This lock was revoked from ${plain(holder.client)}. It becomes free when the client has stopped${waits}`;
+  const limit = limitUsage(lock);
+  if (limit) return `This lock has ${limit.used} holders${limit.limits}. The first is ${plain(holder.client)}, for ${whole(held)}${waits}`;
   if (lock.capacity > 1 && holder.permits < lock.capacity) {
     const taken = lock.capacity - lock.available;
     const all = isReadWrite(lock) ? many(taken, 'client holds this lock as a reader', 'clients hold this lock as readers')
@@ -39,8 +47,15 @@ function why({lock, usual_seconds: usual, suspected_cycle: circle}) {
     + `${times >= UNUSUAL ? `, ${count(times)} times longer than usual` : ''}${waits}`;
 }
 
-const canStop = claim => state.data.may_unlock && !claim.parked && !claim.kept && !claim.revoked;
-const Client = ({client}) => html`<td title=${client.label}><${Who} client=${client} /></td><td class="dim w1">${person(client)}</td>`;
+const canStop = claim => state.data.may_unlock && !claim.parked && !claim.kept && (!claim.revoked || isDetached(claim));
+
+/** The first two cells of a holder or a waiter. They name its limit if others have another one. */
+function Client({lock, claim, hasLimits}) {
+  const {client} = claim;
+  return html`<td title=${client.label}><span class="line">
+      ${hasLimits && html`<span class="dim">${`limit ${count(limitOf(lock, claim))}: `}</span>`}<${Who} client=${client} /></span></td>
+    <td class="dim w1">${isDetached(claim) ? 'no process' : person(client)}</td>`;
+}
 
 function Holders({lock}) {
   const several = lock.holders.length > 1;
@@ -49,27 +64,31 @@ function Holders({lock}) {
   // The button needs the room of the lease on a phone.
   const wide = buttons ? 'w1' : '';
   const held = count(lock.capacity - lock.available);
-  const title = lock.capacity > 1 && !isReadWrite(lock) ? `Holders: ${held} of ${count(lock.capacity)} permits`
+  const limit = limitUsage(lock);
+  const title = limit ? `Holders: ${limit.used}${limit.limits}`
+    : lock.capacity > 1 && !isReadWrite(lock) ? `Holders: ${held} of ${count(lock.capacity)} permits`
     : several ? 'Holders: ' + held : 'Holder';
-  const left = claim => claim.revoked ? html`<span class="bad">stopping</span>` : html`<${Lease} claim=${claim} bar />`;
+  const left = claim => claim.revoked && !isDetached(claim) ? html`<span class="bad">stopping</span>` : html`<${Lease} claim=${claim} bar />`;
   const button = claim => canStop(claim) && html`<button class="copy bad" onclick=${() => askToStop(claim)}
     aria-label=${'Force release of ' + plain(claim.client)}>Release…</button>`;
   return html`<section><h2>${title}</h2>
     <${Table} columns=${[[''], ['w1', 176], ['', 104], [wide, 128], ['w1', 168], ...buttons ? [['', 96]] : []]}
         head=${[['', 'Client'], ['w1', 'Process'], ['num', 'Held for'], ['num ' + wide, 'Lease left'], ['num w1', 'Token'], ...buttons ? [['', '']] : []]}>
-      <tbody>${lock.holders.map(claim => html`<tr key=${claim.token}><${Client} client=${claim.client} />
+      <tbody>${lock.holders.map(claim => html`<tr key=${claim.token}><${Client} lock=${lock} claim=${claim} hasLimits=${!!limit?.limits} />
         <td class="num">${whole(lasting(claim.seconds))}</td><td class=${'num ' + wide}>${left(claim)}</td>
         <td class="num dim w1">${claim.token}</td>${buttons && html`<td class="num">${button(claim)}</td>`}</tr>`)}</tbody><//>
-    ${hidden > 0 && html`<p class="pager">Newer holders have ${many(hidden, 'more permit')}.</p>`}</section>`;
+    ${hidden > 0 && html`<p class="pager">${limit ? 'Newer holders are not listed' : `Newer holders have ${many(hidden, 'more permit')}`}.</p>`}</section>`;
 }
 
 function Queue({lock}) {
   const longest = lasting(lock.waiters[0].seconds);
   const hidden = lock.waiting - lock.waiters.length;
+  const hasLimits = !!limitUsage(lock)?.limits;
   return html`<section><h2>Queue: ${count(lock.waiting)} waiting</h2>
     <${Table} columns=${[['', 48], [''], ['w1', 176], ['', 104], ['w1', 224]]}
         head=${[['', ''], ['', 'Client'], ['w1', 'Process'], ['num', 'Waits for'], ['w1', '']]}>
-      <tbody>${lock.waiters.map((claim, i) => html`<tr key=${claim.session + i}><td class="dim">${i + 1}</td><${Client} client=${claim.client} />
+      <tbody>${lock.waiters.map((claim, i) => html`<tr key=${claim.session + i}><td class="dim">${i + 1}</td>
+        <${Client} lock=${lock} claim=${claim} hasLimits=${hasLimits} />
         <td class="num">${whole(lasting(claim.seconds))}</td>
         <td class="w1 gauge"><span class="amount part" style=${{width: lasting(claim.seconds) / longest * 100 + '%'}} /></td></tr>`)}</tbody><//>
     ${hidden > 0 && html`<p class="pager">${count(hidden)} more wait behind these.</p>`}</section>`;
@@ -110,7 +129,7 @@ export const lock = {
 // ---------- Forced release: asks first, and says what will happen
 
 function askToStop(claim) {
-  state.dialog = {claim, lock: state.data.lock, name: state.route.argument, problem: ''};
+  state.dialog = {claim, lock: state.data.lock, name: state.route.argument, atOnce: claim.revoked, problem: ''};
   update();
 }
 
@@ -119,26 +138,30 @@ function close() {
   update();
 }
 
-function consequences({claim, lock}) {
+function consequences({claim, lock, atOnce}) {
   const {client} = claim;
+  const [next] = lock.waiters;
+  const free = next ? `${plain(next.client)} gets the lock` : 'The lock is free';
+  if (isDetached(claim)) {
+    return ['No process is notified or stopped. If the pipeline still runs, its next claviger renew fails.',
+      atOnce ? `${free} at once, even if a step still works.` : `${free} after claviger release, at the latest in ${leaseLeft(claim)}.`];
+  }
   const told = isLdlmClient(client)
     ? `${client.program} cannot be told that it has lost the lock. It has it until it releases it.`
     : isRunCommand(client)
     ? `${client.program} gets the signal TERM now, and KILL if it does not end in time. Its work may stay half done.`
     : `${client.program} is told at once that it has lost the lock. Its work may stay half done.`;
   const latest = claim.lease_left_seconds == null ? ', or when its session has ended.'
-    : `, at the latest in ${Math.ceil(claim.lease_left_seconds)}\u00a0s.`;
-  const [next] = lock.waiters;
-  const free = next ? `${plain(next.client)} gets the lock` : 'The lock is free';
+    : `, at the latest in ${leaseLeft(claim)}.`;
   return [told, `${free} when ${client.program} has stopped${latest}`];
 }
 
-async function stop({name, claim}) {
+async function stop({name, claim, atOnce}) {
   const {dialog} = state;
   Object.assign(dialog, {busy: true, problem: ''});
   update();
   try {
-    const {holders} = await ask('unlock?' + new URLSearchParams({name, token: claim.token}), {method: 'POST'});
+    const {holders} = await ask('unlock?' + new URLSearchParams({name, token: claim.token, ...atOnce && {now: true}}), {method: 'POST'});
     load();
     if (holders) return close();
     dialog.problem = `${claim.client.program} does not hold the lock any more. Nothing has changed.`;
@@ -153,15 +176,23 @@ async function stop({name, claim}) {
 export function Release() {
   const box = useRef();
   useEffect(() => box.current.showModal(), []);
-  const {claim, name, problem, busy} = state.dialog;
+  const {claim, name, problem, busy, atOnce} = state.dialog;
   const {client} = claim;
+  const detached = isDetached(claim);
+  const choose = event => {
+    state.dialog.atOnce = event.target.checked;
+    update();
+  };
   const process = client.user ? `User ${client.user}, pid ${client.pid}, has held ` : 'It has held ';
   return html`<dialog ref=${box} aria-labelledby="ask" oncancel=${event => { event.preventDefault(); close(); }}>
-    <h1 id="ask">Stop ${shown(plain(client))}?</h1>
+    <h1 id="ask">${detached ? 'Revoke the lock of' : 'Stop'} ${shown(plain(client))}?</h1>
     <p>${shown(process)}<span class="name">${shown(name)}</span> for ${whole(lasting(claim.seconds))}.</p>
     <ol>${consequences(state.dialog).map(text => html`<li>${shown(text)}</li>`)}</ol>
-    <${Command} text=${command(`claviger unlock${url()} --token ${claim.token}`, name)} />
+    ${detached && !claim.revoked && html`<label><input type="checkbox" checked=${atOnce} onchange=${choose} />
+      The pipeline has ended: free the lock at once</label>`}
+    <${Command} text=${command(`claviger unlock${url()}${atOnce ? ' --now' : ''} --token ${claim.token}`, name)} />
     ${problem && html`<p class="bad" role="alert">${shown(problem)}</p>`}
     <div class="end"><button class="btn" autofocus onclick=${close}>Cancel</button>
-      <button class="btn fill danger" disabled=${busy} onclick=${() => stop(state.dialog)}>Stop ${shown(client.program)}</button></div></dialog>`;
+      <button class="btn fill danger" disabled=${busy} onclick=${() => stop(state.dialog)}>
+        ${atOnce ? 'Free it at once' : detached ? 'Revoke' : shown('Stop ' + client.program)}</button></div></dialog>`;
 }

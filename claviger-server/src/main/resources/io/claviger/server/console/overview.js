@@ -1,7 +1,7 @@
 // The first view: which locks block other clients, by the waiting time that they cause.
 import {LockCharts} from './charts.js';
 import {TroubledJobs} from './jobs.js';
-import {First, Lock, Revoked, Roles, Table, Who, url, unlisted} from './parts.js';
+import {First, Lock, Revoked, Roles, Table, Who, limitUsage, url, unlisted} from './parts.js';
 import {html} from './preact.js';
 import {lasting, state, toLock} from './state.js';
 import {count, many, shown, whole} from './text.js';
@@ -63,10 +63,12 @@ function Tree() {
     seen.add(lock);
     const [holder] = lock.holders;
     const {rows, hidden, hiddenMillis} = split(lock);
+    const limit = limitUsage(lock);
     return html`<${Row} depth=${depth} held=${holder && whole(lasting(holder.seconds))} waiters=${lock.waiting} ms=${total.get(lock)} link>
         ${depth > 0 && html`<span class="dim fix">holds</span>`}<${Lock} name=${lock.name} />
-        ${!depth && holder && html`<span class="one"><span class="dim">held by </span>
-          ${lock.holders.length > 1 ? (unlisted(lock) ? 'more than ' : '') + many(lock.holders.length, 'client')
+        ${!depth && holder && html`<span class="one line"><span class="dim">held by </span>
+          ${limit && lock.holders.length > 1 ? `${limit.used} clients${limit.limits}`
+            : lock.holders.length > 1 ? (unlisted(lock) ? 'more than ' : '') + many(lock.holders.length, 'client')
             : html`<${Who} client=${holder.client} />`}</span>`}
         <${Revoked} claims=${lock.holders} />
         ${!depth && isCircle(lock) && html`<span class="bad fix">They wait for each other</span>`}<//>

@@ -15,8 +15,12 @@ export function Name({text, href}) {
 
 export const Lock = ({name}) => html`<${Name} text=${name} href=${toLock(name)} />`;
 
-export const Who = ({client}) => html`${client.identity && html`<span class="identity">${client.identity}</span>${' '}`}${shown(client.program)}
-  ${client.host && html`<span class="dim">${' on '}${shown(client.host)}</span>`}`;
+/** A client. A label of a user's own choice loses its beginning if it is too long, because it often ends with a number. */
+export function Who({client}) {
+  const name = html`${client.identity && html`<span class="identity">${client.identity}</span>${' '}`}${shown(client.program)}`;
+  return client.host ? html`${name}<span class="dim">${' on '}${shown(client.host)}</span>`
+    : html`<span class="tail"><bdi dir="ltr">${name}</bdi></span>`;
+}
 
 /** Marks a holder whose lock was revoked, and who has not stopped yet. */
 export const Revoked = ({claims}) => claims.some(claim => claim.revoked)
@@ -116,7 +120,7 @@ export function Lease({claim, bar}) {
   const most = Math.max(longest.get(claim.token) ?? 0, left);
   if (longest.size > 10 * PAGE) longest.clear();
   longest.set(claim.token, most);
-  return html`<span class="lease">${bar && html`<i style=${{'--w': left / most * 100 + '%'}} />`}${Math.ceil(left)}${'\u00a0'}s</span>`;
+  return html`<span class="lease">${bar && html`<i style=${{'--w': left / most * 100 + '%'}} />`}${whole(Math.ceil(left) * 1000)}</span>`;
 }
 const longest = new Map();
 
@@ -125,3 +129,28 @@ export const EndsIn = ({seconds, never}) => seconds == null ? never : whole(seco
 
 /** The permits of the holders that the server has cut from its list. */
 export const unlisted = lock => lock.holders.reduce((rest, claim) => rest - claim.permits, lock.capacity - lock.available);
+
+/** Whether a holder is a lock of `claviger acquire`, which has no process. See DetachedSessionMarker.java. */
+export const isDetached = claim => claim.session.startsWith('de7ac') && claim.lease_left_seconds != null && !claim.kept;
+
+// LimitShares.java explains these numbers.
+const LIMIT_CAPACITY = 2 ** 31 - 2, MAX_LIMIT = 46340;
+
+/** The limit that a holder or a waiter names; 0 if it has none. */
+export function limitOf(lock, {permits}) {
+  const limit = Math.floor(LIMIT_CAPACITY / permits);
+  return lock.capacity === LIMIT_CAPACITY && limit <= MAX_LIMIT && Math.floor(LIMIT_CAPACITY / limit) === permits ? limit : 0;
+}
+
+/** The holders of a limit as "3 of 10", and its different limits as ", limits 10 and 20"; null for other locks. */
+export function limitUsage(lock) {
+  const limits = [...new Set([...lock.holders, ...lock.waiters].map(claim => limitOf(lock, claim)))].sort((a, b) => a - b);
+  if (!lock.holders.length || !limits[0]) return null;
+  // The holders that the server has cut from its list probably have the limit of the newest one in it.
+  const hidden = unlisted(lock) / lock.holders.at(-1).permits;
+  const greatest = Math.max(...lock.holders.map(claim => limitOf(lock, claim)));
+  return {
+    used: `${Number.isInteger(hidden) ? '' : 'about '}${count(lock.holders.length + hidden)} of ${count(greatest)}`,
+    limits: limits.length > 1 ? ', limits ' + limits.map(count).join(' and ') : '',
+  };
+}

@@ -61,7 +61,7 @@ export const shown = text => text.split(HIDDEN)
 
 /** A word for bash, zsh and fish. ShellWords.java explains the rules. */
 export const quote = text => /^[\w./:@+,-]+$/.test(text) ? text
-  : /(?! )[\p{C}\p{Z}]| {2}/u.test(text) ? `"$(${printf(text)})"`
+  : /(?! )[\p{C}\p{Z}]| {2}|##\w*\[/u.test(text) ? `"$(${printf(text)})"`
   : text.replace(/([^'\\]+)|['\\]/g, (part, quoted) => quoted ? `'${part}'` : '\\' + part) || "''";
 
 const printf = text => `printf '${[...new TextEncoder().encode(text)].map(octal).join('')}'`;

@@ -7,6 +7,7 @@ import static io.javalin.http.HandlerType.POST;
 
 import com.google.gson.Gson;
 import com.google.gson.JsonObject;
+import io.claviger.engine.Command.Urgency;
 import io.claviger.server.access.Caller;
 import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.server.admin.JobStatusQueries;
@@ -168,6 +169,7 @@ public final class AdminApi implements HttpApi {
                                 caller(context),
                                 required(context, "name"),
                                 number(context, "token", -1),
+                                isSet(context, "now") ? Urgency.NOW : Urgency.WHEN_SAFE,
                                 "the console at " + HttpCallContext.of(context).ip()))),
                 get(
                         "sessions",

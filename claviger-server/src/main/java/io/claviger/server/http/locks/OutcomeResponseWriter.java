@@ -174,7 +174,7 @@ final class OutcomeResponseWriter {
         return switch (reason) {
             case CAPACITY_MISMATCH ->
                 ApiErrorCode.OTHER_CAPACITY.response(
-                        "the lock is in use with another capacity or mode. All requests for a name must agree on it");
+                        "the lock is in use with another capacity or mode. All requests for a name must agree on it, or use a limit");
             case NOT_HOLDING ->
                 ApiErrorCode.NOT_HOLDING.response(
                         "the lock in Claviger-Fence is not held with this token. " + ProtocolTexts.NOTHING_CHANGED);

@@ -8,12 +8,23 @@ import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.LockOptions;
+import io.claviger.client.DetachedLockClient;
+import io.claviger.client.RemoteConfig;
+import io.claviger.engine.OwnerKey;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.Once;
+import io.claviger.spi.AcquireRequest;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Uses the console as an operator does. */
 class ConsoleE2eTest extends BrowserTest {
@@ -55,6 +66,80 @@ class ConsoleE2eTest extends BrowserTest {
         assertShows(main(), "rails on web-1 has held this lock");
         assertShows(main(), "by the console at 127.0.0.1");
         assertThat(next.join().token().value()).isPositive();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theLockOfADeadPipelineIsFreedAtOnce_butOnlyOnRequest(boolean revokesFirst) {
+        String label = "https://gitlab.example.com/platform/payments/services/checkout-shop/-/pipelines/4711";
+        try (DetachedLockClient pipeline = DetachedLockClient.connect(
+                RemoteConfig.parse(server.url()).toBuilder().label(label).build())) {
+            LockOptions lease = LockOptions.lease(Duration.ofMinutes(32));
+            pipeline.acquire(
+                    OwnerKey.of(UUID.randomUUID()),
+                    new AcquireRequest("deploy", 1, 1, lease, Optional.empty()),
+                    Duration.ZERO);
+        }
+        CompletableFuture<Lease> next = client("rails", "web-1").lock("deploy").acquireAsync();
+        visit("locks");
+        assertThat(main().locator(".lease")).hasText(Pattern.compile("\\d+m.\\d\\ds"));
+        assertShowsItsEnd(main().locator("td.w1 .tail"));
+        shoot("pipeline-locks");
+        visit("");
+        assertShowsItsEnd(main().locator("tr.root .tail"));
+        shoot("pipeline-overview");
+        visit("lock/deploy");
+        press("Force release…");
+        Locator dialog = page.getByRole(AriaRole.DIALOG);
+        assertShows(dialog, "No process is notified or stopped");
+        assertShows(dialog, "rails on web-1 gets the lock after claviger release");
+        if (revokesFirst) {
+            press("Revoke");
+            assertShows(main(), "which has no process to notify");
+            assertThat(next).isNotDone();
+            shoot("pipeline-revoked");
+            press("Force release…");
+        } else {
+            page.getByRole(AriaRole.CHECKBOX).check();
+            shoot("pipeline-release");
+        }
+        assertShows(dialog, "--now");
+        press("Free it at once");
+        assertShows(main(), "rails on web-1 has held this lock");
+    }
+
+    /** Asserts that a text is cut, but not at its end. */
+    private static void assertShowsItsEnd(Locator place) {
+        assertThat(place.evaluate("""
+                box => {
+                  const outer = box.getBoundingClientRect(), text = box.firstChild.getBoundingClientRect();
+                  return text.left < outer.left && text.right <= box.closest('td').getBoundingClientRect().right;
+                }""")).isEqualTo(true);
+    }
+
+    @Test
+    void aLimitShowsItsHolders_andBothLimitsOfARollout() throws Exception {
+        LockClient old = client("worker", "web-1");
+        for (int i = 0; i < 3; i++) {
+            old.limit("api", 10).acquire();
+        }
+        visit("locks");
+        assertShows(main(), "3 of 10 holders");
+        LockClient next = client("worker", "web-2");
+        for (int i = 0; i < 14; i++) {
+            next.limit("api", 20).acquire();
+        }
+        CompletableFuture<Lease> waiter = next.limit("api", 20).acquireAsync();
+        assertShows(main(), "17 of 20 holders, limits 10 and 20");
+        shoot("limit-locks");
+        visit("");
+        assertShows(main(), "held by 17 of 20 clients, limits 10 and 20");
+        visit("lock/api");
+        assertShows(main(), "Holders: 17 of 20, limits 10 and 20");
+        assertShows(main(), "limit 10: worker on web-1");
+        assertThat(main()).not().containsText("permit");
+        shoot("limit-lock");
+        assertThat(waiter).isNotDone();
     }
 
     @Test
