@@ -24,7 +24,6 @@ import io.claviger.cli.options.ArgumentRules;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandSpecFactory;
-import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.cli.options.EnvVariableChecker;
 import io.claviger.cli.options.MisplacedArgumentDetector;
 import io.claviger.cli.options.OptionConverters;
@@ -41,6 +40,7 @@ import io.claviger.cli.serve.ServeCommand;
 import io.claviger.cli.table.TableCommand;
 import io.claviger.cli.top.TopCommand;
 import io.claviger.cli.watch.WatchCommand;
+import io.claviger.internal.SecretMasker;
 import io.claviger.wire.Version;
 import java.io.PrintWriter;
 import java.lang.reflect.Constructor;
@@ -296,7 +296,7 @@ final class ClavigerCommand extends GroupCommand {
 
     private static void printError(CommandLine command, String line) {
         PrintWriter err = command.getErr();
-        err.println(command.getCommandSpec().qualifiedName() + ": " + TerminalText.of(ConnectionUrls.maskedIn(line)));
+        err.println(command.getCommandSpec().qualifiedName() + ": " + TerminalText.of(SecretMasker.hideAll(line)));
         err.flush();
     }
 }

@@ -126,7 +126,7 @@ class AcquireCommandsTest {
     void aRequestThatGivesUpLeavesNothing_andItsReleaseIsHarmless(String limit, String message) throws Exception {
         first.held("--label=run 7");
 
-        assertFails(second.acquire(limit), 123, message);
+        assertFails(second.acquire(limit), 123, message + ", for 0s (30m 00s left)");
         assertThat(server.waiters(LOCK)).isZero();
         assertThat(second.release().status()).isZero();
         assertThat(holders()).hasSize(1);
@@ -161,7 +161,8 @@ class AcquireCommandsTest {
         first.held("--label=run 7");
         InProcessCli waiter = queued(second.with("CI", true));
 
-        await("it names the holder").until(() -> waiter.err().contains("deploy is taken: run 7, for 0s. Waiting"));
+        await("it names the holder")
+                .until(() -> waiter.err().contains("deploy is taken: run 7, for 0s (30m 00s left). Waiting"));
         first.release();
         token(waiter.result());
     }
@@ -176,6 +177,52 @@ class AcquireCommandsTest {
         assertFails(second.acquire("--no-wait"), 123, "is taken");
         assertThat(first.release()).isEqualTo(SILENT);
         second.held("--no-wait");
+    }
+
+    @Test
+    void theAdviceOfWhyFreesTheLockOfADeadPipeline_andNoLaterOne() throws Exception {
+        first.held("--label=run 7");
+
+        String why = first.start("why", LOCK).result().out();
+        assertThat(why).contains("run 7 has no process to notify or stop");
+        String[] advice = why.substring(why.indexOf("unlock ")).strip().split(" ", -1);
+        assertThat(first.start(advice).result().out()).endsWith("It is free now\n");
+
+        second.held("--no-wait");
+        assertFails(first.start(advice).result(), 1, "no holder has the token");
+    }
+
+    @Test
+    void unlockWaitsForTheLease_andOffersTheImmediateRelease() throws Exception {
+        String advice = "unlock --now --token " + first.held() + " deploy";
+
+        Result revoked = first.start("unlock", "--all", LOCK).result();
+
+        assertThat(revoked.status()).isZero();
+        assertThat(revoked.out()).endsWith("It is free after claviger release, or when its lease ends\n");
+        assertThat(revoked.err()).contains("has no process to notify or stop", advice);
+        assertThat(first.start("why", LOCK).result().out())
+                .contains("has revoked it", advice)
+                .doesNotContain("confirms");
+        assertThat(first.start(advice.split(" ", -1)).result().status()).isZero();
+        second.held("--no-wait");
+    }
+
+    @Test
+    void aLabelAfterTheAcquireGetsAWarning_butItsVariableDoesNot() throws Exception {
+        first.held();
+
+        assertThat(first.start("renew", "--lease=1m", "--label=new", "--handle=" + first.file())
+                        .result()
+                        .err())
+                .contains("WARNING: --label has no effect");
+        assertThat(first.with("CLAVIGER_LABEL", "new").renew("1m").err()).isEmpty();
+    }
+
+    @Test
+    void theHelpHasOnlyOptionsThatWork() throws Exception {
+        assertThat(first.start("acquire", "--help").result().out()).containsPattern("\n  --lease ");
+        assertThat(first.start("acquire", "--help-all").result().out()).doesNotContain("--one-of", "--session-ttl");
     }
 
     @Test
@@ -235,6 +282,8 @@ class AcquireCommandsTest {
             acquire deploy --lease=1m --session-ttl=1m                       | only --lease ends the lock
             acquire deploy --lease=1m --url=postgresql://app@127.0.0.1:1/app | claviger run
             acquire deploy --lease=1m --url=dynamodb:locks                   | claviger run
+            acquire deploy --lease=1m --ttl=1m                               | Did you mean --lease?
+            acquire deploy b c --lease=1m                                    | Each name needs its own claviger acquire
             renew                                                            | --lease is missing
             renew --lease=0                                                  | claviger release
             release --url=dynamodb:locks                                     | claviger run

@@ -86,7 +86,7 @@ final class CommandsPage {
         }
         // The sections of the subcommands follow, and the introduction explains the variables.
         help = help.replaceAll("\nCommands\n(  .*\n)+", "")
-                .replace("\nEvery option can be a variable: --no-wait is CLAVIGER_NO_WAIT=true.\n", "");
+                .replace("\nMost options can be variables: --no-wait is CLAVIGER_NO_WAIT=true.\n", "");
         if (!command.name().equals(ConnectionHelp.NAME)) {
             help = withoutRepeatedOptions(String.join(" ", words), help, others);
         }

@@ -116,10 +116,12 @@ class HandleFileTest {
 
     @Test
     void D2_aHandleIsOverwrittenOnlyAfterItsLockHasEnded() throws Exception {
-        long token = first.held("--capacity=2");
+        long token = first.held("--capacity=2", "--label=run 7");
         String line = Files.readString(first.file());
 
-        assertFails(first.acquire("--capacity=2"), 2, "has a handle of 'deploy' that is still held");
+        Result refused = first.acquire("--capacity=2");
+        assertFails(refused, 2, "has a handle of 'deploy' that is still held by run 7", "Give each pipeline a file");
+        assertThat(refused.err()).doesNotContain("claviger release");
         assertThat(Files.readString(first.file())).isEqualTo(line);
         assertThat(server.lock(LOCK).orElseThrow().holders()).hasSize(1);
 

@@ -262,7 +262,7 @@ class RunOnTableE2eTest {
                 here("dynamodb:" + table, words.split(" ", -1)),
                 2,
                 "claviger " + command + ": --url 'dynamodb:" + table + "' is a DynamoDB table, but claviger " + command
-                        + " needs a server (environment variable CLAVIGER_URL)");
+                        + " needs a server. To inspect or delete a lock in a table, see reference/dynamodb-details.md in the manual (environment variable CLAVIGER_URL)");
     }
 
     @Test

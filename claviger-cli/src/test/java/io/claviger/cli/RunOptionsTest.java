@@ -48,6 +48,14 @@ class RunOptionsTest {
                     run --permits 0 --capacity 2 a -- true       | --permits '0' is not a whole number from 1
                     run --capacity 2147483647 a -- true          | --capacity '2147483647' is not a whole number from 1
                     run --capacity -1 a -- true                  | --capacity '-1' is not a whole number from 1
+                    run --limit 46341 a -- true                  | --limit '46341' is not a whole number from 1 to 46340
+                    run --limit 0 a -- true                      | --limit '0' is not a whole number from 1 to 46340
+                    run --limit 2 --capacity 2 a -- true         | --limit cannot be combined with --capacity
+                    run --limit 2 --permits 1 a -- true          | --limit cannot be combined with --permits
+                    hold --limit 2 --shared a                    | --limit cannot be combined with --shared
+                    hold --limit 2 --exclusive a                 | --limit cannot be combined with --exclusive
+                    run --limit 2 --one-of x,y a -- true         | --one-of cannot be combined with --limit
+                    run --limit 2 --once v1 a -- true            | --once cannot be combined with --limit
                     run --lease 5s a -- true                     | --lease 5s is too short for --grace 5s
                     run --lease 1ms a -- true                    | --lease 1ms is shorter than the minimum, 10ms
                     run --lease 1s --grace 999ms a -- true       | --lease 1s is too short for --grace 999ms

@@ -159,7 +159,7 @@ class TableCommandE2eTest {
         assertThat(run.status()).isEqualTo(2);
         assertThat(run.err())
                 .isEqualTo("claviger table delete: ignoring CLAVIGER_YES. Write --yes on the command line: "
-                        + "a forgotten variable must not delete or overwrite anything\n"
+                        + "a forgotten variable could do harm\n"
                         + "claviger table delete: cannot ask whether to delete the table '" + table
                         + "', because standard input is not a terminal. --yes deletes it without asking\n");
         assertThat(claviger("table", "list").out()).contains(table);

@@ -31,12 +31,16 @@ import java.util.Optional;
             "",
             "  claviger unlock nightly --all              the holder is told to stop",
             "  claviger unlock nightly --all --wait 1m    and wait until it has stopped",
+            "  claviger unlock deploy --all --now         for a pipeline that has ended",
             ""
         },
         usage = "claviger unlock [options] NAME (--all | --token T | --key K)",
         description = {
             "The next client gets the lock when the holder has confirmed that it stopped, or when the lease of the holder"
-                    + " has ended. The name of a pool also covers its items."
+                    + " has ended. The name of a pool also covers its items.",
+            "",
+            "A lock of claviger acquire has no process to notify or stop. Without --now, it stays until claviger"
+                    + " release, or until its lease ends."
         },
         footer = "Exit status: 0 done, 1 nothing to revoke or still taken, 125 no server.")
 @CommandLineOnly
@@ -96,10 +100,18 @@ public final class UnlockCommand extends AdminCommand {
                 return 0;
             }
             Optional<Lock> held = heldAfter(wait, admin);
-            out().println(outcome + (held.isEmpty() ? "now" : "when the holder confirms, or when its lease ends"));
-            held.ifPresent(still -> warnOfSilentHolders(still.holders()));
+            held.ifPresentOrElse(still -> explainDelay(outcome, still), () -> out().println(outcome + "now"));
             return held.isEmpty() || wait.isZero() ? 0 : NOTHING;
         }
+    }
+
+    private void explainDelay(String outcome, Lock held) {
+        List<Claim> revoked = held.holders().stream().filter(Claim::revoked).toList();
+        boolean isDetached = !revoked.isEmpty() && revoked.stream().allMatch(DetachedLockAdvice::isDetached);
+        out().println(outcome + (isDetached ? "after claviger release" : "when the holder confirms")
+                + ", or when its lease ends");
+        DetachedLockAdvice.lines(held, revoked, serverOption()).forEach(this::printError);
+        warnOfSilentHolders(revoked);
     }
 
     /** Revokes grants of the lock and, if it is a pool, of its items. Returns the number of their holders. */
@@ -148,9 +160,8 @@ public final class UnlockCommand extends AdminCommand {
      * Warns of holders that are LDLM's clients without a lock timeout. The server cannot notify them of the loss, and
      * their lease never ends.
      */
-    private void warnOfSilentHolders(List<Claim> holders) {
-        boolean silent = holders.stream()
-                .filter(Claim::revoked)
+    private void warnOfSilentHolders(List<Claim> revoked) {
+        boolean silent = revoked.stream()
                 .anyMatch(holder -> holder.leaseLeft().isEmpty() && ProtocolTexts.isLdlmClient(holder.label()));
         if (silent) {
             printError("a client of LDLM holds the lock and cannot be told. The lock stays taken until this client"

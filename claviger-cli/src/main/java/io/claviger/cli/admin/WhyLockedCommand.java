@@ -2,6 +2,7 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.CommandDefinition;
+import io.claviger.cli.output.LimitUsage;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
@@ -51,7 +52,11 @@ public final class WhyLockedCommand extends InspectLockCommand {
         String unlock = "claviger unlock --all" + serverOption();
         ShellWords.command(unlock, items.get(0).lock().name())
                 .ifPresent(command -> out().println("To take one item back: " + command));
-        ShellWords.command(unlock, name).ifPresent(command -> out().println("To take all back: " + command));
+        // An operator may keep a broken item out of the pool in this way.
+        String kept =
+                items.stream().anyMatch(taken -> taken.holder().kept()) ? ", also those that --at-least keeps" : "";
+        ShellWords.command(unlock, name)
+                .ifPresent(command -> out().println("To take all back" + kept + ": " + command));
     }
 
     /**
@@ -63,11 +68,15 @@ public final class WhyLockedCommand extends InspectLockCommand {
         Lock lock = report.lock();
         List<Claim> holders = lock.holders();
         List<String> lines = new ArrayList<>();
+        Optional<String> limit =
+                LimitUsage.of(lock).map(usage -> TerminalText.of(lock.name()) + " has " + usage.describe());
         if (holders.size() == 1) {
+            limit.ifPresent(usage -> lines.add(usage + "."));
             lines.add(holder(lock, holders.get(0)) + " " + waiters(lock));
         } else {
-            lines.add((lock.unlistedPermits() > 0 ? "More than " : "") + holders.size() + " clients hold "
-                    + TerminalText.of(lock.name()) + (holders.isEmpty() ? ". " + waiters(lock) : ":"));
+            lines.add(limit.orElse((lock.unlistedPermits() > 0 ? "More than " : "") + holders.size() + " clients hold "
+                            + TerminalText.of(lock.name()))
+                    + (holders.isEmpty() ? ". " + waiters(lock) : ":"));
             holders.stream()
                     .limit(MAX_LISTED)
                     .forEach(holder -> lines.add("  " + LockFormatter.who(lock, holder) + ", for "
@@ -79,13 +88,16 @@ public final class WhyLockedCommand extends InspectLockCommand {
             lines.add(waiters(lock));
         }
         LockFormatter.deadlock(report).ifPresent(lines::add);
+        boolean hasProcess = !holders.stream().allMatch(DetachedLockAdvice::isDetached);
         if (holders.stream().anyMatch(Claim::revoked)) {
-            lines.add("An administrator has revoked it. It is free when its holder confirms, or when its lease ends.");
-        } else if (!holders.isEmpty()) {
+            lines.add("An administrator has revoked it."
+                    + (hasProcess ? " It is free when its holder confirms, or when its lease ends." : ""));
+        } else if (hasProcess) {
             lines.add(ShellWords.command("claviger unlock --all" + server, lock.name())
                     .map(command -> "To take it back: " + command)
                     .orElse("No command can have this name as an argument. Revoke the lock in the console."));
         }
+        lines.addAll(DetachedLockAdvice.lines(lock, holders, server));
         return lines;
     }
 

@@ -97,7 +97,7 @@ public abstract sealed class Backend permits ServerBackend, DatabaseBackend, Tab
 
     /** Returns an error about {@code --url}, without its password. */
     public final BadOptionException badUrl(String problem) {
-        String shown = describe();
+        String shown = ConnectionUrls.withMaskedPasswordFile(describe());
         return new BadOptionException("--url", "'" + shown + "' " + problem.replace(typed, shown));
     }
 

@@ -4,6 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.cli.output.TablePrinter;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
+import io.claviger.internal.SecretMasker;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;
@@ -62,7 +63,7 @@ public abstract class CliCommand implements Callable<Integer> {
     /** Prints the command's name and a line on standard error. */
     protected final void printError(String line) {
         out().flush();
-        err().println(name() + ": " + line);
+        err().println(name() + ": " + SecretMasker.hideKeys(line));
         err().flush();
     }
 

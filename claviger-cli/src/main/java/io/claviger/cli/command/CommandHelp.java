@@ -26,6 +26,8 @@ public final class CommandHelp extends Help {
 
     public static final String CONNECTION = "Connection";
 
+    private static final String OPTIONS = "Options";
+
     private static final List<String> ONLY_IN_ALL = List.of(MORE, CONNECTION);
 
     private static final int WIDTH = 80;
@@ -61,19 +63,28 @@ public final class CommandHelp extends Help {
     private Map<String, List<OptionSpec>> groups() {
         Map<String, List<OptionSpec>> groups = new LinkedHashMap<>();
         addGroups(commandSpec(), groups);
+        // A rare option of other commands belongs on the short page of a command whose usage requires it.
+        List<String> usage = List.of(
+                String.join(" ", commandSpec().usageMessage().customSynopsis()).split(" ", -1));
+        for (OptionSpec option : List.copyOf(groups.getOrDefault(MORE, List.of()))) {
+            if (usage.contains(option.longestName())) {
+                groups.values().forEach(group -> group.remove(option));
+                groups.computeIfAbsent(OPTIONS, none -> new ArrayList<>()).add(option);
+            }
+        }
         return groups;
     }
 
     /** Adds the options of the mixins, and then those of the class itself. */
     private static void addGroups(CommandSpec spec, Map<String, List<OptionSpec>> groups) {
         List<OptionSpec> own = new ArrayList<>(spec.options());
-        own.removeIf(option -> option.usageHelp() || option.versionHelp());
+        own.removeIf(option -> option.usageHelp() || option.versionHelp() || option.hidden());
         for (CommandSpec mixin : spec.mixins().values()) {
             own.removeAll(mixin.options());
             addGroups(mixin, groups);
         }
         HelpHeading declared = spec.userObject().getClass().getAnnotation(HelpHeading.class);
-        String heading = declared == null ? "Options" : declared.value();
+        String heading = declared == null ? OPTIONS : declared.value();
         groups.computeIfAbsent(heading, none -> new ArrayList<>()).addAll(own);
     }
 

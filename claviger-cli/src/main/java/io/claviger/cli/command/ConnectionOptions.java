@@ -5,6 +5,7 @@ import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionConverters;
 import io.claviger.internal.PasswordParser;
+import io.claviger.internal.SecretMasker;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -116,15 +117,20 @@ public final class ConnectionOptions {
     static Optional<Path> readable(String option, Optional<Path> file) {
         file.ifPresent(path -> {
             if (!Files.isReadable(path) || Files.isDirectory(path)) {
-                throw new BadOptionException(
-                        option,
-                        "'" + path + "' "
-                                + (Files.exists(path)
-                                        ? "cannot be read. Let this user read it"
-                                        : "does not exist. Copy it to this host, or correct its name"));
+                throw new BadOptionException(option, whyUnreadable(path));
             }
         });
         return file;
+    }
+
+    private static String whyUnreadable(Path file) {
+        if (SecretMasker.hasKey(file.toString())) {
+            return "takes a file, not its content. Write that into a file, or in GitLab give the variable the type File";
+        }
+        return "'" + file + "' "
+                + (Files.exists(file)
+                        ? "cannot be read. Let this user read it"
+                        : "does not exist. Copy it to this host, or correct its name");
     }
 
     private static String password(String text) {
@@ -137,6 +143,13 @@ public final class ConnectionOptions {
 
     private static String passwordOfFile(Path file) {
         String option = "--password-file";
+        Path shown = SecretMasker.passwordFile(file);
+        if (!shown.equals(file)) {
+            throw new BadOptionException(
+                    option,
+                    "'" + shown + "' does not exist. " + SecretMasker.MAY_BE_PASSWORD
+                            + ". Name a file, or pass the password in CLAVIGER_PASSWORD");
+        }
         readable(option, Optional.of(file));
         try (InputStream in = Files.newInputStream(file)) {
             // One read is enough for a file. A pipe or a terminal may stay open after its first line.

@@ -40,7 +40,8 @@ final class TableBackend extends Backend {
 
     @Override
     public RemoteAdmin openAdmin(ConnectionSettings connection) {
-        throw badUrl("is a DynamoDB table, but " + connection.program() + " needs a server");
+        throw badUrl("is a DynamoDB table, but " + connection.program() + " needs a server."
+                + " To inspect or delete a lock in a table, see reference/dynamodb-details.md in the manual");
     }
 
     @Override

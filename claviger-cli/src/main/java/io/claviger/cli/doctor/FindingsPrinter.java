@@ -1,6 +1,7 @@
 package io.claviger.cli.doctor;
 
 import io.claviger.cli.output.TerminalText;
+import io.claviger.internal.SecretMasker;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.PrintWriter;
 import java.util.HashSet;
@@ -59,7 +60,7 @@ final class FindingsPrinter {
     }
 
     private void print(String result, String text) {
-        List<String> lines = TerminalText.wrap(TerminalText.of(text), columns - INDENT.length());
+        List<String> lines = TerminalText.wrap(TerminalText.of(SecretMasker.hideAll(text)), columns - INDENT.length());
         out.println(result + String.join(System.lineSeparator() + INDENT, lines));
         out.flush();
     }

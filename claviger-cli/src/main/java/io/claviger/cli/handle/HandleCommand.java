@@ -48,6 +48,13 @@ public abstract class HandleCommand extends CliCommand {
                 "is missing. It ends the lock if the pipeline dies, so let it outlast the steps: --lease 30m"));
     }
 
+    /** Warns of {@code --label} on the command line. Its variable is usually set for a whole pipeline. */
+    final void warnOfLabel() {
+        if (spec.commandLine().getParseResult().hasMatchedOption("--label")) {
+            printError("WARNING: --label has no effect here. The lock keeps the label of claviger acquire");
+        }
+    }
+
     protected final ConnectionSettings connection() {
         return ConnectionSettings.of(options, name());
     }

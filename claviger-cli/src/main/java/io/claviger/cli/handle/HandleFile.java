@@ -51,6 +51,11 @@ public final class HandleFile implements AutoCloseable {
             return parse(in, path, remedy).orElseThrow(() -> bad(path, "is empty. " + remedy));
         } catch (NoSuchFileException missing) {
             throw bad(path, "does not exist. " + remedy);
+        } catch (AccessDeniedException denied) {
+            throw bad(
+                    path,
+                    "cannot be read: permission denied. claviger acquire makes it private, so run this command as the"
+                            + " same user, or let this user read the file");
         } catch (IOException failed) {
             throw bad(path, "cannot be read: " + reason(failed) + ". " + remedy);
         }

@@ -23,6 +23,7 @@ public final class ReleaseCommand extends HandleCommand {
 
     @Override
     protected int run() {
+        warnOfLabel();
         RemoteConfig server = server();
         LockHandle handle = HandleFile.read(file());
         try (DetachedLockClient client = connect(server)) {

@@ -38,6 +38,7 @@ public final class RenewCommand extends HandleCommand {
         if (time.isZero()) {
             throw new BadOptionException("--lease", "0 is too short. To end the lock, use claviger release");
         }
+        warnOfLabel();
         RemoteConfig server = server();
         LockHandle handle = HandleFile.read(file());
         try (DetachedLockClient client = connect(server)) {

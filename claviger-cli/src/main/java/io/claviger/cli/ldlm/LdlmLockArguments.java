@@ -1,6 +1,7 @@
 package io.claviger.cli.ldlm;
 
 import io.claviger.cli.process.OneLineEscaper;
+import io.claviger.internal.SecretMasker;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -111,7 +112,8 @@ record LdlmLockArguments(
         }
 
         private static LdlmLockUsageException unexpected(String arg) {
-            return new LdlmLockUsageException("unexpected argument " + OneLineEscaper.of(arg));
+            return new LdlmLockUsageException(
+                    "unexpected argument " + OneLineEscaper.of(SecretMasker.hideRandomWord(arg)));
         }
     }
 }

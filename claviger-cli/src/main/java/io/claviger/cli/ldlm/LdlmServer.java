@@ -7,6 +7,7 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.serve.ServerLogging;
 import io.claviger.cli.serve.ServerProcess;
 import io.claviger.internal.PlaceholderDetector;
+import io.claviger.internal.SecretMasker;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.LdlmConfig;
@@ -71,7 +72,7 @@ public final class LdlmServer {
             LdlmServerOptions options = LdlmServerOptions.read(args, environment);
             Optional<String> text = options.requestedText();
             if (text.isPresent()) {
-                System.out.print(text.get());
+                System.out.print(SecretMasker.hideKeys(text.get()));
                 return 0;
             }
             return serve(options);
@@ -80,7 +81,7 @@ public final class LdlmServer {
             wrong.getCommandLine().usage(System.out);
             return USAGE_ERROR;
         } catch (BadOptionException | ServerStartException failed) {
-            System.err.println("ldlm-server: " + failed.getMessage());
+            System.err.println("ldlm-server: " + SecretMasker.hideKeys(String.valueOf(failed.getMessage())));
             return CANNOT_START;
         }
     }

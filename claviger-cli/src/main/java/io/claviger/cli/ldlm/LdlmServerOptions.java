@@ -292,6 +292,11 @@ final class LdlmServerOptions {
 
     /** Describes a wrong command line in one line, without anything that may be a password. */
     static String problem(ParameterException wrong) {
+        if (wrong.getArgSpec() instanceof OptionSpec option
+                && key(option).equals("password_file")
+                && wrong.getCause() instanceof TypeConversionException) {
+            return "--password_file " + FilePathParser.BAD_PASSWORD_FILE;
+        }
         if (!(wrong instanceof CommandLine.UnmatchedArgumentException unmatched)) {
             return TerminalText.of(String.valueOf(wrong.getMessage()));
         }

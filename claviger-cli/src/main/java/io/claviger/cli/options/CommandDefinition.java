@@ -24,6 +24,9 @@ public @interface CommandDefinition {
 
     Class<?>[] subcommands() default {};
 
+    /** The shared options that this command refuses with a reason. Its help and its hints leave them out. */
+    String[] refusedOptions() default {};
+
     /** Whether the list of commands leaves this one out. */
     boolean hidden() default false;
 

@@ -7,7 +7,7 @@ import java.lang.annotation.Target;
 
 /**
  * Marks a class whose options cannot come from the environment. A forgotten variable must not delete or overwrite
- * anything.
+ * anything, or admit more holders.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)

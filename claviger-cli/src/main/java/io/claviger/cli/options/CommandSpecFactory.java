@@ -27,8 +27,9 @@ public final class CommandSpecFactory {
      */
     public static CommandSpec ofCommand(Class<?> type, Function<Class<?>, Object> factory) {
         CommandDefinition declared = type.getAnnotation(CommandDefinition.class);
-        CommandSpec command =
-                ofFields(factory.apply(type)).name(declared.name()).exitCodeOnInvalidInput(declared.usageStatus());
+        CommandSpec command = ofFields(factory.apply(type), List.of(declared.refusedOptions()))
+                .name(declared.name())
+                .exitCodeOnInvalidInput(declared.usageStatus());
         command.usageMessage()
                 .header(declared.header())
                 .customSynopsis(declared.usage())
@@ -65,34 +66,39 @@ public final class CommandSpecFactory {
      * model.
      */
     public static CommandSpec ofFields(Object owner) {
+        return ofFields(owner, List.of());
+    }
+
+    private static CommandSpec ofFields(Object owner, List<String> hidden) {
         CommandSpec model = CommandSpec.wrapWithoutInspection(owner);
-        addFields(owner.getClass(), owner, model);
+        addFields(owner.getClass(), owner, model, hidden);
         return model;
     }
 
     /** Adds the fields of the base classes first, because the help has this order. */
-    private static void addFields(Class<?> type, Object owner, CommandSpec model) {
+    private static void addFields(Class<?> type, Object owner, CommandSpec model, List<String> hidden) {
         if (type.getSuperclass() != Object.class) {
-            addFields(type.getSuperclass(), owner, model);
+            addFields(type.getSuperclass(), owner, model, hidden);
         }
         for (Field field : type.getDeclaredFields()) {
             FieldBinding binding = new FieldBinding(owner, field);
             if (field.isAnnotationPresent(Option.class)) {
-                model.addOption(option(field.getAnnotation(Option.class), binding));
+                model.addOption(option(field.getAnnotation(Option.class), binding, hidden));
             } else if (field.isAnnotationPresent(Argument.class)) {
                 model.addPositional(argument(field.getAnnotation(Argument.class), binding));
             } else if (field.isAnnotationPresent(OptionGroup.class)) {
-                model.addMixin(field.getName(), ofFields(binding.get()));
+                model.addMixin(field.getName(), ofFields(binding.get(), hidden));
             } else if (field.getType() == CommandSpec.class) {
                 binding.set(model);
             }
         }
     }
 
-    private static OptionSpec option(Option declared, FieldBinding binding) {
+    private static OptionSpec option(Option declared, FieldBinding binding, List<String> hidden) {
         OptionSpec.Builder option = OptionSpec.builder(declared.name())
                 .paramLabel(declared.label())
                 .description(declared.description())
+                .hidden(hidden.contains(declared.name()))
                 .defaultValue(declared.defaultValue().isEmpty() ? null : declared.defaultValue())
                 // A flag has one value too. ArgumentRules adds it if the user leaves it out.
                 .arity("1")

@@ -1,5 +1,7 @@
 package io.claviger.cli.options;
 
+import static io.claviger.internal.SecretMasker.HIDDEN;
+
 import io.claviger.internal.PlaceholderDetector;
 import io.claviger.internal.StrayCharacters;
 import java.net.URLDecoder;
@@ -32,7 +34,7 @@ public final class ConnectionUrls {
     private static final Pattern FILE =
             Pattern.compile("([?&](?:password-file|ca|cert|key|sslrootcert|sslcert|sslkey)=)([^&]+)");
 
-    private static final String HIDDEN = "***";
+    private static final Pattern PASSWORD_FILE = Pattern.compile("([?&]password-file=)([^&]+)");
 
     private ConnectionUrls() {}
 
@@ -73,6 +75,14 @@ public final class ConnectionUrls {
         }
     }
 
+    private static boolean isFile(String encodedName) {
+        try {
+            return Files.exists(Path.of(URLDecoder.decode(encodedName, StandardCharsets.UTF_8)));
+        } catch (IllegalArgumentException malformed) {
+            return false;
+        }
+    }
+
     private static String encoded(Path folder) {
         return URLEncoder.encode(folder + "/", StandardCharsets.UTF_8)
                 .replace("+", "%20")
@@ -93,16 +103,15 @@ public final class ConnectionUrls {
         return query.isEmpty() ? "" : "?" + query;
     }
 
+    /** Hides the value of {@code password-file} unless that file exists, because it may be the password itself. */
+    public static String withMaskedPasswordFile(String url) {
+        return PASSWORD_FILE.matcher(url).replaceAll(option -> isFile(option.group(2)) ? "$0" : "$1" + HIDDEN);
+    }
+
     /** Hides all that may be a password in a URL, which may be malformed. */
     public static String masked(String url) {
         return url.replaceFirst("(?is)(password=|pwd=).*", "$1" + HIDDEN)
                 .replaceFirst(
                         "(?s)^([\\w+:-]*://[^:]*|(?!.*://|dynamodb:|claviger\\+unix:)[^:]*):.*@", "$1:" + HIDDEN + "@");
-    }
-
-    /** Hides the passwords of the URLs in a message, which may quote any word of the command line. */
-    public static String maskedIn(String message) {
-        return message.replaceAll("(?i)([?&;]\\w*password=)[^\\s']+", "$1" + HIDDEN)
-                .replaceAll("(://[^\\s:/?]*):\\S*@", "$1:" + HIDDEN + "@");
     }
 }

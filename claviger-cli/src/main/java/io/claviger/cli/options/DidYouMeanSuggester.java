@@ -23,10 +23,10 @@ final class DidYouMeanSuggester {
             --at-least: lock-at-least-for at-least-for min min-time min-hold hold hold-for keep cooldown
             --shared: s read reader read-lock
             --exclusive: x e write writer write-lock
-            --capacity: limit max size slots jobs j semaphore concurrency
+            --capacity: max size slots jobs j semaphore concurrency
             --grace: k kill-after grace-period kill-timeout stop-timeout
             --session-ttl: ttl
-            --lease: ex px expire expires expiry lock-at-most-for at-most
+            --lease: ttl ex px expire expires expiry lock-at-most-for at-most
             --ttl: ex px expire expires expiry lease
             --if-version 0: nx if-absent create
             --if-version: cas modify-index rev revision
@@ -99,7 +99,7 @@ final class DidYouMeanSuggester {
         String word = typed.replaceFirst("^-+", "");
         // The case of a single letter matters: flock has -e and -E.
         String bare = word.length() == 1 ? word : plain(word);
-        List<String> known = command.options().stream()
+        List<String> known = offered(command)
                 .flatMap(option -> Stream.of(option.names()))
                 .filter(name -> name.startsWith("--"))
                 .toList();
@@ -117,9 +117,17 @@ final class DidYouMeanSuggester {
 
     /** Returns the advice for an argument that a command does not take, to follow the error; empty if there is none. */
     static String ofArgument(CommandSpec command) {
-        return command.name().equals("release")
-                ? didYouMean("unlock") + " To release the lock of claviger acquire, write --handle FILE"
-                : "";
+        return switch (command.qualifiedName()) {
+            case "claviger acquire" -> ". Each name needs its own claviger acquire, with its own --handle";
+            case "claviger renew" -> ". To name the lock of claviger acquire, write --handle FILE";
+            case "claviger release" ->
+                didYouMean("unlock") + " To release the lock of claviger acquire, write --handle FILE";
+            default -> "";
+        };
+    }
+
+    private static Stream<OptionSpec> offered(CommandSpec command) {
+        return command.options().stream().filter(option -> !option.hidden());
     }
 
     /** Explains why a command has no such option. */
@@ -146,8 +154,7 @@ final class DidYouMeanSuggester {
         if (word.length() < 3) {
             return Optional.empty();
         }
-        List<String> names =
-                command.options().stream().map(OptionSpec::longestName).toList();
+        List<String> names = offered(command).map(OptionSpec::longestName).toList();
         String nearest = TypoSuggester.nearest(
                         names.stream().map(DidYouMeanSuggester::plain).toList(), word)
                 .orElse("");

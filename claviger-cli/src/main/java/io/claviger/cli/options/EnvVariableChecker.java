@@ -67,7 +67,7 @@ public final class EnvVariableChecker {
                 if (!OTHERS.contains(variable)
                         && !environment.getOrDefault(variable, "").isEmpty()) {
                     warnings.add("ignoring " + variable + ". Write " + option.longestName()
-                            + " on the command line: a forgotten variable must not delete or overwrite anything");
+                            + " on the command line: a forgotten variable could do harm");
                 }
             }
         }

@@ -9,6 +9,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** Turns the values of the options that name files into absolute paths. */
@@ -54,8 +55,15 @@ public final class FileOptionResolver {
                     : names.file(text, folder);
             return file.toAbsolutePath().toString();
         } catch (IllegalArgumentException wrong) {
-            throw new BadOptionException(option.longestName(), String.valueOf(wrong.getMessage()));
+            throw new BadOptionException(option.longestName(), problem(option, wrong));
         }
+    }
+
+    /** Returns why the value of an option is wrong. That of a password file is not repeated. */
+    static String problem(ArgSpec argument, Exception wrong) {
+        boolean isPasswordFile =
+                argument instanceof OptionSpec option && option.longestName().equals("--password-file");
+        return isPasswordFile ? FilePathParser.BAD_PASSWORD_FILE : String.valueOf(wrong.getMessage());
     }
 
     /**

@@ -155,18 +155,26 @@ public final class MisplacedArgumentDetector {
             }
             Optional<String> option = optionWithoutHyphens(at);
             if (option.isPresent()) {
-                throw SuspectNameDetector.refusal(option.get());
+                // Scripts that are older than the option --limit may have such a name.
+                if (!words.get(at).text().matches("(?is)limit(=.*)?")) {
+                    throw SuspectNameDetector.refusal(option.get());
+                }
+                warnings.add(oneMoreLock(at, option.get()));
             }
             Optional<String> part = partOfOption(at);
             if (++seen < names && part.isPresent()) {
                 throw SuspectNameDetector.refusal(part.get());
             }
             if (part.isPresent()) {
-                warnings.add("WARNING: '" + words.get(at).text() + "' is taken as one more lock. " + part.get() + ". "
-                        + SuspectNameDetector.LITERAL + " omits this warning");
+                warnings.add(oneMoreLock(at, part.get()));
             }
         }
         return warnings;
+    }
+
+    private String oneMoreLock(int at, String problem) {
+        return "WARNING: '" + words.get(at).text() + "' is taken as one more lock. " + problem + ". "
+                + SuspectNameDetector.LITERAL + " omits this warning";
     }
 
     /**

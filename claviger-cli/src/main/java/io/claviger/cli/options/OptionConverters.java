@@ -4,6 +4,8 @@ import io.claviger.engine.EngineLimits;
 import io.claviger.internal.BooleanParser;
 import io.claviger.internal.Durations;
 import io.claviger.internal.FilePathParser;
+import io.claviger.internal.LimitShares;
+import io.claviger.internal.SecretMasker;
 import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,6 +50,14 @@ public final class OptionConverters {
         }
     }
 
+    /** Converts the number of holders of a limit. */
+    public static final class LimitConverter implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            return count(text, LimitShares.MAX_LIMIT);
+        }
+    }
+
     private static <T> void register(
             CommandLine line, Class<T> primitive, Class<T> boxed, ITypeConverter<T> converter) {
         line.registerConverter(primitive, converter).registerConverter(boxed, converter);
@@ -65,9 +75,13 @@ public final class OptionConverters {
     }
 
     private static int count(String given) {
+        return count(given, MAX_COUNT);
+    }
+
+    private static int count(String given, int max) {
         String text = StrayCharacters.remove(given);
-        boolean valid = text.matches("0*[1-9][0-9]{0,9}") && Long.parseLong(text) <= MAX_COUNT;
-        check(text, valid, "a whole number from 1 to " + MAX_COUNT);
+        boolean valid = text.matches("0*[1-9][0-9]{0,9}") && Long.parseLong(text) <= max;
+        check(text, valid, "a whole number from 1 to " + max);
         return Integer.parseInt(text);
     }
 
@@ -80,7 +94,8 @@ public final class OptionConverters {
 
     private static void check(String text, boolean valid, String expected) {
         if (!valid) {
-            throw new TypeConversionException(StrayCharacters.quoted(text) + " is not " + expected);
+            throw new TypeConversionException(
+                    StrayCharacters.quoted(SecretMasker.hideRandomWord(text)) + " is not " + expected);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.claviger.cli.options;
 
+import io.claviger.internal.SecretMasker;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
@@ -57,7 +58,7 @@ public final class UsageErrors {
             return option.longestName() + " is given twice";
         }
         if (wrong.getArgSpec() != null && wrong.getCause() instanceof TypeConversionException bad) {
-            return line(wrong.getArgSpec(), String.valueOf(bad.getMessage()));
+            return line(wrong.getArgSpec(), FileOptionResolver.problem(wrong.getArgSpec(), bad));
         }
         return String.valueOf(wrong.getMessage());
     }
@@ -102,7 +103,8 @@ public final class UsageErrors {
             return unknownCommand(word, option, command, args);
         }
         if (option.isEmpty()) {
-            return "unexpected argument '" + word + "'" + DidYouMeanSuggester.ofArgument(command);
+            return "unexpected argument '" + SecretMasker.hideRandomWord(word) + "'"
+                    + DidYouMeanSuggester.ofArgument(command);
         }
         String advice = DidYouMeanSuggester.ofOption(command, option);
         boolean mayBeArgument = !option.startsWith("--")
@@ -124,7 +126,8 @@ public final class UsageErrors {
             }
         }
         return option.isEmpty()
-                ? "unknown command '" + word + "'" + DidYouMeanSuggester.ofCommand(group, word)
+                ? "unknown command '" + SecretMasker.hideRandomWord(word) + "'"
+                        + DidYouMeanSuggester.ofCommand(group, word)
                 : "no command after " + option;
     }
 }

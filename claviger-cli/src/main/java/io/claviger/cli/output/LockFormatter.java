@@ -3,6 +3,7 @@ package io.claviger.cli.output;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
+import io.claviger.internal.LimitShares;
 import io.claviger.wire.DetachedSessionMarker;
 import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
 import io.claviger.wire.ProtocolTexts.ProcessLabel;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
@@ -37,6 +39,10 @@ public final class LockFormatter {
     public static String kind(Lock lock) {
         if (isReaderWriter(lock)) {
             return "reader-writer lock";
+        }
+        Optional<LimitUsage> limit = LimitUsage.of(lock);
+        if (limit.isPresent()) {
+            return "lock with a limit: " + limit.get().describe();
         }
         return lock.capacity() == 1
                 ? "lock"
@@ -69,16 +75,19 @@ public final class LockFormatter {
             return "";
         }
         int held = lock.capacity() - lock.available();
+        Optional<String> limit = LimitUsage.of(lock).map(LimitUsage::describe);
         if (holders.size() > 1) {
             return (isReaderWriter(lock)
                             ? counted(held, "reader")
-                            : number(held) + " of " + counted(lock.capacity(), "permit"))
+                            : limit.orElse(number(held) + " of " + counted(lock.capacity(), "permit")))
                     + (holders.stream().anyMatch(Claim::revoked) ? REVOKED : "");
         }
         Claim only = holders.get(0);
         String share = isReaderWriter(lock)
                 ? isWriter(only) ? " (writer)" : " (reader)"
-                : lock.capacity() == 1 ? "" : " (" + number(held) + " of " + number(lock.capacity()) + ")";
+                : lock.capacity() == 1
+                        ? ""
+                        : " (" + limit.orElse(number(held) + " of " + number(lock.capacity())) + ")";
         return (only.parked() ? process(only) : shortForm(only.label()))
                 + (only.kept() ? " (ended, --at-least)" : "")
                 + share
@@ -112,11 +121,14 @@ public final class LockFormatter {
 
     /** Returns a sentence about the holders that the server has cut from its list; empty if the list is complete. */
     public static Optional<String> unlisted(Lock lock) {
-        return lock.unlistedPermits() == 0
-                ? Optional.empty()
-                : Optional.of("The server lists only the oldest "
-                        + counted(lock.holders().size(), "holder") + " of " + quoted(lock.name()) + ". Others hold "
-                        + counted(lock.unlistedPermits(), "more permit") + ".");
+        if (lock.unlistedPermits() == 0) {
+            return Optional.empty();
+        }
+        String others = LimitUsage.of(lock).isPresent()
+                ? ""
+                : " Others hold " + counted(lock.unlistedPermits(), "more permit") + ".";
+        return Optional.of("The server lists only the oldest "
+                + counted(lock.holders().size(), "holder") + " of " + quoted(lock.name()) + "." + others);
     }
 
     private static boolean isWriter(Claim claim) {
@@ -125,12 +137,20 @@ public final class LockFormatter {
 
     /** Describes a holder or waiter by its program, host and process id, its actor, and its share of the lock. */
     public static String who(Lock lock, Claim claim) {
-        String share = isReaderWriter(lock)
-                ? isWriter(claim) ? " as writer" : " as reader"
-                : lock.capacity() == 1 ? "" : " with " + counted(claim.permits(), "permit");
         return process(claim)
                 + claim.actor().map(actor -> " for " + quoted(actor)).orElse("")
-                + share;
+                + share(lock, claim);
+    }
+
+    private static String share(Lock lock, Claim claim) {
+        if (isReaderWriter(lock)) {
+            return isWriter(claim) ? " as writer" : " as reader";
+        }
+        OptionalInt limit = LimitShares.limit(claim.permits(), lock.capacity());
+        if (limit.isPresent()) {
+            return " with limit " + number(limit.getAsInt());
+        }
+        return lock.capacity() == 1 ? "" : " with " + counted(claim.permits(), "permit");
     }
 
     /** Describes a holder or waiter by its program, host and process id. */

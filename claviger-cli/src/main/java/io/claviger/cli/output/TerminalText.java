@@ -1,5 +1,7 @@
 package io.claviger.cli.output;
 
+import io.claviger.cli.process.RunnerCommandEscaper;
+import io.claviger.internal.SecretMasker;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -45,8 +47,15 @@ public final class TerminalText {
 
     private TerminalText() {}
 
-    /** Escapes all characters that would control the terminal, or change the direction of the text around them. */
+    /**
+     * Escapes all characters that would control the terminal or the runner of a pipeline, or change the direction of the
+     * text around them. Hides keys and handles.
+     */
     public static String of(String text) {
+        return RunnerCommandEscaper.escape(escapeControls(SecretMasker.hideKeys(text)));
+    }
+
+    private static String escapeControls(String text) {
         if (isPlain(text) || text.codePoints().noneMatch(TerminalText::controlsTerminal)) {
             return text;
         }

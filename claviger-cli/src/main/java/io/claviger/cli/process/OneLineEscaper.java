@@ -1,5 +1,7 @@
 package io.claviger.cli.process;
 
+import io.claviger.internal.SecretMasker;
+
 /** Prepares external text for a quotation in a message. */
 public final class OneLineEscaper {
     /** The longest quotation, in characters. */
@@ -7,8 +9,9 @@ public final class OneLineEscaper {
 
     private OneLineEscaper() {}
 
-    /** Returns the text with its control characters escaped and its length limited. */
-    public static String of(String text) {
+    /** Returns the text with its control characters escaped, its length limited, and keys hidden. */
+    public static String of(String external) {
+        String text = RunnerCommandEscaper.escape(SecretMasker.hideKeys(external));
         StringBuilder line = new StringBuilder();
         text.codePoints().limit(MAX_QUOTED).forEach(c -> {
             if (Character.isISOControl(c)) {

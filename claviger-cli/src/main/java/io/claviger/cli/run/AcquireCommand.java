@@ -1,5 +1,6 @@
 package io.claviger.cli.run;
 
+import io.claviger.ClavigerException;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.handle.HandleCommand;
 import io.claviger.cli.handle.HandleFile;
@@ -11,9 +12,7 @@ import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.DetachedLockClient;
 import io.claviger.client.RemoteConfig;
-import io.claviger.engine.EngineLimits;
 import io.claviger.engine.OwnerKey;
-import io.claviger.spi.AcquireRequest;
 import io.claviger.wire.Response.Detached;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,11 +36,12 @@ import java.util.UUID;
         usage = "claviger acquire [options] --lease 30m --handle FILE NAME",
         description = {
             "Nothing stops a step whose lease has ended, so prefer claviger run for a single command.",
-            "Only claviger run and hold support --one-of, --session-ttl, PostgreSQL and DynamoDB."
+            "Pools, PostgreSQL and DynamoDB need claviger run or hold."
         },
+        refusedOptions = {PoolItemParser.OPTION, AcquireCommand.SESSION_TTL},
         footer = "Exit status: 0 held, 123 not granted, 125 no server.")
 public final class AcquireCommand extends HandleCommand {
-    private static final String SESSION_TTL = "--session-ttl";
+    static final String SESSION_TTL = "--session-ttl";
 
     @OptionGroup
     private final LockingOptions locking = new LockingOptions();
@@ -66,7 +66,8 @@ public final class AcquireCommand extends HandleCommand {
                 file.write(handle);
                 DetachedLockAcquirer acquirer =
                         new DetachedLockAcquirer(selection, connection(), server, context, this::printError);
-                out().println(acquirer.acquire(client, id, request(selection), () -> file.requireUnchanged(handle)));
+                out().println(acquirer.acquire(
+                        client, id, selection.detachedRequest(), () -> file.requireUnchanged(handle)));
                 return 0;
             }
         } catch (EarlyExitException e) {
@@ -89,26 +90,36 @@ public final class AcquireCommand extends HandleCommand {
         return LockSelection.of(List.of(lock), locking);
     }
 
-    private AcquireRequest request(LockSelection selection) {
-        boolean isReadWrite = locking.kind.shared || locking.kind.exclusive;
-        int capacity = isReadWrite ? EngineLimits.READ_WRITE_CAPACITY : locking.kind.capacity.orElse(1);
-        int permits = locking.kind.exclusive ? capacity : locking.advanced.permits.orElse(1);
-        return new AcquireRequest(lock, permits, capacity, selection.options(), selection.waitLimit());
-    }
-
     /**
      * Refuses to overwrite a handle that may hold its lock. One that only waits may go: its command has released the file,
      * so it is dead, and no other command collects a grant.
      */
-    private static void requireEnded(LockHandle old, Detached state, RemoteConfig server, HandleFile file) {
+    private void requireEnded(LockHandle old, Detached state, RemoteConfig server, HandleFile file) {
         String has = "has a handle of " + LockFormatter.quoted(old.name());
         if (state.stage() == Detached.Stage.HELD || state.stage() == Detached.Stage.REVOKED) {
-            throw file.bad(has + " that is still held. Run claviger release first, or name another file");
+            throw file.bad(has + " that is still held" + byHolder(old.name(), state.token())
+                    + ". Give each pipeline a file of its own, such as one with the pipeline's number in its name");
         }
         Optional<String> doubt = old.otherIdentity(state.identity()).or(() -> old.otherServer(server));
         if (state.stage() == Detached.Stage.ABSENT && doubt.isPresent()) {
             throw file.bad(has + " that may still be held: " + doubt.get()
                     + ". Delete the file when that lock has ended, or name another file");
+        }
+    }
+
+    /** Names the holder of a grant; empty if the server does not tell it. */
+    private String byHolder(String name, long token) {
+        try {
+            return context.clientFactory().inspectLock(connection(), name).stream()
+                    .flatMap(report -> report.lock().holders().stream())
+                    // The token of a revoked grant is not known.
+                    .filter(holder ->
+                            token == 0 ? holder.revoked() : holder.token().orElse(0) == token)
+                    .findFirst()
+                    .map(holder -> " by " + LockFormatter.process(holder) + LockFormatter.timeLeft(holder))
+                    .orElse("");
+        } catch (ClavigerException unknown) {
+            return "";
         }
     }
 }

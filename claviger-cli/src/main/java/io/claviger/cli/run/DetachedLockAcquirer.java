@@ -114,11 +114,7 @@ final class DetachedLockAcquirer {
 
     /** Prints a failure, and returns its exit status. */
     private int report(ClavigerException failure) {
-        boolean otherKind = selection.isPlain() && Reasons.has(failure, Rejection.CAPACITY_MISMATCH);
-        reporter.accept(TerminalText.of(String.valueOf(failure.getMessage()))
-                + (otherKind
-                        ? ". Use --shared or --exclusive for a reader-writer lock, --capacity for a semaphore"
-                        : ""));
+        reporter.accept(TerminalText.of(String.valueOf(failure.getMessage())) + selection.hintFor(failure, false));
         boolean isByEngine = failure instanceof DeadlockException
                 || Stream.of(Rejection.values()).anyMatch(reason -> Reasons.has(failure, reason));
         return isByEngine ? ExitCodes.NOT_GRANTED : ExitCodes.NO_SERVER;

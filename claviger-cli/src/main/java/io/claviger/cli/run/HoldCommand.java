@@ -30,7 +30,7 @@ import java.util.Optional;
             ""
         },
         usage = "claviger hold [options] NAME",
-        description = "Every option can be a variable: --no-wait is CLAVIGER_NO_WAIT=true.",
+        description = "Most options can be variables: --no-wait is CLAVIGER_NO_WAIT=true.",
         footer = "Exit status: 0 released, 122 lock lost, 123 not granted, 125 no server.")
 public final class HoldCommand extends CliCommand {
     @OptionGroup

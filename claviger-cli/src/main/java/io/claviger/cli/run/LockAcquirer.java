@@ -16,10 +16,8 @@ import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.client.CommandExit;
-import io.claviger.engine.Rejection;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Durations;
-import io.claviger.internal.Reasons;
 import io.claviger.once.JobStart;
 import java.time.Duration;
 import java.util.List;
@@ -342,12 +340,7 @@ final class LockAcquirer implements AutoCloseable {
         }
         String message = TerminalText.of(String.valueOf(failure.getMessage()));
         if (client != null && failure instanceof RejectedException refusal) {
-            boolean otherKind = selection.isPlain() && Reasons.has(failure, Rejection.CAPACITY_MISMATCH);
-            reporter.accept(message
-                    + (otherKind
-                            ? ". Use --shared or --exclusive for a reader-writer lock, --capacity for a semaphore"
-                                    + (isOnTable() ? "" : ", --one-of for a pool")
-                            : ""));
+            reporter.accept(message + selection.hintFor(failure, !isOnTable()));
             return new EarlyExitException(ExitCodes.of(refusal));
         }
         reporter.accept(message + context.hintForJob(failure));

@@ -7,7 +7,12 @@ import io.claviger.MultiLock;
 import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.TerminalText;
+import io.claviger.engine.EngineLimits;
+import io.claviger.engine.Rejection;
 import io.claviger.internal.Durations;
+import io.claviger.internal.LimitShares;
+import io.claviger.internal.Reasons;
+import io.claviger.spi.AcquireRequest;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -31,6 +36,8 @@ public record LockSelection(
     private record Mutex() implements LockKind {}
 
     private record Semaphore(int permits, int capacity) implements LockKind {}
+
+    private record Limit(int holders) implements LockKind {}
 
     private record ReadLock() implements LockKind {}
 
@@ -90,6 +97,8 @@ public record LockSelection(
         Function<String, DistributedLock> lock;
         if (kind instanceof Semaphore semaphore) {
             lock = name -> client.semaphore(name, semaphore.capacity(), options).permits(semaphore.permits());
+        } else if (kind instanceof Limit limit) {
+            lock = name -> client.limit(name, limit.holders(), options);
         } else if (kind instanceof ReadLock) {
             lock = name -> client.readWriteLock(name, options).readLock();
         } else if (kind instanceof WriteLock) {
@@ -104,7 +113,38 @@ public record LockSelection(
         return MultiLock.of(names.stream().map(lock).toList());
     }
 
-    /** Returns whether the locks are plain mutexes. If a name has another capacity, the user must add an option. */
+    /** Returns the request for the only lock, without a process. A pool and a run-once job have none. */
+    AcquireRequest detachedRequest() {
+        if (kind instanceof Semaphore semaphore) {
+            return request(semaphore.permits(), semaphore.capacity());
+        }
+        if (kind instanceof Limit limit) {
+            return request(LimitShares.permits(limit.holders()), LimitShares.CAPACITY);
+        }
+        int capacity = isPlain() ? 1 : EngineLimits.READ_WRITE_CAPACITY;
+        return request(kind instanceof WriteLock ? capacity : 1, capacity);
+    }
+
+    private AcquireRequest request(int permits, int capacity) {
+        return new AcquireRequest(names.get(0), permits, capacity, options, waitLimit);
+    }
+
+    /**
+     * Returns the options that could help, to follow the message of a failure; empty unless a name is in use as another
+     * kind of lock.
+     */
+    String hintFor(Throwable failure, boolean supportsPools) {
+        if (!Reasons.has(failure, Rejection.CAPACITY_MISMATCH)) {
+            return "";
+        }
+        if (isPlain()) {
+            return ". Use --shared or --exclusive for a reader-writer lock, --limit or --capacity for a semaphore"
+                    + (supportsPools ? ", --one-of for a pool" : "");
+        }
+        return kind instanceof Semaphore ? " (--limit)" : "";
+    }
+
+    /** Returns whether the locks are plain mutexes. */
     boolean isPlain() {
         return kind instanceof Mutex;
     }
@@ -132,6 +172,15 @@ public record LockSelection(
     }
 
     private static LockKind kind(LockingOptions options) {
+        if (options.limit.holders.isPresent()) {
+            Optional<String> other = options.kindOptionBesideLimit();
+            if (other.isPresent()) {
+                throw new BadOptionException(
+                        LockingOptions.LimitOption.NAME,
+                        "cannot be combined with " + other.get() + ": it only counts holders. Leave one of them out");
+            }
+            return new Limit(options.limit.holders.get());
+        }
         boolean shared = options.kind.shared;
         Optional<Integer> capacity = options.kind.capacity;
         Optional<Integer> permits = options.advanced.permits;

@@ -2,16 +2,23 @@ package io.claviger.cli.run;
 
 import io.claviger.cli.command.CommandHelp;
 import io.claviger.cli.command.LiteralNameOption;
+import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.OptionGroup;
 import java.time.Duration;
 import java.util.Optional;
 
 /** The options for taking and holding locks, in the groups of the help. {@link LockSelection} checks them. */
 final class LockingOptions {
+    private static final String KIND = "Kind of lock";
+
     @OptionGroup
     final WaitOptions waiting;
+
+    @OptionGroup
+    final LimitOption limit = new LimitOption();
 
     @OptionGroup
     final LockKindOptions kind = new LockKindOptions();
@@ -32,6 +39,11 @@ final class LockingOptions {
 
     /** Returns the first option that selects another kind than a plain lock. That of a pool comes last. */
     Optional<String> kindOption() {
+        return limit.holders.map(holders -> LimitOption.NAME).or(this::kindOptionBesideLimit);
+    }
+
+    /** Like {@link #kindOption}, but ignores {@code --limit}. */
+    Optional<String> kindOptionBesideLimit() {
         if (kind.capacity.isPresent() || advanced.permits.isPresent()) {
             return Optional.of(kind.capacity.isPresent() ? "--capacity" : "--permits");
         }
@@ -77,9 +89,26 @@ final class LockingOptions {
         }
     }
 
-    @HelpHeading("Kind of lock")
+    /** A script may have a variable of this name for its own purposes, and it would let several jobs run at once. */
+    @CommandLineOnly
+    @HelpHeading(KIND)
+    static final class LimitOption {
+        static final String NAME = "--limit";
+
+        @Option(
+                name = NAME,
+                label = "10",
+                converter = OptionConverters.LimitConverter.class,
+                description = "up to 10 holders; the number can change while it is in use")
+        Optional<Integer> holders = Optional.empty();
+    }
+
+    @HelpHeading(KIND)
     static final class LockKindOptions {
-        @Option(name = "--capacity", label = "10", description = "a semaphore: up to 10 holders")
+        @Option(
+                name = "--capacity",
+                label = "10",
+                description = "a semaphore: up to 10 holders, who all name this number")
         Optional<Integer> capacity = Optional.empty();
 
         @Option(name = "--shared", description = "a reader-writer lock: hold it as a reader")

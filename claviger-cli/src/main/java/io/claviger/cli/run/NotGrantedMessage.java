@@ -100,7 +100,7 @@ final class NotGrantedMessage {
                         ? LockFormatter.kept(first, "it")
                         : LockFormatter.process(first)
                                 + (report.lock().unlistedPermits() > 0 ? " and many more" : more(holders.size() - 1))
-                                + ", for " + LockFormatter.age(first.age()));
+                                + ", for " + LockFormatter.age(first.age()) + LockFormatter.timeLeft(first));
     }
 
     private static Optional<String> describeHolders(List<io.claviger.Holder> holders) {

@@ -12,7 +12,6 @@ import io.claviger.cli.command.GraceErrorMessages;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
-import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.MisplacedArgumentDetector;
 import io.claviger.cli.options.Option;
@@ -23,6 +22,7 @@ import io.claviger.cli.process.CannotRunException;
 import io.claviger.cli.process.LockedCommand;
 import io.claviger.cli.process.Signals;
 import io.claviger.internal.Durations;
+import io.claviger.internal.SecretMasker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -53,7 +53,7 @@ import java.util.Optional;
             "  CLAVIGER_SLOT   the item, with --one-of",
             "  CLAVIGER_ATTEMPT, CLAVIGER_ONCE_KEY  the attempt from 1, and the key of --once",
             "",
-            "Every option can be a variable: --no-wait is CLAVIGER_NO_WAIT=true."
+            "Most options can be variables: --no-wait is CLAVIGER_NO_WAIT=true."
         },
         footer = {
             "Exit status: that of COMMAND, or 120 success not recorded, 121 no attempt left,",
@@ -103,7 +103,7 @@ public final class RunCommand extends CliCommand {
             job.filter(started -> started.plan().period().isPresent() && !Terminal.isInteractive())
                     .ifPresent(started -> recordFailure(
                             started,
-                            ConnectionUrls.maskedIn((wrong.option() + " " + wrong.getMessage()).strip()),
+                            SecretMasker.hideAll((wrong.option() + " " + wrong.getMessage()).strip()),
                             ExitCodes.USAGE));
             throw wrong;
         } catch (CannotRunException e) {

@@ -10,6 +10,7 @@ import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.Reasons;
+import io.claviger.internal.SecretMasker;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.LdlmConfig;
@@ -138,7 +139,10 @@ public final class ServeCommand extends CliCommand {
             String key = OptionSources.key(option);
             boolean secret = option.longestName().equals(SecurityOptions.PASSWORD);
             sources.textOf(option)
-                    .ifPresent(text -> out().println(secret ? "# " + key + ": not shown" : sources.line(option, text)));
+                    .ifPresent(text -> out().println(
+                                    secret
+                                            ? "# " + key + ": not shown"
+                                            : SecretMasker.hideKeys(sources.line(option, text))));
         }
     }
 
