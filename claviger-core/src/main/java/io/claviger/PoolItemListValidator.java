@@ -70,7 +70,10 @@ final class PoolItemListValidator {
                 if (holders.stream().anyMatch(holder -> holder.token().value() <= stored.get().token)) {
                     throw new RejectedException("the pool '" + pool + "' is in use with the items "
                             + formatItems(stored.get().items) + ", but this caller names " + formatItems(items)
-                            + ". Name the same items, or change them while the pool is idle");
+                            + ". Name the same items, or change them while the pool is idle"
+                            + (stored.get().items.containsAll(items)
+                                    ? ". To take an item out, see jobs.md in the manual"
+                                    : ""));
                 }
                 return stored;
             });

@@ -2,9 +2,13 @@ package io.claviger.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonParser;
 import com.sun.net.httpserver.HttpServer;
+import io.claviger.LockClient;
+import io.claviger.Pool;
+import io.claviger.PoolLease;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.fixtures.Program;
 import io.claviger.fixtures.server.TestServer;
@@ -19,9 +23,49 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the crontab lines of {@code docs/jobs.md} that notify, with curl, jq, and a script in the place of mail. */
+/** Runs lines of {@code docs/jobs.md}. Those that notify use curl, jq, and a script in the place of mail. */
 @Tag("full")
 class JobsPageE2eTest {
+    @Test
+    void aBrokenItemStaysOutOfItsPoolUntilItIsReturned() throws Exception {
+        List<String> lines = GuideHosts.part("jobs.md", "### Take a broken item out", "\n## ")
+                .lines()
+                .filter(line -> line.startsWith("claviger "))
+                .toList();
+        assertThat(lines).hasSize(2);
+        try (TestServer server = TestServer.start();
+                LockClient client = LockClient.connect(server.url())) {
+            Pool pool = client.pool("gpus", List.of("gpu0", "gpu1", "gpu2"));
+            PoolLease first = pool.acquire();
+
+            type(server, lines.get(0));
+
+            assertThat(List.of(first.item(), pool.acquire().item())).containsExactly("gpu0", "gpu2");
+            assertThat(pool.tryAcquire()).isEmpty();
+            assertThat(type(server, "claviger why gpus"))
+                    .contains("gpu1: broken fan", "also those that --at-least keeps");
+            assertThatThrownBy(
+                            () -> client.pool("gpus", List.of("gpu0", "gpu2")).tryAcquire())
+                    .hasMessageContaining("To take an item out, see jobs.md");
+
+            type(server, lines.get(1));
+
+            assertThat(pool.acquire().item()).isEqualTo("gpu1");
+            assertThat(first.isValid()).isTrue();
+        }
+    }
+
+    /** Runs a line that must succeed, and returns its output. */
+    private static String type(TestServer server, String line) {
+        Map<String, String> environment = Map.of(
+                "CLAVIGER_URL", server.url(), "PATH", JobLauncher.HOME.resolve("bin") + ":" + System.getenv("PATH"));
+        try (Program shell = CliPrograms.start(environment, List.of("/bin/sh", "-c", line))) {
+            Program.Result result = shell.await();
+            assertThat(result.status()).as("%s: %s", line, result).isZero();
+            return result.out();
+        }
+    }
+
     @Test
     void O25_theLinesOfTheGuideReachMail_aWebhookAndAMonitor(@TempDir Path home) throws Exception {
         JobLauncher.assumeLinuxWith("curl", "jq");
