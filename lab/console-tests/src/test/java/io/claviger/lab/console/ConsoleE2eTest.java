@@ -83,10 +83,10 @@ class ConsoleE2eTest extends BrowserTest {
         CompletableFuture<Lease> next = client("rails", "web-1").lock("deploy").acquireAsync();
         visit("locks");
         assertThat(main().locator(".lease")).hasText(Pattern.compile("\\d+m.\\d\\ds"));
-        assertShowsItsEnd(main().locator("td.w1 .tail"));
+        assertShowsItsEnd("td.w1 .tail");
         shoot("pipeline-locks");
         visit("");
-        assertShowsItsEnd(main().locator("tr.root .tail"));
+        assertShowsItsEnd("tr.root .tail");
         shoot("pipeline-overview");
         visit("lock/deploy");
         press("Force release…");
@@ -108,13 +108,16 @@ class ConsoleE2eTest extends BrowserTest {
         assertShows(main(), "rails on web-1 has held this lock");
     }
 
-    /** Asserts that a text is cut, but not at its end. */
-    private static void assertShowsItsEnd(Locator place) {
-        assertThat(place.evaluate("""
-                box => {
+    /** Asserts that a text is cut, but not at its end. The script finds it itself, because each update may replace it. */
+    private void assertShowsItsEnd(String selector) {
+        assertThat(main().locator(selector)).isVisible();
+        String script = """
+                selector => {
+                  const box = document.querySelector(selector);
                   const outer = box.getBoundingClientRect(), text = box.firstChild.getBoundingClientRect();
                   return text.left < outer.left && text.right <= box.closest('td').getBoundingClientRect().right;
-                }""")).isEqualTo(true);
+                }""";
+        assertThat(page.evaluate(script, selector)).isEqualTo(true);
     }
 
     @Test
