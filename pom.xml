@@ -18,7 +18,7 @@
 
   <modules>
     <module>claviger-bom</module>
-    <module>spacers</module>
+    <module>claviger-bom/spacers</module>
     <module>claviger-core</module>
     <module>claviger-test</module>
     <module>claviger-testkit</module>

@@ -74,7 +74,7 @@ class Workspace:
             if shared != usual / "io/claviger" and not os.path.lexists(link):
                 link.symlink_to(shared)
         poms = {pom.parent.name: pom for pom in ROOT.glob("claviger-*/pom.xml") if pom.parent.name != "claviger-cli"}
-        poms |= {f"claviger-spacer-{pom.parent.name}": pom for pom in ROOT.glob("spacers/*/pom.xml")}
+        poms |= {f"claviger-spacer-{pom.parent.name}": pom for pom in ROOT.glob("claviger-bom/spacers/*/pom.xml")}
         libraries = [name for name in poms if name != "claviger-bom"]
         outdated = [f":{name}" for name in libraries if not current_jar(name, poms[name].parent)]
         if outdated:
@@ -83,7 +83,7 @@ class Workspace:
             self.run(build, cwd=ROOT)
         version = pom_value("version")
         shutil.rmtree(REPOSITORY / "io/claviger", ignore_errors=True)
-        for name, pom in {**poms, "claviger-parent": ROOT / "pom.xml", "claviger-spacers": ROOT / "spacers/pom.xml"}.items():
+        for name, pom in {**poms, "claviger-parent": ROOT / "pom.xml", "claviger-spacers": ROOT / "claviger-bom/spacers/pom.xml"}.items():
             staged = REPOSITORY / "io/claviger" / name / version
             staged.mkdir(parents=True)
             shutil.copy(pom, staged / f"{name}-{version}.pom")

@@ -32,7 +32,7 @@ class PublishedPomsTest {
     void theLibrariesNameTheOldestSupportedVersions() throws IOException {
         List<Dependency> named = new ArrayList<>(dependencies(ROOT.resolve("pom.xml"), "claviger-parent"));
         named.addAll(dependenciesOfModules(ROOT, "claviger-*"));
-        named.addAll(dependenciesOfModules(ROOT.resolve("spacers"), "*-?"));
+        named.addAll(dependenciesOfModules(ROOT.resolve("claviger-bom/spacers"), "*-?"));
         named.removeIf(dependency -> dependency.module().equals("claviger-cli"));
 
         assertThat(named)

@@ -8,6 +8,7 @@
     <groupId>io.claviger</groupId>
     <artifactId>claviger-parent</artifactId>
     <version>0.5.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <!-- Maven takes the nearest version of an artifact, and among equals the first. Each spacer puts one of our oldest supported
