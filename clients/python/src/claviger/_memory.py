@@ -167,7 +167,7 @@ class MemoryBackend:
         request = _Request(fields, capacity, capacity if mode == "write" else fields.get("permits", 1))
         others = self._settle(name)
         if others and others[0].capacity != capacity:
-            message = "the lock is in use with another capacity or mode. All requests for a name must agree on it"
+            message = "the lock is in use with another capacity or mode. All requests for a name must agree on it, or use a limit"
             return _error(409, "other_capacity", message)
         self._locks[name] = [*others, request]
         self._settle(name)

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Lets the SQL work of a run-once job commit exactly once.
  *
  * <pre>{@code
- * Optional<String> payment = Receipts.in(pool)
- *         .call(client.once("invoice/7", "7"), (attempt, connection) -> charge(connection, 7));
+ * Once job = client.once("invoice/7", "7");
+ * Optional<String> payment = Receipts.in(pool).call(job, (attempt, connection) -> charge(connection, 7));
  * }</pre>
  *
  * <p>A job alone runs again if its host dies between its commit and the record of its success. Here, the work commits

@@ -30,13 +30,11 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,9 +46,7 @@ class ReceiptsE2eTest {
     private static final Path ROOT = Path.of(System.getProperty("claviger.root", ".."));
     private static final String NAME = "invoice/7";
 
-    @Parameter
-    String kind;
-
+    private final String kind;
     private final TestLocks locks = new TestLocks();
     private final LockClient client = locks.client();
     private final Once job = client.once(NAME, "7");
@@ -60,6 +56,10 @@ class ReceiptsE2eTest {
 
     private interface Step {
         void run(Connection connection) throws Exception;
+    }
+
+    ReceiptsE2eTest(String kind) {
+        this.kind = kind;
     }
 
     @BeforeEach
@@ -161,15 +161,15 @@ class ReceiptsE2eTest {
         Once last = job.withAttempts(1);
         CountDownLatch settles = new CountDownLatch(1);
         DataSource watched = before("prepareStatement", pool, connection -> settles.countDown());
-        AtomicReference<FutureTask<Optional<String>>> next = new AtomicReference<>();
+        FutureTask<Optional<String>> next = new FutureTask<>(() -> charge(watched, last, "b"));
         DataSource paused = before("commit", pool, connection -> {
             lose();
-            next.set(inThread(() -> charge(watched, last, "b")));
+            new Thread(next).start();
             settles.await();
             Thread.sleep(100);
         });
         assertThat(charge(paused, last, "a")).contains("a");
-        assertThat(next.get().get()).contains("a");
+        assertThat(next.get()).contains("a");
         assertThat(state(last)).isEqualTo(JobRun.State.SUCCEEDED);
     }
 

@@ -3,6 +3,7 @@ package io.claviger.spring;
 import io.claviger.LockClient;
 import io.claviger.client.RemoteConfig;
 import io.claviger.internal.PasswordParser;
+import io.claviger.internal.SecretMasker;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.local.LocalBackendProvider;
 import io.claviger.micrometer.LockMetrics;
@@ -212,10 +213,14 @@ class ClavigerAutoConfiguration {
 
         /** The URL of a database with a misspelled scheme may have a password, and the exception may quote it. */
         private static String problem(String url, IllegalArgumentException wrong) {
-            return url.matches("(?is).*(//.*:.*@|password=).*")
-                    ? "'claviger.url' cannot be used. Only the URL of a database can contain a password, and it begins"
-                            + " with postgresql:// or jdbc:postgresql://"
-                    : "'claviger.url=" + url + "' cannot be used: " + wrong.getMessage();
+            if (url.matches("(?is).*(//.*:.*@|password=).*")) {
+                return "'claviger.url' cannot be used. Only the URL of a database can contain a password, and it begins"
+                        + " with postgresql:// or jdbc:postgresql://";
+            }
+            // A password or a key may stand in the place of its file.
+            String shown = url.contains("password-file") || SecretMasker.hasKey(url) ? "" : "=" + url;
+            return "'claviger.url" + shown + "' cannot be used: "
+                    + SecretMasker.hideKeys(String.valueOf(wrong.getMessage()));
         }
 
         private static boolean isLocal(ClavigerProperties settings) {

@@ -257,6 +257,19 @@ class AutoConfigurationTest {
                 "'claviger.url=locks' cannot be used: no backend for 'locks'. Expected claviger://HOST");
     }
 
+    @Test
+    void aSecretInThePlaceOfItsFileIsNotRepeated() {
+        for (String option :
+                new String[] {"password-file=sesame", "ca=-----BEGIN PRIVATE KEY-----sesame-----END PRIVATE KEY-----"
+                }) {
+            runner.withPropertyValues("claviger.url=claviger://127.0.0.1?" + option)
+                    .run(context -> assertThat(context.getStartupFailure())
+                            .rootCause()
+                            .hasMessageContaining("'claviger.url' cannot be used")
+                            .hasMessageNotContaining("sesame"));
+        }
+    }
+
     private void assertRefused(String property, String message) {
         runner.withPropertyValues(property)
                 .run(context -> assertThat(context.getStartupFailure())

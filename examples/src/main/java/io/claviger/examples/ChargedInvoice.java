@@ -2,6 +2,7 @@ package io.claviger.examples;
 
 import io.claviger.LockClient;
 import io.claviger.fence.Receipts;
+import io.claviger.once.Once;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -35,8 +36,8 @@ public final class ChargedInvoice {
     }
 
     private Optional<String> withReceipt(LockClient client, DataSource pool) throws Exception {
-        Optional<String> payment =
-                Receipts.in(pool).call(client.once("invoice/7", "7"), (attempt, connection) -> charge(connection, 7));
+        Once job = client.once("invoice/7", "7");
+        Optional<String> payment = Receipts.in(pool).call(job, (attempt, connection) -> charge(connection, 7));
         Receipts.in(pool).trim(Duration.ofDays(90));
         return payment;
     }

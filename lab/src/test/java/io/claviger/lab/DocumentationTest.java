@@ -109,6 +109,7 @@ class DocumentationTest {
                 "claviger-core/src/main/java/io/claviger/ReentrantDistributedLock.java",
                 "claviger-core/src/main/java/io/claviger/once/Once.java",
                 "claviger-core/src/main/java/io/claviger/kv/KeyValueStore.java",
+                "claviger-fence/src/main/java/io/claviger/fence/Receipts.java",
                 "claviger-ldlm/src/main/java/io/claviger/ldlm/LdlmClient.java",
                 "claviger-dynamodb/src/main/java/io/claviger/dynamodb/Dynalock.java",
                 "claviger-dynamodb/src/main/java/io/claviger/dynamodb/DynalockLocker.java",
