@@ -43,6 +43,7 @@ nav:
       - Cluster: cluster.md
       - Backup and recovery: recovery.md
       - Monitoring: monitoring.md
+      - Upgrade: upgrading.md
   - Reference:
       - Command line:
           - Commands: reference/commands.md
