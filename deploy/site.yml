@@ -26,6 +26,7 @@ nav:
       - Python: python.md
       - Node: node.md
       - HTTP: http.md
+      - Other languages: languages.md
       - Fencing: fencing.md
       - Receipts: receipts.md
       - Records: records.md
