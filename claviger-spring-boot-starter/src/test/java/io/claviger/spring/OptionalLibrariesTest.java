@@ -71,6 +71,20 @@ class OptionalLibrariesTest {
     }
 
     @Test
+    void transactionsNeedNoJdbc() throws Exception {
+        ClassLoader withoutJdbc = new ClassLoader(ClassLoader.getPlatformClassLoader()) {
+            @Override
+            protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+                if (name.matches("javax?\\.sql\\..*")) {
+                    throw new ClassNotFoundException(name);
+                }
+                return super.loadClass(name, resolve);
+            }
+        };
+        assertThat(without("spring-jdbc|kotlin", Futures.class, withoutJdbc)).isEqualTo("ran");
+    }
+
+    @Test
     void aMonoNeedsOnlyReactor() throws Exception {
         assertThat(without("spring-tx|kotlin", Publishers.class)).isEqualTo("ran");
     }
@@ -83,6 +97,11 @@ class OptionalLibrariesTest {
     }
 
     private static Object without(String jars, Class<? extends Supplier<String>> program) throws Exception {
+        return without(jars, program, ClassLoader.getPlatformClassLoader());
+    }
+
+    private static Object without(String jars, Class<? extends Supplier<String>> program, ClassLoader parent)
+            throws Exception {
         List<URL> path = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             File file = new File(entry);
@@ -94,8 +113,7 @@ class OptionalLibrariesTest {
             }
         }
         ClassLoader before = Thread.currentThread().getContextClassLoader();
-        try (URLClassLoader loader =
-                new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+        try (URLClassLoader loader = new URLClassLoader(path.toArray(URL[]::new), parent)) {
             Thread.currentThread().setContextClassLoader(loader);
             return ((Supplier<?>) BeanUtils.instantiateClass(loader.loadClass(program.getName()))).get();
         } finally {

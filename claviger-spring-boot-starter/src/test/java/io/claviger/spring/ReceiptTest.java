@@ -19,15 +19,20 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -195,9 +200,11 @@ class ReceiptTest {
     }
 
     @Test
-    void O31_aFailureAfterTheCommitDoesNotFailTheJob() {
+    void O31_aFailureAfterTheCommitNeitherFailsNorRepeatsTheWork() {
+        AtomicInteger tries = new AtomicInteger();
         shop.run(context -> {
-            String result = context.getBean(Invoices.class).charge(() -> {
+            String result = retrying(context.getBean(Invoices.class), 2).charge(() -> {
+                tries.incrementAndGet();
                 TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                     @Override
                     public void afterCommit() {
@@ -207,8 +214,53 @@ class ReceiptTest {
                 return "a";
             });
             assertThat(result).isEqualTo("a");
+            assertThat(tries).hasValue(1);
             assertThat(run().state()).isEqualTo(JobRun.State.SUCCEEDED);
         });
+    }
+
+    /** Repeats a failed call once, at a position among the advisors of a bean. */
+    private static Invoices retrying(Invoices invoices, int fromEnd) {
+        Advised proxy = (Advised) invoices;
+        proxy.addAdvice(proxy.getAdvisorCount() - fromEnd, (MethodInterceptor) call -> {
+            try {
+                return ((ProxyMethodInvocation) call).invocableClone().proceed();
+            } catch (RuntimeException first) {
+                return call.proceed();
+            }
+        });
+        return invoices;
+    }
+
+    @Test
+    void O31_aRetryInsideTheTransactionIsRefused() {
+        AtomicInteger tries = new AtomicInteger();
+        shop.run(context -> assertThatThrownBy(() -> retrying(context.getBean(Invoices.class), 1)
+                        .charge(() -> {
+                            if (tries.incrementAndGet() == 1) {
+                                throw new IllegalArgumentException("first");
+                            }
+                            return "a";
+                        }))
+                .hasMessageContaining("cannot be retried inside its transaction"));
+        assertThat(charges()).isZero();
+    }
+
+    @Test
+    void theReceiptFollowsTheFlush() {
+        List<Integer> receipts = new ArrayList<>();
+        shop.run(context -> context.getBean(Invoices.class).charge(() -> {
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void flush() {
+                    receipts.add(new JdbcTemplate(faulty)
+                            .queryForList("SELECT id FROM claviger_receipt")
+                            .size());
+                }
+            });
+            return "a";
+        }));
+        assertThat(receipts).containsExactly(0);
     }
 
     @Test

@@ -103,10 +103,7 @@ public final class RunReceipt {
                 try {
                     Optional<Receipt> committed = probe();
                     if (committed.isPresent() && failure != null) {
-                        LOG.log(
-                                Level.WARNING,
-                                this + " has committed, so its call succeeds despite this failure",
-                                failure);
+                        warnOverruled(failure);
                     }
                     return committed;
                 } catch (SQLException failed) {
@@ -129,6 +126,11 @@ public final class RunReceipt {
         } catch (SQLException refused) {
             return Optional.of(table.find(name, key).orElseThrow(() -> refused));
         }
+    }
+
+    /** Reports a failure that the caller does not get, because the work has committed. */
+    public void warnOverruled(Exception failure) {
+        LOG.log(Level.WARNING, this + " has committed, so its call succeeds despite this failure", failure);
     }
 
     /** Reports that the work has committed, but that its success may be missing in the job's record. */

@@ -44,7 +44,7 @@ public final class ReceiptCost {
     private static long nanos(LockClient client, InvoiceShop shop) throws SQLException, InterruptedException {
         String invoice = UUID.randomUUID().toString();
         long start = System.nanoTime();
-        shop.charge(client.once("invoice/" + invoice, invoice), "payment").orElseThrow();
+        shop.charge(client.once("invoice/" + invoice, invoice), "payment");
         return System.nanoTime() - start;
     }
 }

@@ -69,7 +69,10 @@ final class JobTransactionChecks {
 
     /** Checks the databases of all receipts. Call it after the migrations. */
     void checkDatabases() {
-        receipts.values().forEach(ReceiptDatabase::check);
+        // A method reference would load that class, and with it JDBC, even without any receipt.
+        for (ReceiptDatabase database : receipts.values()) {
+            database.check();
+        }
     }
 
     ReceiptDatabase receiptsOf(LockedMethod job) {
@@ -103,16 +106,15 @@ final class JobTransactionChecks {
         }
     }
 
-    /** Spring's rules need an instance, but read only its class. For an abstract class, they get a plain exception. */
+    /** Spring's rules need an instance, but read only its class. An abstract class has none, and causes no warning. */
     private static boolean commitsAfter(Class<?> declared, TransactionAttribute settings) {
-        if (RuntimeException.class.isAssignableFrom(declared) || Error.class.isAssignableFrom(declared)) {
+        if (RuntimeException.class.isAssignableFrom(declared)
+                || Error.class.isAssignableFrom(declared)
+                || Modifier.isAbstract(declared.getModifiers())) {
             return false;
         }
         try {
-            return !settings.rollbackOn(
-                    Modifier.isAbstract(declared.getModifiers())
-                            ? new Exception()
-                            : (Throwable) new SpringObjenesis().newInstance(declared));
+            return !settings.rollbackOn((Throwable) new SpringObjenesis().newInstance(declared));
         } catch (ObjenesisException unknown) {
             return false;
         }

@@ -73,7 +73,7 @@ final class ReceiptAttempt implements MethodInterceptor {
             result = work.call();
         } catch (Exception failure) {
             if (committed.isPresent()) {
-                receipt.warnUnrecorded(failure);
+                receipt.warnOverruled(failure);
             } else if (!settles(failure)) {
                 throw failure;
             }
@@ -114,10 +114,19 @@ final class ReceiptAttempt implements MethodInterceptor {
                     database.location() + " has a receipt, but its transaction has no connection"
                             + " of the DataSource. With JPA, give the transaction manager a JpaDialect, such as Hibernate's");
         }
+        // A retry under the lock gets here again.
+        if (committed.isPresent()) {
+            return storedResult();
+        }
+        if (transaction.isRollbackOnly()) {
+            throw new IllegalStateException(database.location() + " has a receipt, so it cannot be retried inside its"
+                    + " transaction. Give the retry a lower order number than @Transactional");
+        }
         hasBegun = true;
         try {
             Object result = call.proceed();
-            TransactionSynchronizationManager.registerSynchronization(new ReceiptWriter(job.textOf(result)));
+            TransactionSynchronizationManager.registerSynchronization(
+                    new ReceiptWriter(transaction, job.textOf(result)));
             return result;
         } catch (Throwable failure) {
             // Spring would commit after a checked exception, and that work would have no receipt.
@@ -128,15 +137,20 @@ final class ReceiptAttempt implements MethodInterceptor {
 
     /** Writes the receipt after the application's own listeners have done their work in the transaction. */
     private final class ReceiptWriter implements TransactionSynchronization {
+        private final TransactionStatus transaction;
         private final Optional<String> result;
         private Optional<Receipt> written = Optional.empty();
 
-        ReceiptWriter(Optional<String> result) {
+        ReceiptWriter(TransactionStatus transaction, Optional<String> result) {
+            this.transaction = transaction;
             this.result = result;
         }
 
         @Override
         public void beforeCommit(boolean readOnly) {
+            // After a swallowed error, PostgreSQL turns the commit into a silent rollback. The last statement notices
+            // that.
+            transaction.flush();
             DataSource source = database.source();
             Connection connection = DataSourceUtils.getConnection(source);
             try {
