@@ -4,6 +4,7 @@ import static io.claviger.cli.HandleCommands.LOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
+import io.claviger.cli.process.Signals;
 import io.claviger.fixtures.Program.Result;
 import io.claviger.fixtures.server.TestServer;
 import java.nio.file.Files;
@@ -33,6 +34,8 @@ class PipelineLogTest {
             "${" + SECRET + "}",
             "MADE_PASSWORD",
             SECRET.repeat(3),
+            "ENCODED_HANDLE",
+            "Y2xhdmlnZXItaGFuZGxlLjE" + SECRET,
             "LOCK_KEY",
             "123e4567-e89b-42d3-a456-" + SECRET);
 
@@ -61,6 +64,10 @@ class PipelineLogTest {
                 "ls --password-file PASSWORD",
                 "ls --password-file ODD_PASSWORD",
                 "ls MADE_PASSWORD MADE_PASSWORD",
+                "ls --tls-ca MADE_PASSWORD",
+                "ls --connect-timeout MADE_PASSWORD",
+                "release --handle MADE_PASSWORD",
+                "release --handle ENCODED_HANDLE",
                 "unlock deploy LOCK_KEY",
                 "unlock deploy --token LOCK_KEY",
                 "release --handle KEY",
@@ -95,6 +102,15 @@ class PipelineLogTest {
 
             assertThat(result.out() + result.err()).as(words).contains("***").doesNotContain(handle.substring(20, 40));
         }
+    }
+
+    @Test
+    void theLineOfHoldIsExact_becauseScriptsParseIt() throws Exception {
+        InProcessCli hold = pipeline.start("hold", "--literal", "::Billing::Invoice");
+        hold.awaitOut("held");
+        hold.signal(Signals.Kind.TERM);
+
+        assertThat(hold.result().out()).startsWith("held ::Billing::Invoice token ");
     }
 
     @ParameterizedTest

@@ -24,11 +24,12 @@ public final class SecretMasker {
     /** The start of PEM in Base64, which is how Kubernetes and many pipelines store a key. */
     private static final String ENCODED_PEM_START = "LS0tLS1CRUdJT";
 
+    private static final String ENCODED_HANDLE_START = "Y2xhdmlnZXItaGFuZGxl";
     private static final String HANDLE_START = "claviger-handle.";
     private static final String HAND_OFF_START = "claviger1.";
 
-    private static final String KEYS = PEM + "|" + ENCODED_PEM_START + "[\\w+/=\\r\\n]*"
-            + "|claviger-handle\\.[\\w-]{20}[\\w.-]*|claviger1\\.\\p{XDigit}{8}-[\\w.-]{20,}";
+    private static final String KEYS = PEM + "|(?:" + ENCODED_PEM_START + "|" + ENCODED_HANDLE_START
+            + ")[\\w+/=\\r\\n]*" + "|claviger-handle\\.[\\w-]{20}[\\w.-]*|claviger1\\.\\p{XDigit}{8}-[\\w.-]{20,}";
 
     private SecretMasker() {}
 
@@ -36,6 +37,7 @@ public final class SecretMasker {
     public static String hideKeys(String text) {
         boolean mayHaveKey = text.contains("-----BEGIN")
                 || text.contains(ENCODED_PEM_START)
+                || text.contains(ENCODED_HANDLE_START)
                 || text.contains(HANDLE_START)
                 || text.contains(HAND_OFF_START);
         return mayHaveKey ? text.replaceAll(KEYS, HIDDEN) : text;
@@ -48,9 +50,8 @@ public final class SecretMasker {
 
     /** Like {@link #hideKeys}, and also hides the passwords in URLs. */
     public static String hideAll(String text) {
-        return hideKeys(text)
-                .replaceAll("(?i)([?&;]\\w*password=)[^\\s']+", "$1" + HIDDEN)
-                .replaceAll("(://[^\\s:/?]*):\\S*@", "$1:" + HIDDEN + "@");
+        String hidden = hideKeys(text).replaceAll("(?i)([?&;]\\w*password=)[^\\s']+", "$1" + HIDDEN);
+        return hidden.contains("@") ? hidden.replaceAll("(://[^\\s:/?]*):\\S*@", "$1:" + HIDDEN + "@") : hidden;
     }
 
     /** Hides a word that a command cannot use, if it looks like the key of a lock or a password that Claviger has made. */

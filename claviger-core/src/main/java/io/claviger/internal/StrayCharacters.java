@@ -59,7 +59,7 @@ public final class StrayCharacters {
 
     /** Returns a text for a message: in quotation marks, on one line, shortened, with invisible characters escaped and secrets hidden. */
     public static String quoted(String value) {
-        String text = SecretMasker.hideAll(value);
+        String text = SecretMasker.hideAll(SecretMasker.hideRandomWord(value));
         StringBuilder shown = new StringBuilder("'");
         for (int i = 0; i < Math.min(text.length(), MAX_SHOWN); i++) {
             char c = text.charAt(i);

@@ -32,7 +32,8 @@ final class DetachedLockAdvice {
                 .limit(MAX_LISTED)
                 .flatMap(holder -> Stream.of(
                         LockFormatter.process(holder) + " has no process to notify or stop."
-                                + " It keeps the lock until claviger release, or until its lease ends.",
+                                + " It keeps the lock until claviger release, or until its lease ends"
+                                + LockFormatter.timeLeft(holder) + ".",
                         "If its pipeline has ended, free the lock at once"
                                 + ShellWords.command(
                                                 "claviger unlock --now --token "

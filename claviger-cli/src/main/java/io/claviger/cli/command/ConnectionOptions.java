@@ -127,7 +127,8 @@ public final class ConnectionOptions {
         if (SecretMasker.hasKey(file.toString())) {
             return "takes a file, not its content. Write that into a file, or in GitLab give the variable the type File";
         }
-        return "'" + file + "' "
+        String name = String.valueOf(file.getFileName());
+        return "'" + file.toString().replace(name, SecretMasker.hideRandomWord(name)) + "' "
                 + (Files.exists(file)
                         ? "cannot be read. Let this user read it"
                         : "does not exist. Copy it to this host, or correct its name");

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LockFormatter;
+import io.claviger.internal.SecretMasker;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.TextFileDecoder;
 import java.io.IOException;
@@ -130,7 +131,8 @@ public final class HandleFile implements AutoCloseable {
     }
 
     private static BadOptionException bad(Path path, String problem) {
-        return new BadOptionException(OPTION, LockFormatter.quoted(path.toString()) + " " + problem);
+        return new BadOptionException(
+                OPTION, LockFormatter.quoted(SecretMasker.hideRandomWord(path.toString())) + " " + problem);
     }
 
     private static Optional<LockHandle> parse(InputStream in, Path path, String remedy) throws IOException {

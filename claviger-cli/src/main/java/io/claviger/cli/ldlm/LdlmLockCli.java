@@ -144,8 +144,8 @@ public final class LdlmLockCli {
     }
 
     private void line(Lock lock, Claim holder) {
-        line("{Name: " + TerminalText.of(lock.name()) + ", Key: " + holder.key().orElse("") + ", Size: "
-                + lock.capacity() + "}");
+        line("{Name: " + TerminalText.escapeControls(lock.name()) + ", Key: "
+                + holder.key().orElse("") + ", Size: " + lock.capacity() + "}");
     }
 
     private int unlock(RemoteAdmin admin, String name, LdlmLockArguments arguments) {

@@ -5,7 +5,6 @@ import io.claviger.internal.BooleanParser;
 import io.claviger.internal.Durations;
 import io.claviger.internal.FilePathParser;
 import io.claviger.internal.LimitShares;
-import io.claviger.internal.SecretMasker;
 import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -94,8 +93,7 @@ public final class OptionConverters {
 
     private static void check(String text, boolean valid, String expected) {
         if (!valid) {
-            throw new TypeConversionException(
-                    StrayCharacters.quoted(SecretMasker.hideRandomWord(text)) + " is not " + expected);
+            throw new TypeConversionException(StrayCharacters.quoted(text) + " is not " + expected);
         }
     }
 }

@@ -55,7 +55,8 @@ public final class TerminalText {
         return RunnerCommandEscaper.escape(escapeControls(SecretMasker.hideKeys(text)));
     }
 
-    private static String escapeControls(String text) {
+    /** Escapes only what would control the terminal. This is for the lines that scripts parse. */
+    public static String escapeControls(String text) {
         if (isPlain(text) || text.codePoints().noneMatch(TerminalText::controlsTerminal)) {
             return text;
         }

@@ -59,11 +59,11 @@ public final class HoldCommand extends CliCommand {
             MultiLease leases = acquirer.acquire(MultiLease::isValid);
             acquirer.use(leases);
             Lease lease = leases.leases().get(0);
-            out().println("held " + TerminalText.of(lease.name())
+            out().println("held " + TerminalText.escapeControls(lease.name())
                     + (LockEnvVariables.hasToken(lease)
                             ? " token " + lease.token().value()
                             : "")
-                    + (lease instanceof PoolLease pooled ? " item " + TerminalText.of(pooled.item()) : ""));
+                    + (lease instanceof PoolLease pooled ? " item " + TerminalText.escapeControls(pooled.item()) : ""));
             out().flush();
             if (untilEof) {
                 reportEndOfInput(acquirer);

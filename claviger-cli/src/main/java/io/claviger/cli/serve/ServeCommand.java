@@ -164,7 +164,8 @@ public final class ServeCommand extends CliCommand {
         for (FrontAddress front : server.fronts()) {
             System.out.println(front.front().toLowerCase(Locale.ROOT) + " " + front.text());
         }
-        server.socketFile().ifPresent(file -> System.out.println("socket " + TerminalText.of(file.toString())));
+        server.socketFile()
+                .ifPresent(file -> System.out.println("socket " + TerminalText.escapeControls(file.toString())));
         System.out.println("ready");
         System.out.flush();
     }
