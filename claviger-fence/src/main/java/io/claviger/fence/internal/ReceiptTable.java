@@ -23,7 +23,7 @@ import java.util.Set;
  * their result to a caller that has lost its lock.
  */
 public final class ReceiptTable {
-    /** How long a statement waits for the open transaction of another attempt. */
+    /** How long an insert waits for the open transaction of another attempt. */
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final int TRIM_BATCH = 500;
@@ -103,6 +103,7 @@ public final class ReceiptTable {
     static void insert(Connection connection, String name, String key, Receipt receipt) throws SQLException {
         try (PreparedStatement write =
                 prepare(connection, "INSERT INTO claviger_receipt (id, job, run_key, result) VALUES (?, ?, ?, ?)")) {
+            write.setQueryTimeout((int) TIMEOUT.toSeconds());
             write.setString(1, id(name, key));
             // These two are only for people, and PostgreSQL stores no NUL in a text.
             write.setString(2, name.replace('\0', '?'));
@@ -183,9 +184,7 @@ public final class ReceiptTable {
 
     private static PreparedStatement prepare(Connection connection, String sql) throws SQLException {
         try {
-            PreparedStatement statement = connection.prepareStatement(sql);
-            statement.setQueryTimeout((int) TIMEOUT.toSeconds());
-            return statement;
+            return connection.prepareStatement(sql);
         } catch (SQLException failed) {
             throw unlessTableIsMissing(connection, failed);
         }
