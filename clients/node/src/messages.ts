@@ -1,5 +1,5 @@
 const MAX_REMEMBERED = 1000;
-const SECRET = /-----BEGIN|claviger-handle\.[\w-]{20}/;
+export const SECRET = /-----BEGIN|claviger-handle\.[\w-]{20}/;
 /** The runners of GitHub and Azure obey these commands anywhere in a line of their log. */
 const COMMAND = /(##\w*)\[/g;
 const warned = new Set<string>();

@@ -1,13 +1,11 @@
 // Reads the URL of one or more servers. Its errors quote no invalid part, because that may be a misplaced secret.
-import { warnOnce } from './messages';
+import { SECRET, warnOnce } from './messages';
 import { clean } from './values';
 
 const HTTP_PORT = 3145;
 const NATIVE_PORT = 7654;
 const FORM = `Expected http://HOST:${HTTP_PORT}, or several of them with commas`;
 const SERVER = /^(?:(\w+):\/\/)?(\[[\da-f:.]+\]|[\p{L}\w.-]+)(?::(\d+))?(\/[\w.~/-]*)?$/iu;
-/** No host name has such a part, but a handle does. */
-const TOO_LONG = /[^.]{64}/;
 // The last three are options of the Java client. A URL with them works here too.
 const OPTIONS = [
   'tls',
@@ -48,8 +46,7 @@ export function parseUrl(text: string, httpPort: string | undefined): Url {
   }
   const entries = authority.split(',').map((entry, index) => {
     const [, scheme, host, port, path = ''] = SERVER.exec(clean(entry)) ?? [];
-    if (!host || TOO_LONG.test(host))
-      throw new RangeError(`invalid URL: its part ${index + 1} is not a server. ${FORM}`);
+    if (!host || SECRET.test(host)) throw new RangeError(`invalid URL: its part ${index + 1} is not a server. ${FORM}`);
     return { scheme: scheme?.toLowerCase(), host, port, path: path.replace(/(\/api\/v1)?\/*$/, '') };
   });
   const scheme = entries[0]?.scheme ?? 'claviger';

@@ -180,6 +180,10 @@ test('URLs are read as in Python, and a wrong setting is refused without its sec
 const KEY = '-----BEGIN PRIVATE KEY-----\nMIGHsesame/AgEA\n-----END PRIVATE KEY-----\n';
 const HANDLE = `claviger-handle.${'sesame'.repeat(13)}.0badcafe`;
 
+test('connect accepts a long host name, and leaves its lookup to the first call', async () => {
+  await connect(`http://${'a'.repeat(64)}.invalid`).close();
+});
+
 test('no error repeats a secret that was passed in the wrong place', async ({ client, name }) => {
   const refuses = (call, place) =>
     assert.rejects(

@@ -165,7 +165,7 @@ public final class Receipts {
         private final Once job;
         private final RunReceipt receipt;
 
-        /** What the caller gets, as soon as the work is known to have committed. */
+        /** The result for the caller, as soon as the work is known to have committed. */
         private @Nullable Receipt committed;
 
         Run(Once job) {

@@ -3,7 +3,7 @@ package io.claviger.fence.internal;
 import java.sql.Connection;
 import java.sql.SQLException;
 
-/** A transaction that owns its connection. Closing it rolls back what has not been committed. */
+/** A transaction that owns its connection. Closing it rolls back unless it has committed. */
 public final class JdbcTransaction implements AutoCloseable {
     private final Connection connection;
     private final boolean hadAutoCommit;
