@@ -127,6 +127,8 @@ final class CommandApplier {
             if (session.kind != SessionKind.KEPT) {
                 return ReplyFactory.rejected(session.id, Rejection.UNKNOWN_SESSION);
             }
+            // Otherwise the end of its last waiter would remove a session that is already detached.
+            session.detached = false;
             List<Claim> claims = new ArrayList<>();
             ClaimRingIterator.forEach(session.claims, claim -> claim.sessionNext, claims::add);
             for (Claim claim : claims) {

@@ -54,6 +54,19 @@ class RestartTest {
     }
 
     @Test
+    void aDetachedSessionWithOnlyAWaiterEndsWhenItIsDetachedAgain() {
+        keep(1);
+        bench.connect(2);
+        bench.acquire(1, "a", 10);
+        bench.acquire(2, "b", 20);
+        detach(1, 0);
+        bench.acquire(1, "b", 11);
+        bench.release(1, 10);
+        assertThat(detach(1, 0)).isEqualTo(new Event.SessionDetached(1));
+        assertThat(bench.machine().sessionCount()).isEqualTo(1);
+    }
+
+    @Test
     void grantsWithoutALeaseGetOne_andOthersKeepTheirs() {
         keep(1);
         bench.acquire(1, "without", 10);
