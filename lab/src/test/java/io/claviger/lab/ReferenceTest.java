@@ -52,9 +52,9 @@ class ReferenceTest {
             all connections                  | %,d                   | 1       | server.limits.ConnectionLimiter#DEFAULT_LIMIT
             all connections                  | minus %d              | 1       | server.limits.ConnectionLimiter#OTHER_FILES
             from one address                 | at least %d           | 1       | server.limits.ConnectionLimiter#MIN_SLOTS_PER_ADDRESS
-            refused ones                     | %d,                   | 1       | server.limits.RefusedConnectionLimiter#MAX_OPEN
-            refused ones                     | %d seconds            | 1       | server.limits.RefusedConnectionLimiter#CLOSE_TIMEOUT
-            without the password             | %d seconds            | 1       | server.limits.ConnectionLimiter#AUTH_TIMEOUT_SECONDS
+            refused connections              | %d,                   | 1       | server.limits.RefusedConnectionLimiter#MAX_OPEN
+            refused connections              | %d seconds            | 1       | server.limits.RefusedConnectionLimiter#CLOSE_TIMEOUT
+            connections without a login      | %d seconds            | 1       | server.limits.ConnectionLimiter#AUTH_TIMEOUT_SECONDS
             waiting requests of one text     | %,d                   | 1       | server.text.TextLimits#MAX_WAITING
             one line of the text             | %d KiB                | 1024    | server.text.TextLimits#MAX_LINE
             a text client that does not read | %d seconds            | 1000    | server.text.TextLimits#MAX_UNREAD_MILLIS
