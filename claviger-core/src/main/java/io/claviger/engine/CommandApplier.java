@@ -127,7 +127,7 @@ final class CommandApplier {
             if (session.kind != SessionKind.KEPT) {
                 return ReplyFactory.rejected(session.id, Rejection.UNKNOWN_SESSION);
             }
-            // Otherwise the end of its last waiter would remove a session that is already detached.
+            // The session may already be detached. Clear the flag, so that the loop cannot remove the session early.
             session.detached = false;
             List<Claim> claims = new ArrayList<>();
             ClaimRingIterator.forEach(session.claims, claim -> claim.sessionNext, claims::add);

@@ -104,7 +104,8 @@ public @interface Locked {
     /**
      * The time limit of the work from the grant, such as {@code 2h}; see {@link LockOptions#atMost()}. It acts like a loss,
      * but the lock stays taken until the work has ended. A call that shares the lock of its caller has the caller's limit.
-     * A returned future that never completes keeps the lock, so give it a timeout of its own.
+     * A returned future that never completes keeps the lock. A timeout on that future releases the lock, even if the work
+     * is still running.
      */
     String atMost() default "";
 
