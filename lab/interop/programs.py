@@ -49,8 +49,10 @@ class Program:
     def says(self, pattern, stream='stdout', timeout=TIMEOUT):
         """Waits for a text on standard output, or on standard error, and returns the match."""
         def look():
+            # Asked before the search, because the text may arrive between the two.
+            ended = self.process.poll() is not None and not any(r.is_alive() for r in self.readers)
             match = re.search(pattern, getattr(self, stream))
-            if not match and self.process.poll() is not None and not any(r.is_alive() for r in self.readers):
+            if ended and not match:
                 raise AssertionError('ended with %s: %r %r' % (self.process.returncode, self.stdout, self.stderr))
             return match
         return wait_until(look, pattern, timeout)
