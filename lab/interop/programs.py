@@ -49,7 +49,7 @@ class Program:
     def says(self, pattern, stream='stdout', timeout=TIMEOUT):
         """Waits for a text on standard output, or on standard error, and returns the match."""
         def look():
-            # Asked before the search, because the text may arrive between the two.
+            # Check for the end first. Otherwise the program could print the text and end just after the search.
             ended = self.process.poll() is not None and not any(r.is_alive() for r in self.readers)
             match = re.search(pattern, getattr(self, stream))
             if ended and not match:

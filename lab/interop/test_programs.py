@@ -1,4 +1,4 @@
-"""Shows that a wait for a text tells a program that has printed it from one that has not."""
+"""Tests Program.says with a program that ends while its output is being searched."""
 
 import subprocess
 import unittest
