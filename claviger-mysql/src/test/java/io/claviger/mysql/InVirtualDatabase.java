@@ -6,10 +6,8 @@ import io.claviger.fixtures.TestMySql;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 
 /** The base of tests that have new tables in the shared MariaDB, in virtual time, with two clients. */
-@Tag("full")
 abstract class InVirtualDatabase {
     private TestMySql server;
     private String name;
