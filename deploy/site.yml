@@ -17,6 +17,7 @@ nav:
       - Overview: index.md
       - Concepts: concepts.md
       - Troubleshooting: troubleshooting.md
+      - Known issues: known-issues.md
   - Use:
       - Jobs: jobs.md
       - Pipelines: pipelines.md

@@ -15,6 +15,9 @@ import java.util.concurrent.locks.Lock;
  *
  * <p>The methods with a timeout return an empty {@link Optional} when the limit has passed. The request is then
  * withdrawn, and nothing stays behind (SPEC L5, S9).
+ *
+ * <p>If the server does not respond, they throw instead, at most a second after the timeout. A call that only tries
+ * waits for the connect timeout, plus that second.
  */
 public interface DistributedLock {
 

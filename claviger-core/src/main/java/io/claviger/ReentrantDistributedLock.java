@@ -38,6 +38,9 @@ import java.util.function.Supplier;
  * <p>The thread also shares the lease with Spring's {@code @Locked} and lock registry, in any order. The last of them to
  * end releases it. The counts and {@code unlock()} cover only the calls of views.
  *
+ * <p>On a semaphore, an inner call cannot share the lease if it needs more permits than the outer one, and may then
+ * throw an {@link IllegalStateException}. Calls on a pool share an item only if they use the same {@link Pool} object.
+ *
  * <p>After a loss, each further {@code lock()} of the thread and its last {@code unlock()} throw a
  * {@link LeaseLostException}. The lease is one of the thread's {@link CurrentLeases}. Thread-safe.
  */

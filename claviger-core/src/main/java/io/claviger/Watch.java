@@ -32,6 +32,8 @@ public interface Watch extends AutoCloseable {
      * <p>It is false until the listener has returned from the first snapshot, and after the end. It is false from the moment at which
      * the client notices an outage until the listener has handled what it missed, and while the listener is more than 10 s late.
      * An ordinary change does not make it false.
+     *
+     * <p>A frozen server keeps its connections open, so noticing it can take the session's whole time to live.
      */
     default boolean isCurrent() {
         return !ended().isDone();

@@ -357,6 +357,9 @@ public final class RemoteConfig {
          *
          * <p>Calls still ride out a shorter outage. After the timeout they fail at once, until the client has reconnected, so retry only
          * after a pause. Requests that have reached the server go on waiting. If there are none, one new call at a time waits as usual.
+         *
+         * <p>A call that needs a held lock, such as a release, then throws {@link io.claviger.IndeterminateException},
+         * because the client still sends it if it reconnects before the session expires.
          */
         public Builder failFast(boolean fromStartOfOutage) {
             this.failFast = fromStartOfOutage;

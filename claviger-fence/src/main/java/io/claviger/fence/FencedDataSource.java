@@ -21,7 +21,14 @@ import javax.sql.DataSource;
  *
  * <p><b>Databases:</b> PostgreSQL, MariaDB and MySQL. If the table is missing, the exception explains how to create it.
  *
+ * <p>The table must be visible when a transaction first reads or writes, even if it has changed its schema before that.
+ * With asynchronous replication, a failover can lose the newest tokens, together with their holders' writes.
+ *
  * <p><b>Auto-commit:</b> under a lock, such statements are refused.
+ *
+ * <p>If the pool hands out connections with auto-commit already off, a rollback also undoes the token. On PostgreSQL
+ * above {@code READ COMMITTED}, such a transaction can then also miss an inner transaction that the previous holder is
+ * just committing, because the statement that waits for that commit has already fixed the snapshot.
  *
  * <p><b>Limits.</b> A commit through an unwrapped connection of the driver bypasses the guard. A batch, procedure or text
  * that commits several times is checked only before it starts. With JTA, take a connection for each transaction, and do

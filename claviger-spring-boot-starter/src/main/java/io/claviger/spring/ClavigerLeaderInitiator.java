@@ -25,6 +25,8 @@ import org.springframework.integration.leader.event.OnRevokedEvent;
 /**
  * Lets an application campaign for a role, and publishes events of Spring Integration when it begins and ceases to lead.
  *
+ * <p>Endpoints with {@code @Role} start and stop without listeners.
+ *
  * <pre>{@code
  * @Bean
  * static ClavigerLeaderInitiator billing(LockClient client) {

@@ -8,6 +8,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The settings of the locks. A misspelled property stops the application. An empty property counts as not set.
  *
+ * <p>A {@code datasource:} URL accepts {@code session-ttl}, {@code connect-timeout}, {@code label} and {@code lazy},
+ * and on PostgreSQL also {@code schema} and {@code listen}. With {@code lazy=true}, the application starts even if the
+ * database refuses it. The user defaults to that of the URL, then to {@code PGUSER} for {@code postgresql://}, and then
+ * to that of the operating system.
+ *
  * @param url the address of the locks, such as claviger://lock1?ca=ca.pem, jdbc:postgresql://db/shop,
  *     mysql://db/shop, dynamodb:TABLE, or local: for tests. With claviger-postgresql or claviger-mysql, the default is the application's DataSource
  * @param username the user that logs in to the database in the URL

@@ -39,8 +39,17 @@ import java.lang.annotation.Target;
  * has ended. The caller sees the end after the release. Cancelling the result does not release the lock while the work
  * runs.
  *
+ * <p><b>Nested calls.</b> The caller's transaction keeps the lock even if the method has {@code REQUIRES_NEW}, and
+ * further calls in it share the lock. Nested calls that return futures can run in parallel, while nested reactive calls
+ * take turns. A reader that calls a writer gets an {@link IllegalStateException}.
+ *
  * <p><b>Loss.</b> If the lock is lost, the thread of the method is interrupted, its transaction is rolled back, and the
  * caller gets a {@link LeaseLostException}. If the method has returned an asynchronous result, that result fails instead.
+ *
+ * <p><b>Asynchronous work.</b> Each subscription takes the lock anew. After a cancellation, the release waits for
+ * running code, Reactor's schedulers, the future of {@code Mono.fromFuture}, and a transaction whose manager is a bean.
+ * It cannot wait for threads of your own. A loss cancels reactive work. Except after {@link #atMost} or a revocation,
+ * it also fails the future that the method has returned, so the work can check {@code isDone()}.
  *
  * <p>This annotation can be a part of a composed annotation for methods. A call through {@code this} does not go through Spring, so it is not locked.
  * Neither is Spring's own call of a method that sets up or destroys the bean, such as one with {@code @PostConstruct}.
@@ -58,12 +67,20 @@ public @interface Locked {
     /**
      * The position of the lock among an application's aspects: 1,000. An aspect with a lower {@code @Order} runs before
      * the lock, unless its order puts it inside the method's transaction or cache.
+     *
+     * <p>{@code @ConcurrencyLimit}, Resilience4j's annotations other than {@code @Retry}, and advice woven by AspectJ
+     * run under the lock. Retries under the lock count as one attempt. Spring MVC always validates a controller's
+     * arguments before the lock. If you order the transaction or the cache before Spring Security, each check runs
+     * twice: before the lock, and in its own place, where a denial still rolls back.
      */
     int ORDER = 1_000;
 
     /**
      * The name of the lock. It can contain SpEL expressions in braces, in which the parameters of the method have a
      * {@code #}, and placeholders such as <code>${app.region}</code>.
+     *
+     * <p>Arrays are written like lists, and sets and maps are sorted, also inside collections and records. A
+     * {@code toString} of your own must sort them itself.
      */
     String value();
 
@@ -116,9 +133,17 @@ public @interface Locked {
      * recorded when the work has ended and its transaction has committed, before the release. An exception, a rollback,
      * cancelled work and a lost lock are failures; the next call then makes another {@linkplain #attempts attempt}.
      *
+     * <p>A method that has joined its caller's transaction succeeds only if that commits, and does not roll back to an
+     * earlier savepoint. If the success cannot be recorded after the call has returned, a warning is logged. Cancelling
+     * a future does not fail the attempt.
+     *
      * <p>A call after the success returns the {@code String} that the method had returned, or else an empty result. So
      * the method must return {@code void}, a {@code String}, an {@code Optional}, a {@code CompletableFuture} of one of
      * these, a {@code Mono}, a {@code Flux} or a {@code Flow}. A suspend function must have a nullable result or none.
+     *
+     * <p>A result above 64 KiB is dropped with a warning. A call that exceeds {@link #maxWait} still returns the stored
+     * result if there is one, unless it has {@link #skip}. A stand-by reports its timeout to the scheduler's error
+     * handler.
      *
      * @see Once
      */
@@ -128,6 +153,9 @@ public @interface Locked {
      * The period in which a job succeeds once: {@code hour}, {@code day}, {@code week} or {@code month}. It works like
      * {@link #once}, with the period of the call as its key. The time zone is that of {@code @Scheduled}, or else that
      * of the host.
+     *
+     * <p>The value can be a placeholder. A call chooses its period before it waits, by the application's {@code Clock}
+     * bean if it has exactly one.
      *
      * <p>With {@code schedule}, the job succeeds once for each time of the method's {@code @Scheduled(cron)}. A call
      * belongs to the latest such time, or to the next one if that is up to 5 s away. It waits until the following time at

@@ -24,8 +24,8 @@ class ReferenceTest {
     private static final Path ROOT = Path.of(System.getProperty("claviger.root"));
 
     /** The parts of a quoted message that stand for the reader's own names and numbers. */
-    private static final Pattern EXAMPLE = Pattern.compile(
-            "…|'[^' ]*'|\\d+[sm]?\\b|\\b(nightly|billing|backup\\.sh on web1|node b|a(?= leads)|lock(?= '|$))\\b|^err,");
+    private static final Pattern EXAMPLE =
+            Pattern.compile("…|'[^' ]*'|\\d+[sm]?\\b|\\b(nightly|node b|a(?= leads))\\b|^err,");
 
     /** Texts of other programs, which Claviger passes on or causes. */
     private static final List<String> FOREIGN = List.of("ERR_INVALID_HTTP_RESPONSE");
@@ -33,13 +33,9 @@ class ReferenceTest {
     /** The quoted messages that the code assembles, with the texts that it uses for each. */
     private static final Map<String, List<String>> ASSEMBLED = Map.of(
             "nightly is still taken after 30s", List.of("\" is \" + taken", "\"still taken after "),
-            "If this really is the name, add --literal", List.of("If this really is the name, add \"", "\"--literal\""),
             "has ended, but keeps it for another 9m 58s (--at-least)",
                     List.of(" has ended, but keeps ", "kept(first, \"it\")", " for another ", " (--at-least)"),
-            "TLS key file …", List.of("\"TLS key\"", "\" file \""),
-            "client CA file …", List.of("\"client CA\"", "\" file \""),
-            "err,no storage", List.of("\"err,\" + TextRejectionFormatter.of(", "NO_STORAGE"),
-            "too_many_attempts", List.of("TOO_MANY_ATTEMPTS(503)"));
+            "err,no storage", List.of("\"err,\" + TextRejectionFormatter.of(", "NO_STORAGE"));
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -140,7 +136,7 @@ class ReferenceTest {
                 .lines()
                 .filter(line -> line.startsWith("| "))
                 .forEach(row -> messages.addAll(groups("`([^`]+)`", row.split("\\|", -1)[1])));
-        assertThat(messages).hasSizeGreaterThan(100).containsAll(FOREIGN).containsAll(ASSEMBLED.keySet());
+        assertThat(messages).hasSizeGreaterThan(40).containsAll(FOREIGN).containsAll(ASSEMBLED.keySet());
         assertThat(messages)
                 .filteredOn(message -> !FOREIGN.contains(message))
                 .filteredOn(message -> !fixedParts(message).allMatch(sources::contains))

@@ -14,6 +14,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * A command that this JVM runs itself, on a system without the means for a {@link Supervisor}. The command gets only
  * the standard streams, and the limits and the signal mask of the JVM.
+ *
+ * <p>Its environment passes through the launcher's shell, which may drop variables with unusual names. Only HUP, INT,
+ * TERM, USR1 and USR2 are passed on to it.
  */
 final class UnsupervisedProcess implements CommandProcess {
     /**

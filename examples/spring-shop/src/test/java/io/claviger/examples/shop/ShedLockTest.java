@@ -24,7 +24,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** The examples with ShedLock in {@code docs/reference/spring-details.md}. */
+/** The examples with ShedLock in {@code docs/migration/shedlock.md}. */
 @SpringBootTest(classes = {ShedLockTest.Jobs.class, ShedLockTest.Nightly.class, ShedLockTest.Locks.class})
 class ShedLockTest {
     @RegisterExtension
