@@ -110,7 +110,8 @@ public final class DynalockItemLayout implements LockItemLayout {
                             item.text(NativeItemLayout.HOST, ""),
                             item.text(NativeItemLayout.ACTOR, ""),
                             item.longValue(NativeItemLayout.TAKEN_UNTIL, 0),
-                            item.longValue(NativeItemLayout.LEASE_ENDS, 0)));
+                            item.longValue(NativeItemLayout.LEASE_ENDS, 0),
+                            lease.signum() > 0 && !isHandedOff(item, version)));
         } else if (known.isFree() || item.longValue(EXPIRES, Long.MAX_VALUE) < nowSeconds()) {
             return new LockItemView(LockItemView.ItemKind.SINGLE, version, 1, 0, List.of());
         } else if (known.endsMillis() == Long.MAX_VALUE) {
@@ -119,6 +120,16 @@ public final class DynalockItemLayout implements LockItemLayout {
         // Dynalock writes no lease, only the end by the wall clock. So watching the record for some time never proves
         // that it ended.
         return single(version, new StoredGrant("", version, LockOptions.MAX_LEASE.toNanos(), 1, 0, "", ""));
+    }
+
+    /**
+     * Returns whether a grant is parked under a ticket. A holder can have an empty label too, but its version either is
+     * newer than its key, or has the mark of a token allocation.
+     */
+    private static boolean isHandedOff(DynamoItem item, String version) {
+        return item.text(NativeItemLayout.HOST, "").isEmpty()
+                && version.equals(item.text(NativeItemLayout.KEY))
+                && !GrantVersionCodec.hasAllocationMark(version);
     }
 
     private static LockItemView single(String version, StoredGrant grant) {

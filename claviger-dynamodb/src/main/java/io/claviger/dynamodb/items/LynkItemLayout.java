@@ -88,7 +88,16 @@ public final class LynkItemLayout implements LockItemLayout {
         long leaseNanos = SecondsConverter.toNanos(own == null ? lease : own);
         long taken = item.longValue(NativeItemLayout.TAKEN_UNTIL, 0);
         StoredGrant grant = new StoredGrant(
-                "", version, leaseNanos, 1, 0, label, actor, taken, GrantVersionCodec.leaseEndsMillis(version));
+                "",
+                version,
+                leaseNanos,
+                1,
+                0,
+                label,
+                actor,
+                taken,
+                GrantVersionCodec.leaseEndsMillis(version),
+                /* guardsWrites= */ false);
         return new LockItemView(LockItemView.ItemKind.SINGLE, version, 1, 0, List.of(grant));
     }
 

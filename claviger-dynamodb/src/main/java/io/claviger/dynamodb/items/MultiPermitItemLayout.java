@@ -104,7 +104,8 @@ public final class MultiPermitItemLayout {
                 grant.text(HOST, ""),
                 grant.text(ACTOR, ""),
                 grant.longValue(NativeItemLayout.TAKEN_UNTIL, 0),
-                grant.longValue(NativeItemLayout.LEASE_ENDS, 0));
+                grant.longValue(NativeItemLayout.LEASE_ENDS, 0),
+                /* guardsWrites= */ false);
     }
 
     ConditionalItemWrite acquire(

@@ -106,7 +106,8 @@ public final class NativeItemLayout implements LockItemLayout {
                         item.text(HOST, ""),
                         item.text(ACTOR, ""),
                         item.longValue(TAKEN_UNTIL, 0),
-                        item.longValue(LEASE_ENDS, 0)));
+                        item.longValue(LEASE_ENDS, 0),
+                        /* guardsWrites= */ false));
         return new LockItemView(LockItemView.ItemKind.SINGLE, version, 1, token, grants);
     }
 

@@ -12,6 +12,7 @@ package io.claviger.dynamodb.items;
  * @param actor the job or thread that the lock is for; empty = not given
  * @param takenUntilMillis the end of the minimum hold time by the wall clock; 0 = there is none
  * @param leaseEndsMillis the end of the lease in DynamoDB's time; 0 = unknown
+ * @param guardsWrites whether the grant may have a holder that writes records under it
  */
 public record StoredGrant(
         String slot,
@@ -22,21 +23,23 @@ public record StoredGrant(
         String label,
         String actor,
         long takenUntilMillis,
-        long leaseEndsMillis) {
+        long leaseEndsMillis,
+        boolean guardsWrites) {
 
     public StoredGrant {
         takenUntilMillis = Math.max(0, takenUntilMillis);
         leaseEndsMillis = Math.max(0, leaseEndsMillis);
     }
 
-    /** Creates a grant without a minimum hold time, and with an unknown end of the lease. */
+    /** Creates a grant that guards no writes, without a minimum hold time or a known end of its lease. */
     public StoredGrant(
             String slot, String version, long leaseNanos, int permits, long token, String label, String actor) {
-        this(slot, version, leaseNanos, permits, token, label, actor, 0, 0);
+        this(slot, version, leaseNanos, permits, token, label, actor, 0, 0, /* guardsWrites= */ false);
     }
 
     /** Returns the same grant after a renewal. */
     public StoredGrant withVersion(String other) {
-        return new StoredGrant(slot, other, leaseNanos, permits, token, label, actor, takenUntilMillis, 0);
+        return new StoredGrant(
+                slot, other, leaseNanos, permits, token, label, actor, takenUntilMillis, 0, guardsWrites);
     }
 }

@@ -76,8 +76,7 @@ final class AcquireDecision {
         if (!held.isEmpty() && held.get(0).capacity() != head.requested.capacity()) {
             return NextStep.REJECT_CAPACITY;
         }
-        if (isBlockedByOwn()
-                || (!head.isTry() && Math.max(polls.backoffLeftNanos(now), polls.yieldLeftNanos(now)) > 0)) {
+        if (isBlockedByOwn() || (!head.isTry() && Math.max(polls.backoffLeftNanos(now), yieldLeftNanos()) > 0)) {
             return NextStep.WAIT;
         }
         LockItemView view = expiryTracker.view();
@@ -157,6 +156,12 @@ final class AcquireDecision {
         return view.grants().stream()
                 .filter(grant ->
                         !releases.has(grant) && expired.stream().noneMatch(grantRef -> grantRef.matches(grant)));
+    }
+
+    /** Returns how long the request still leaves the lock to other clients. It keeps half of its timeout to ask for it. */
+    long yieldLeftNanos() {
+        long spare = head.waitLimitNanos().orElse(Long.MAX_VALUE) / 2 - (now - head.sinceNanos);
+        return Math.min(polls.yieldLeftNanos(now), spare);
     }
 
     private boolean hasLostTooManyRaces() {

@@ -39,8 +39,9 @@ final class DynamoLockRequest {
     /** How many of its grants arrived too late to be used. */
     int lateGrants;
 
-    /** Whether the request was granted and its token is being allocated. */
-    boolean allocatingToken;
+    /** Set while the request is granted and its token is being allocated. */
+    @Nullable
+    FencingTokenAllocator tokenAllocator;
 
     private TimeSource.@Nullable Timer timeoutTimer;
 
@@ -61,6 +62,10 @@ final class DynamoLockRequest {
     /** Returns how long the request may wait; empty = without limit. */
     Optional<Long> waitLimitNanos() {
         return requested.waitLimit().map(Duration::toNanos);
+    }
+
+    boolean isAllocatingToken() {
+        return tokenAllocator != null;
     }
 
     /** Whether the name has a single permit. Then the whole item is the grant. */

@@ -20,6 +20,7 @@ final class FencingTokenAllocator {
     private final DynamoGrant lease;
     private final String counterKey;
     private final Consumer<Optional<ClavigerException>> then;
+    private final long beganNanos;
     private int failures;
     private String failureReason = "it took too long";
 
@@ -35,6 +36,7 @@ final class FencingTokenAllocator {
         this.lease = lease;
         this.counterKey = counterKey;
         this.then = then;
+        this.beganNanos = backend.time().nanoTime();
     }
 
     void begin() {
@@ -45,6 +47,14 @@ final class FencingTokenAllocator {
         }
         ConditionalItemWrite write = backend.layout().allocateToken(counterKey, lease.key(), lease.leaseNanos());
         lease.scope().write(write, backend.callNanos(lease.leaseNanos()), this::onResponse);
+    }
+
+    /** Returns why there is no token yet: a write has failed, or its response is overdue. Empty = neither. */
+    String failureReason(long overdueNanos) {
+        if (failures > 0) {
+            return failureReason;
+        }
+        return backend.time().nanoTime() - beganNanos >= overdueNanos ? LockItemRequestSender.NO_RESPONSE : "";
     }
 
     private void onResponse(DynamoOutcome outcome) {

@@ -4,6 +4,7 @@ import io.claviger.dynamodb.items.GrantReference;
 import io.claviger.dynamodb.items.LockItemView;
 import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.spi.TimeSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Outages.</b> If this client was cut off from the table when a lease ended, the holder probably was too, and may
  * still have to record the success of a job (SPEC O28). So that grant gets a grace period from the next response, as long
  * as the outage but at most {@link #MAX_GRACE_NANOS}. It gets only one, so that repeated failures cannot keep it for ever.
+ * A grant that was released or handed off gets none, and neither does one in a layout without records (SPEC S22).
  */
 final class LeaseExpiryTracker {
     /** The longest grace period: 5 s. In an outage, a holder repeats its write every one to three seconds. */
@@ -33,6 +35,9 @@ final class LeaseExpiryTracker {
 
     /** A request continues an outage if it comes within 15 s of the last failure. A job retries its start within 10 s. */
     private static final long MAX_RETRY_GAP_NANOS = 15_000_000_000L;
+
+    /** The number of abandoned grants to remember. The oldest are kept, because the later writes of an outage rarely arrive. */
+    private static final int MAX_ABANDONED = 16;
 
     /** The end of a lease, and the end of its grace period once it has got one. */
     private record Expiry(long endNanos, OptionalLong graceEndNanos) {}
@@ -42,6 +47,7 @@ final class LeaseExpiryTracker {
 
     private final TimeSource time;
     private final DynamoClockEstimator serviceClock;
+    private final List<GrantReference> abandoned = new ArrayList<>();
 
     private Map<GrantReference, Expiry> expiries = Map.of();
     private @Nullable LockItemView view;
@@ -71,13 +77,21 @@ final class LeaseExpiryTracker {
             Expiry expiry = before == null
                     ? new Expiry(nowNanos + left, OptionalLong.empty())
                     : new Expiry(nowNanos + Math.min(left, before.endNanos() - nowNanos), before.graceEndNanos());
-            long grace = graceNanos(expiry, nowNanos);
+            long grace = graceNanos(grant, expiry, nowNanos);
             boolean needsGrace = grace > Math.max(0, expiry.endNanos() - nowNanos);
             updated.put(key, needsGrace ? new Expiry(expiry.endNanos(), OptionalLong.of(nowNanos + grace)) : expiry);
         }
+        abandoned.removeIf(grantRef -> !now.has(grantRef));
         expiries = updated;
         view = now;
         outage = null;
+    }
+
+    /** Records that this client has given up the release of a grant. It may remove that grant whenever it finds it. */
+    void abandon(GrantReference grantRef) {
+        if (abandoned.size() < MAX_ABANDONED) {
+            abandoned.add(grantRef);
+        }
     }
 
     /** Records that a request has failed, or that its response is overdue. The next state of the item ends the outage. */
@@ -93,8 +107,11 @@ final class LeaseExpiryTracker {
     }
 
     /** Returns the grace period that a grant would get if the outage ended now; 0 = none. */
-    private long graceNanos(Expiry expiry, long nowNanos) {
-        return outage == null || expiry.graceEndNanos().isPresent() || expiry.endNanos() - outage.startNanos() <= 0
+    private long graceNanos(StoredGrant grant, Expiry expiry, long nowNanos) {
+        return outage == null
+                        || !grant.guardsWrites()
+                        || expiry.graceEndNanos().isPresent()
+                        || expiry.endNanos() - outage.startNanos() <= 0
                 ? 0
                 : Math.min(MAX_GRACE_NANOS, nowNanos - outage.startNanos());
     }
@@ -141,10 +158,13 @@ final class LeaseExpiryTracker {
      * holder relies on its exact end.
      */
     private long leftNanos(StoredGrant grant, long nowNanos) {
+        if (abandoned.stream().anyMatch(grantRef -> grantRef.matches(grant))) {
+            return 0;
+        }
         Expiry expiry = Objects.requireNonNull(expiries.get(key(grant)), "each grant of the view has an end");
         long end = expiry.graceEndNanos().orElse(expiry.endNanos());
         long minimum = TimeUnit.MILLISECONDS.toNanos(grant.takenUntilMillis() - time.wallMillis());
-        return Math.max(Math.max(end - nowNanos, graceNanos(expiry, nowNanos)), minimum);
+        return Math.max(Math.max(end - nowNanos, graceNanos(grant, expiry, nowNanos)), minimum);
     }
 
     private static GrantReference key(StoredGrant grant) {

@@ -11,6 +11,8 @@ import java.util.function.Consumer;
  * of the pending releases. Used on the client's {@link BackendEventLoop} only.
  */
 final class LockItemRequestSender {
+    static final String NO_RESPONSE = "no response from the table yet";
+
     /** A response is overdue after 3 s, or after twice the time of the previous one. */
     private static final long OVERDUE_NANOS = 3_000_000_000L;
 
@@ -65,10 +67,10 @@ final class LockItemRequestSender {
     /** Returns why the table's state is not known: the last request failed, or its response is overdue. Empty = it is known. */
     String failureReason() {
         boolean overdue = busy && now() - sentNanos >= overdueNanos();
-        return overdue && polls.failureReason().isEmpty() ? "no response from the table yet" : polls.failureReason();
+        return overdue && polls.failureReason().isEmpty() ? NO_RESPONSE : polls.failureReason();
     }
 
-    private long overdueNanos() {
+    long overdueNanos() {
         return Math.max(OVERDUE_NANOS, 2 * backend.responseNanos());
     }
 

@@ -41,8 +41,11 @@ import org.jspecify.annotations.Nullable;
  * a grant may be removed (see {@link LeaseExpiryTracker}).
  */
 final class LockQueue {
-    /** How many requests to the table a try may take while it loses races for free permits. */
+    /** How many requests to the table a try may take while transactions use its item. */
     private static final int MAX_REQUESTS_PER_TRY = 10;
+
+    /** How many it may take while it loses races for free permits. Each race has a winner, so this many hosts can start together. */
+    private static final int MAX_RACES_PER_TRY = 50;
 
     /** Fewer late grants may be due to the start of the process, or to a short delay. */
     private static final int LATE_GRANTS_BEFORE_WARNING = 5;
@@ -162,9 +165,7 @@ final class LockQueue {
             return;
         }
         if (waiting.remove(request)) {
-            String failureReason = waitsForLimit
-                    ? "too many requests of this client are unanswered"
-                    : request.unusedGrantReason.isEmpty() ? sender.failureReason() : request.unusedGrantReason;
+            String failureReason = timeoutFailure(request);
             if (failureReason.isEmpty()) {
                 request.refuse();
             } else {
@@ -172,6 +173,18 @@ final class LockQueue {
             }
             pump();
         }
+    }
+
+    /** Returns the trouble that has kept a request from its lock until its timeout; empty = there was none. */
+    private String timeoutFailure(DynamoLockRequest request) {
+        if (waitsForLimit) {
+            return "too many requests of this client are unanswered";
+        }
+        if (!request.unusedGrantReason.isEmpty()) {
+            return request.unusedGrantReason;
+        }
+        FencingTokenAllocator allocator = request.tokenAllocator;
+        return allocator == null ? sender.failureReason() : allocator.failureReason(sender.overdueNanos());
     }
 
     /**
@@ -238,9 +251,18 @@ final class LockQueue {
                 now() + exclusiveNanos,
                 now() + backend.retryTimeoutNanos(lease.leaseNanos()),
                 sender.operations());
-        releases.add(pending);
+        addRelease(pending);
         pump();
         return pending;
+    }
+
+    private void addRelease(PendingRelease pending) {
+        pending.done.thenAccept(result -> {
+            if (result == PendingRelease.ReleaseResult.UNKNOWN) {
+                expiryTracker.abandon(pending.grantRef);
+            }
+        });
+        releases.add(pending);
     }
 
     void renewed(String slot, String version) {
@@ -286,7 +308,7 @@ final class LockQueue {
                 case REJECT_OVERLOAD -> reject(head, decision.overload().orElseThrow());
                 case REJECT_EXTERNAL_ITEM -> reject(head, externalItemMessage());
                 case WAIT -> {
-                    if (!waitForMore(decision, now)) {
+                    if (!waitForMore(head, decision, now)) {
                         return;
                     }
                 }
@@ -302,7 +324,7 @@ final class LockQueue {
     private DynamoLockRequest firstFitting(DynamoLockRequest otherwise, long now) {
         return waiting.stream()
                 .filter(request ->
-                        !request.allocatingToken && decide(request, now).fitsNow())
+                        !request.isAllocatingToken() && decide(request, now).fitsNow())
                 .findFirst()
                 .orElse(otherwise);
     }
@@ -318,13 +340,19 @@ final class LockQueue {
     }
 
     /**
-     * Refuses all tries, or else schedules the next step. Returns whether the queue has changed, so that the caller
+     * Refuses tries, or else schedules the next step. Returns whether the queue has changed, so that the caller
      * must check it again.
      */
-    private boolean waitForMore(AcquireDecision decision, long now) {
+    private boolean waitForMore(DynamoLockRequest head, AcquireDecision decision, long now) {
+        if (head.isTry() && !head.isAllocatingToken()) {
+            // Each later try gets its own decision: it may need fewer permits, or be newer than the response.
+            waiting.remove(head);
+            head.refuse();
+            return true;
+        }
         // A try must not wait, not even behind an older request.
         List<DynamoLockRequest> tries = waiting.stream()
-                .filter(request -> request.isTry() && !request.allocatingToken)
+                .filter(request -> request.isTry() && !request.isAllocatingToken())
                 .toList();
         if (!tries.isEmpty()) {
             tries.forEach(request -> {
@@ -337,8 +365,8 @@ final class LockQueue {
             wakeAfter(polls.backoffLeftNanos(now));
         } else if (!releases.isEmpty()) {
             sender.sendReleases();
-        } else if (polls.yieldLeftNanos(now) > 0) {
-            wakeAfter(polls.yieldLeftNanos(now));
+        } else if (decision.yieldLeftNanos() > 0) {
+            wakeAfter(decision.yieldLeftNanos());
         } else {
             wakeAfter(decision.isBlockedByOwn() ? decision.bypassDelayLeftNanos() : decision.waitNanos());
         }
@@ -444,17 +472,17 @@ final class LockQueue {
         }
         Optional<String> counterKey = backend.layout().counterKey(name);
         if (counterKey.isPresent() && waiting.contains(head)) {
-            head.allocatingToken = true;
             allocatingTokens++;
-            new FencingTokenAllocator(backend, lease, counterKey.get(), why -> onTokenAllocated(head, lease, why))
-                    .begin();
+            head.tokenAllocator = new FencingTokenAllocator(
+                    backend, lease, counterKey.get(), why -> onTokenAllocated(head, lease, why));
+            head.tokenAllocator.begin();
         } else {
             deliver(head, lease);
         }
     }
 
     private void onTokenAllocated(DynamoLockRequest head, DynamoGrant lease, Optional<ClavigerException> why) {
-        head.allocatingToken = false;
+        head.tokenAllocator = null;
         allocatingTokens--;
         if (why.isPresent() && (head.isTry() || why.get() instanceof RejectedException) && waiting.remove(head)) {
             head.fail(why.get());
@@ -494,8 +522,9 @@ final class LockQueue {
     private void onLostRace(DynamoLockRequest head) {
         head.lostRaces++;
         head.unusedGrantReason = "";
-        if (head.isTry() && head.sent >= MAX_REQUESTS_PER_TRY && waiting.remove(head)) {
-            head.refuse();
+        if (head.isTry() && head.sent >= MAX_RACES_PER_TRY && waiting.remove(head)) {
+            head.fail(unavailable("other clients have changed it before each of " + MAX_RACES_PER_TRY
+                    + " writes; try again, or wait for it with a timeout"));
         }
     }
 
@@ -504,7 +533,7 @@ final class LockQueue {
         sender.failed(failed);
         if (failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE) {
             // The grant may exist now or later, but no caller uses it. The next write replaces it.
-            releases.add(new PendingRelease(
+            addRelease(new PendingRelease(
                     new GrantReference(claim.slot(), List.of(claim.version())),
                     now(),
                     now() + backend.retryTimeoutNanos(claim.leaseNanos()),

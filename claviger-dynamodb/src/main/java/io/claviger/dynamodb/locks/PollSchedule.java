@@ -62,6 +62,7 @@ final class PollSchedule {
 
     void succeeded(long nowNanos) {
         failures = 0;
+        notBeforeNanos = nowNanos;
         nextPollNanos = nowNanos + rateLimiter.nextPollDelayNanos(nowNanos);
     }
 

@@ -42,6 +42,7 @@ public final class InMemoryItemStore {
     private static final long[] HOSTS_AHEAD_MILLIS = {0, 2_000, -2_000};
 
     private @Nullable TimeSource time;
+    private Runnable afterWrite = () -> {};
     private int responses;
     private int writes;
     private int reads;
@@ -59,6 +60,11 @@ public final class InMemoryItemStore {
     public synchronized InMemoryItemStore datedBy(TimeSource real) {
         time = real;
         return this;
+    }
+
+    /** Sets a task that runs after each write that takes effect. */
+    public synchronized void afterWrite(Runnable task) {
+        afterWrite = task;
     }
 
     /** Returns the date of the next answer; 0 = the answers have no date. */
@@ -141,6 +147,7 @@ public final class InMemoryItemStore {
         } else {
             items.put(write.key(), after);
         }
+        afterWrite.run();
         return new DynamoOutcome.Success(Optional.ofNullable(after), dateMillis());
     }
 

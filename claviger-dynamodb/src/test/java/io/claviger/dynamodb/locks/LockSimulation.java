@@ -6,6 +6,8 @@ import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.InMemoryItemStore;
 import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.StoredGrant;
+import io.claviger.fixtures.RefusalChecker;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /** Clients that are slow, paused or crashed, on an unreliable network with one table. It checks the rules from the view of all clients. */
@@ -37,17 +40,22 @@ public final class LockSimulation {
     private static final Duration MINIMUM_SEEN =
             MINIMUM.minusMillis(2 * WALL_SKEW_MILLIS).minus(LEASE.dividedBy(2));
 
+    /** How long after its end a lease may be respected: the 10 s of L3, and the error of the date in a response. */
+    private static final long RESPECTED_MILLIS = 13_000;
+
     final VirtualTime time = new VirtualTime();
     final InMemoryItemStore items;
     private final HistoryChecker history = new HistoryChecker();
     private final List<Held> held = new ArrayList<>();
     private final List<Lasting> lasting = new ArrayList<>();
     private final List<String> violations = new ArrayList<>();
+    final RefusalChecker refusals = new RefusalChecker(violations::add);
     private final Function<TimeSource, LockItemLayout> layout;
     private final List<Name> names;
     final List<Client> clients = new ArrayList<>();
     private final List<UnreliableLockTable> tables = new ArrayList<>();
     private int opened;
+    private int requests;
     int grants;
 
     /** A name with its number of permits. */
@@ -80,6 +88,10 @@ public final class LockSimulation {
         final UnreliableLockTable table = new UnreliableLockTable(items, time);
         final DynamoBackend backend;
         final List<CompletableFuture<Optional<Lease>>> waiting = new ArrayList<>();
+
+        /** The name of each waiter, and of each release or hand-off that is not confirmed yet. */
+        final List<Name> pending = new ArrayList<>();
+
         boolean dead;
 
         Client(long salt) {
@@ -95,6 +107,15 @@ public final class LockSimulation {
                     settings, table, layout.apply(clock), clock, loop, new SeededRandom(salt + number));
             // A real client also gets DynamoDB's time when it describes the table.
             backend.serviceClock().addSample(items.dateMillis(), SendTime.now(clock));
+        }
+
+        <T> CompletableFuture<T> track(Name name, CompletableFuture<T> call) {
+            pending.add(name);
+            return call.whenComplete((result, failure) -> pending.remove(name));
+        }
+
+        int staleReads() {
+            return table.happened.getOrDefault(UnreliableLockTable.Fate.STALE, 0);
         }
     }
 
@@ -123,6 +144,7 @@ public final class LockSimulation {
                 ? new InMemoryItemStore(DynalockRecord.ID)
                 : new InMemoryItemStore();
         items.datedBy(time);
+        items.afterWrite(refusals::stateChanged);
         this.names = names;
         for (int i = 0; i < CLIENTS; i++) {
             clients.add(new Client(salt));
@@ -143,9 +165,26 @@ public final class LockSimulation {
     void ask(Client client, Name name, int permits, Duration limit, LockOptions options) {
         long asked = time.nanoTime();
         Optional<Duration> wait = limit.isNegative() ? Optional.empty() : Optional.of(limit);
-        AcquireRequest request = new AcquireRequest(name.text(), permits, name.capacity(), options, wait);
+        AcquireRequest request = new AcquireRequest(
+                name.text(), permits, name.capacity(), options.withActor("request-" + requests++), wait);
+        int staleReads = client.staleReads();
+        // A paused client has yet to release the leases that it has lost.
+        boolean isBehindOwnCall = client.pending.contains(name) || client.loop.isFrozen();
         CompletableFuture<Optional<Lease>> outcome = client.backend.acquire(request);
         client.waiting.add(outcome);
+        BooleanSupplier endsBeforeResponse =
+                () -> !request.isTry() && (client.loop.isFrozen() || (outcome.isDone() && client.table.isBusy()));
+        // DynamoDB itself never gives a stale response to a consistent read.
+        refusals.watch(
+                request,
+                outcome,
+                () -> isBehindOwnCall
+                        || isTaken(request)
+                        || endsBeforeResponse.getAsBoolean()
+                        || client.staleReads() > staleReads);
+        if (!request.isTry()) {
+            client.track(name, outcome);
+        }
         outcome.thenAccept(lease -> lease.ifPresent(granted -> {
             checkMinimumTimes(name, permits);
             if (options.atLeast().isPresent()) {
@@ -153,6 +192,25 @@ public final class LockSimulation {
             }
             granted(client, name, permits, granted, asked);
         }));
+    }
+
+    /** Returns whether the grants of other requests leave too few permits. */
+    private boolean isTaken(AcquireRequest request) {
+        long taken = layout.apply(time).view(items.peek(request.name())).grants().stream()
+                .filter(grant -> !grant.actor().equals(request.options().actor().orElseThrow()) && counts(grant))
+                .mapToLong(StoredGrant::permits)
+                .sum();
+        return taken + request.permits() > request.capacity();
+    }
+
+    private boolean counts(StoredGrant grant) {
+        if (time.wallMillis() <= grant.takenUntilMillis() + WALL_SKEW_MILLIS) {
+            return true;
+        }
+        boolean mayRecordSuccess = layout.apply(time) instanceof DynalockItemLayout
+                && !grant.label().isEmpty();
+        return grant.leaseNanos() > 0
+                && (mayRecordSuccess || time.wallMillis() <= grant.leaseEndsMillis() + RESPECTED_MILLIS);
     }
 
     private void checkMinimumTimes(Name name, int permits) {
@@ -191,7 +249,7 @@ public final class LockSimulation {
     void release(Client client) {
         first(client).ifPresent(mine -> {
             mine.over = true;
-            mine.lease.releaseAsync();
+            client.track(mine.name, mine.lease.releaseAsync());
         });
     }
 
@@ -203,7 +261,7 @@ public final class LockSimulation {
     void handOver(Client from, Client to) {
         first(from).ifPresent(mine -> {
             mine.over = true;
-            mine.lease.handOffAsync(LEASE).thenAccept(text -> {
+            from.track(mine.name, mine.lease.handOffAsync(LEASE)).thenAccept(text -> {
                 long asked = time.nanoTime();
                 to.backend.adopt(text).thenAccept(lease -> granted(to, mine.name, mine.permits, lease, asked));
             });
@@ -217,6 +275,7 @@ public final class LockSimulation {
     void freeze(Client client, boolean freeze) {
         if (!client.dead) {
             client.loop.freeze(freeze);
+            refusals.stateChanged();
         }
     }
 
@@ -249,11 +308,11 @@ public final class LockSimulation {
         held.removeIf(mine -> mine.over || (mine.told && !mine.lease.isValid()));
     }
 
-    private void releaseAll() {
+    void releaseAll() {
         held.forEach(mine -> {
             if (!mine.client.dead) {
                 mine.over = true;
-                mine.lease.releaseAsync();
+                mine.client.track(mine.name, mine.lease.releaseAsync());
             }
         });
     }

@@ -23,7 +23,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Random schedules of clients, network failures and table failures. None may break a rule: S1, S3, S7, S8, S9, S10, S15, L3. */
+/** Random schedules of clients, network failures and table failures. None may break a rule: S1, S3, S7, S8, S9, S10, S15, S22, L3. */
 @SuppressWarnings("MemberName")
 @Tag("random")
 class RandomSchedulesTest {
@@ -107,6 +107,43 @@ class RandomSchedulesTest {
     @Test
     void S1_S3_S8_S15_locksInTheLayoutOfDynalockInARoughWorld() {
         check(time -> new DynalockItemLayout(time, true), MUTEXES, SCHEDULES / 20);
+    }
+
+    @Test
+    void S22_jobsAreNotSkippedWhileTheirLockIsFree() {
+        checkJobs(NativeItemLayout::new, MUTEXES);
+        checkJobs(NativeItemLayout::new, SEMAPHORES);
+        checkJobs(time -> new LynkItemLayout(time, true), MUTEXES);
+        checkJobs(time -> new DynalockItemLayout(time, true), MUTEXES);
+    }
+
+    /** In the other schedules, most locks are taken. Here a job starts twice, ends, and is followed by a pause. */
+    private static void checkJobs(Function<TimeSource, LockItemLayout> layout, List<Name> names) {
+        AtomicLong refusals = new AtomicLong();
+        Property.of(RandomSchedulesTest.class, STEPS.lists(5, 15)).check(SCHEDULES / 40, steps -> {
+            LockSimulation world = new LockSimulation(layout, names, 0);
+            for (Step step : steps) {
+                Client client = world.clients.get(step.client());
+                Name name = world.name(step.name());
+                Duration limit = Duration.ofMillis(step.salt() % 3 == 0 ? step.amount() : 0);
+                LockOptions options =
+                        step.salt() % 2 == 0 ? LockOptions.atLeast(LockSimulation.MINIMUM) : LockOptions.DEFAULT;
+                for (int roughness : List.of(step.amount() % 4 * 30, 10)) {
+                    client.table.rough(roughness, step.salt() + roughness);
+                    world.ask(client, name, permits(name, step.amount()), limit, options);
+                    world.pass(Duration.ofMillis(step.amount()));
+                }
+                if (step.kind() == Kind.CRASH || step.kind() == Kind.HAND_OVER) {
+                    run(step, world);
+                }
+                world.pass(LockSimulation.LEASE);
+                world.releaseAll();
+                world.pass(Duration.ofMillis(step.salt() % 20_000));
+            }
+            world.judge();
+            refusals.addAndGet(world.refusals.refusals());
+        });
+        assertThat(refusals.get()).as("refusals that were checked").isPositive();
     }
 
     static void check(Function<TimeSource, LockItemLayout> layout, List<Name> names, int runs) {

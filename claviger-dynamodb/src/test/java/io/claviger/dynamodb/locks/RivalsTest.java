@@ -3,6 +3,7 @@ package io.claviger.dynamodb.locks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
+import io.claviger.UnavailableException;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.DynamoLockTable;
@@ -38,6 +39,21 @@ class RivalsTest extends VirtualTimeFixture {
 
         @Override
         public void close() {}
+    }
+
+    @Test
+    void S22_aTryThatIsOvertakenDoesNotReportFreePermitsAsTaken() {
+        assertThat(a.semaphore("x", 5).tryAcquire()).isPresent();
+        Bustle bustle = new Bustle();
+        try (io.claviger.LockClient busy = io.claviger.LockClient.over(space.backend("busy", bustle))) {
+            assertThat(failure(busy.semaphore("x", 5).tryAcquireAsync()))
+                    .isInstanceOf(UnavailableException.class)
+                    .hasMessageContaining("other clients");
+            assertThat(bustle.table.requests()).isEqualTo(50);
+
+            bustle.number = 10_000 - 30;
+            assertThat(busy.semaphore("x", 5).tryAcquire()).isPresent();
+        }
     }
 
     @Test

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a job that succeeds while its table does not respond for longer than the lease. */
 @SuppressWarnings("MemberName")
@@ -100,6 +101,23 @@ class SuccessInOutageTest {
         world.passSeconds(13);
 
         assertSuccessComesFirst(recorded, standBy, patient);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4})
+    void O28_aHolderWithoutALabelMayWriteFirstToo(int secondsOfWork) {
+        Party nameless = world.party(Duration.ofSeconds(9), "");
+        world.take(nameless, "other job");
+        world.passSeconds(secondsOfWork);
+        nameless.table().silent(true);
+        CompletableFuture<Lease> standBy = other.client().lock("other job").acquireAsync();
+        world.passSeconds(1);
+        setDown(other, false, true);
+        world.passSeconds(40);
+        setDown(other, false, false);
+        world.passSeconds(4);
+
+        assertThat(standBy).isNotDone();
     }
 
     @Test

@@ -55,6 +55,7 @@ public final class UnreliableLockTable implements DynamoLockTable {
     private DynamoOutcome.@Nullable Failed refusal;
     private boolean silent;
     private int writes;
+    private int unanswered;
 
     /** How often each fate has occurred. */
     public final Map<Fate, Integer> happened = new EnumMap<>(Fate.class);
@@ -104,6 +105,11 @@ public final class UnreliableLockTable implements DynamoLockTable {
     /** Returns how many attempts of writes have reached the table. */
     public int writes() {
         return writes;
+    }
+
+    /** Returns whether a call still waits for its outcome. */
+    boolean isBusy() {
+        return unanswered > 0;
     }
 
     /** The fate of an attempt. */
@@ -194,12 +200,14 @@ public final class UnreliableLockTable implements DynamoLockTable {
     }
 
     private CompletableFuture<DynamoOutcome> call(long timeoutNanos, Server server) {
+        unanswered++;
         return hedging.call(timeoutNanos, leftNanos -> {
-            SdkCall call = new SdkCall(server);
-            time.schedule(() -> call.outcome.complete(TIMED_OUT), leftNanos);
-            call.attempt();
-            return call.outcome;
-        });
+                    SdkCall call = new SdkCall(server);
+                    time.schedule(() -> call.outcome.complete(TIMED_OUT), leftNanos);
+                    call.attempt();
+                    return call.outcome;
+                })
+                .whenComplete((outcome, failure) -> unanswered--);
     }
 
     @Override

@@ -41,12 +41,16 @@ final class UnreliableTableFixture implements AutoCloseable {
     }
 
     Party party(Duration lease) {
+        return party(lease, "client");
+    }
+
+    Party party(Duration lease, String label) {
         UnreliableLockTable table = new UnreliableLockTable(items, space.time).readingConsistently();
         SameThreadEventLoop loop = new SameThreadEventLoop();
         loops.add(loop);
         DynamoBackend backend = new DynamoBackend(
                 new DynamoSettings(
-                        "client",
+                        label,
                         lease.toNanos(),
                         10,
                         Runnable::run,
