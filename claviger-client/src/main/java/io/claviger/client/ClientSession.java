@@ -399,6 +399,7 @@ final class ClientSession implements RequestSender, ReconnectScheduler.Reconnect
             connection.detach();
         }
         heartbeats.stop();
+        dropped.forEach(request -> request.unusedGrant().ifPresent(this::releaseUnused));
         PendingRequest.fail(dropped, FailureCause.SESSION_ENDED, "the session has ended: " + reason);
         listener.sessionEnded(reason);
     }

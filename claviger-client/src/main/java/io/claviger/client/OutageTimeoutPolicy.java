@@ -154,7 +154,9 @@ final class OutageTimeoutPolicy {
      * client lives (L3), or a job whose success was not recorded would run again.
      */
     private boolean isKept(PendingRequest request, boolean inSession) {
-        return inSession && (request.releasesPermits() || (failsFast && request.needsGrant()));
+        return inSession
+                ? request.releasesPermits() || (failsFast && request.needsGrant())
+                : request.unusedGrant().isPresent();
     }
 
     /** Returns the failure of an unsent request. A request that is kept may still be applied. */

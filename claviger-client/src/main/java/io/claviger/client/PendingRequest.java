@@ -2,10 +2,12 @@ package io.claviger.client;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
+import io.claviger.engine.OwnerKey;
 import io.claviger.spi.SendTime;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -137,6 +139,16 @@ final class PendingRequest {
         return command instanceof Command.Release
                 || command instanceof Command.Withdraw
                 || command instanceof Command.HandOff;
+    }
+
+    /**
+     * Returns the key of the grant that this request gives back unused, with no caller waiting. Such a request outlasts its session, as
+     * the grant's minimum hold time would (S22).
+     */
+    Optional<OwnerKey> unusedGrant() {
+        return handler == IGNORED && command instanceof Command.Release release && release.unused()
+                ? Optional.of(release.key())
+                : Optional.empty();
     }
 
     /** Returns whether the command continues or ends the work of a holder. */

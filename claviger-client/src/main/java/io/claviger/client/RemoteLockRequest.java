@@ -50,6 +50,9 @@ final class RemoteLockRequest implements ClaimHandle {
     /** Whether the request has waited, in a queue or for the end of a pause. It then outlasts a failover (P7). */
     private volatile boolean waiter;
 
+    /** Whether the server has ever queued the request. Nothing else shows that the lock was taken during a wait (S22). */
+    private volatile boolean wasQueued;
+
     /** All fields below are guarded by this. */
     private AcquireState state = AcquireState.WAITING;
 
@@ -228,15 +231,12 @@ final class RemoteLockRequest implements ClaimHandle {
                 context.claims().register(key, this);
             }
         }
-        if (request.options().atLeast().isPresent()) {
-            // The old key may have been granted and lost. Its minimum time would then block all clients, including this
-            // one.
-            sender.releaseUnused(old);
-        }
+        // The old key may have been granted. Its session or its minimum time would then block this very request.
+        sender.releaseUnused(old);
         if (resend) {
             sendAcquire();
         } else {
-            giveUp(() -> result.complete(Optional.empty()));
+            endAfterTimeout();
         }
     }
 
@@ -247,6 +247,7 @@ final class RemoteLockRequest implements ClaimHandle {
             granted(granted.token(), sent);
         } else if (event instanceof Event.Queued) {
             waiter = true;
+            wasQueued = true;
             synchronized (this) {
                 queued = true;
             }
@@ -382,7 +383,18 @@ final class RemoteLockRequest implements ClaimHandle {
             return;
         }
         setTimer(this::withdrawalOverdue, WITHDRAWAL_TIMEOUT_NANOS);
-        withdraw(key(), () -> giveUp(() -> result.complete(Optional.empty())));
+        withdraw(key(), this::endAfterTimeout);
+    }
+
+    private void endAfterTimeout() {
+        if (wasQueued) {
+            giveUp(() -> result.complete(Optional.empty()));
+        } else {
+            fail(
+                    new IndeterminateException(
+                            "'" + request.name()
+                                    + "' was perhaps granted for a moment: the server did not respond before the lease or the session ended. Try again"));
+        }
     }
 
     private void withdraw(OwnerKey withdrawn, Runnable done) {
@@ -390,6 +402,7 @@ final class RemoteLockRequest implements ClaimHandle {
             @Override
             public void onResponse(Event event, SendTime sent) {
                 if (!(event instanceof Event.Granted granted)) {
+                    endMinimumTime(withdrawn);
                     done.run();
                 } else if (isExpected(withdrawn, event)) {
                     synchronized (RemoteLockRequest.this) {
@@ -405,13 +418,22 @@ final class RemoteLockRequest implements ClaimHandle {
 
             @Override
             public void onFailure(PendingRequest.Failure failure) {
-                // A grant ends with its session, but its minimum time does not.
-                if (failure.cause() == FailureCause.SESSION_ENDED
-                        && request.options().atLeast().isPresent()) {
-                    sender.releaseUnused(withdrawn);
+                if (failure.cause() == FailureCause.SESSION_ENDED) {
+                    endMinimumTime(withdrawn);
                 }
             }
         });
+    }
+
+    /** A grant ends with its lease or its session, but its minimum time does not. That time must stay if a holder has used the grant. */
+    private void endMinimumTime(OwnerKey withdrawn) {
+        if (request.options().atLeast().isPresent() && !isAdoption() && !isDelivered(withdrawn)) {
+            sender.releaseUnused(withdrawn);
+        }
+    }
+
+    private synchronized boolean isDelivered(OwnerKey requested) {
+        return state == AcquireState.GRANTED && key.equals(requested);
     }
 
     private void failUnsent(String reason) {

@@ -10,6 +10,8 @@ import io.claviger.test.VirtualTime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -20,6 +22,7 @@ final class DurableVirtualServer implements VirtualServer {
     private final SimulatedLog.Files files = new SimulatedLog.Files();
     private final VirtualTime time;
     private final Executor loop;
+    private final List<Runnable> afterCommand = new ArrayList<>();
     private SimulatedLog log;
     private ReplicatedSequencer sequencer;
     private int restarts;
@@ -88,13 +91,20 @@ final class DurableVirtualServer implements VirtualServer {
     }
 
     @Override
+    public void afterCommand(Runnable task) {
+        afterCommand.add(task);
+    }
+
+    @Override
     public LockMachine machine() {
         return sequencer.query(machine -> machine).toCompletableFuture().join();
     }
 
     @Override
     public CompletionStage<Event.Reply> submit(Command command) {
-        return sequencer.submit(command);
+        CompletionStage<Event.Reply> reply = sequencer.submit(command);
+        reply.thenRun(() -> afterCommand.forEach(Runnable::run));
+        return reply;
     }
 
     @Override

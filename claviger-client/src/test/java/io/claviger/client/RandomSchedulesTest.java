@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 class RandomSchedulesTest {
     private static final int SCHEDULES = Effort.times(500);
     private static final int BURST = 6;
+    private static final Duration MINIMUM = Duration.ofSeconds(3);
 
     private static final Name MUTEX = new Name("mutex", 1);
     private static final Name SEMAPHORE = new Name("semaphore", 3);
@@ -149,6 +150,37 @@ class RandomSchedulesTest {
             world.judge();
         });
         assertThat(failedEarly.get()).as("early requests that have failed").isPositive();
+    }
+
+    @Test
+    void S22_aFreeLockIsNotReportedAsTaken() {
+        checkJobs(VolatileVirtualServer::new);
+        checkJobs(DurableVirtualServer::new);
+    }
+
+    /** In the other schedules, most locks are taken. Here each job meets a slow or lost response and another fault, and then ends. */
+    private static void checkJobs(BiFunction<VirtualTime, Executor, VirtualServer> server) {
+        AtomicLong refusals = new AtomicLong();
+        Property.of(RandomSchedulesTest.class, STEPS.lists(4, 12)).check(SCHEDULES / 10, steps -> {
+            SimulatedClients world = new SimulatedClients(server);
+            for (Step step : steps) {
+                Client client = world.clients.get(step.client());
+                int amount = step.amount();
+                run(new Step(amount % 7 < 4 ? Kind.HOLD_UP : Kind.LOSE, step.client(), step.name(), amount), world);
+                world.pass(Duration.ofMillis(amount % 11 * 300L));
+                Duration limit = Duration.ofMillis(amount % 5 < 3 ? 0 : amount);
+                LockOptions options =
+                        amount % 8 < 4 ? options(amount) : options(amount).withAtLeast(MINIMUM);
+                world.ask(client, step.name(), permits(step.name(), amount), Optional.of(limit), options);
+                world.pass(Duration.ofMillis(amount % 13 * 150L));
+                run(step, world);
+                world.heal();
+                world.release(step.name());
+            }
+            world.judge();
+            refusals.addAndGet(world.refusals.refusals());
+        });
+        assertThat(refusals.get()).as("refusals that were checked").isPositive();
     }
 
     private static boolean isUnavailable(CompletableFuture<?> request) {

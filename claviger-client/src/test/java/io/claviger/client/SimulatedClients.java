@@ -9,6 +9,7 @@ import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
 import io.claviger.engine.OwnerKey;
+import io.claviger.fixtures.RefusalChecker;
 import io.claviger.kv.Value;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.test.VirtualTime;
@@ -27,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Three clients of a server in virtual time, and the checks of their grants. Everything runs in the calling thread. */
@@ -53,6 +55,8 @@ final class SimulatedClients {
     private final List<Held> held = new ArrayList<>();
     private final Map<String, CompletableFuture<?>> writes = new LinkedHashMap<>();
     private final List<String> violations = new ArrayList<>();
+    final RefusalChecker refusals = new RefusalChecker(violations::add);
+    private int requests;
 
     /** A lock name and its number of permits. */
     record Name(String text, int capacity) {}
@@ -112,6 +116,7 @@ final class SimulatedClients {
     SimulatedClients(BiFunction<VirtualTime, Executor, VirtualServer> server) {
         network = new VirtualNetwork(new ArrayDeque<>(), server);
         watchers = new SimulatedWatchers(network.server, violations::add);
+        network.server.afterCommand(refusals::stateChanged);
         for (int i = 0; i < CLIENTS; i++) {
             VirtualClient wire = network.unopened(RemoteConfig.builder()
                     .servers(NODES.subList(0, i + 1))
@@ -131,8 +136,10 @@ final class SimulatedClients {
     void ask(Client client, Name name, int permits, Optional<Duration> limit, LockOptions options) {
         client.wire.execute(() -> {
             long asked = network.time.nanoTime();
-            CompletableFuture<Optional<Lease>> request = client.wire.backend.acquire(
-                    new AcquireRequest(name.text(), permits, name.capacity(), options, limit));
+            AcquireRequest wanted = new AcquireRequest(
+                    name.text(), permits, name.capacity(), options.withActor("request " + requests++), limit);
+            CompletableFuture<Optional<Lease>> request = client.wire.backend.acquire(wanted);
+            refusals.watch(wanted, request, () -> isTaken(wanted));
             client.requests.add(request);
             request.thenAccept(granted -> granted.ifPresent(lease -> granted(client, name, permits, lease, asked)));
         });
@@ -259,6 +266,22 @@ final class SimulatedClients {
     }
 
     // ------------------------------------------------------------------------------------------ checks
+
+    /** Returns whether other requests wait, or leave too few permits. The actor shows which claims are the request's own. */
+    private boolean isTaken(AcquireRequest request) {
+        Predicate<LockView.ClaimView> isOther =
+                claim -> !claim.actor().equals(request.options().actor().orElseThrow());
+        return network.server
+                .machine()
+                .lock(request.name(), 100)
+                .filter(lock -> lock.waiters().stream().anyMatch(isOther)
+                        || lock.holders().stream()
+                                        .filter(isOther)
+                                        .mapToLong(LockView.ClaimView::permits)
+                                        .sum()
+                                > lock.capacity() - request.permits())
+                .isPresent();
+    }
 
     private void granted(Client client, Name name, int permits, Lease lease, long asked) {
         long untold = permits;

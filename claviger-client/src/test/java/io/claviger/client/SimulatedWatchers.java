@@ -32,7 +32,7 @@ final class SimulatedWatchers {
         this.violations = violations;
         if (server instanceof VolatileVirtualServer inMemory) {
             server.machine().keepChanges(4, ChangeLog.MAX_BYTES);
-            inMemory.afterCommand = this::look;
+            inMemory.afterCommand(this::look);
         }
     }
 

@@ -7,6 +7,9 @@ import io.claviger.server.sequencer.CommandSequencer;
 interface VirtualServer extends CommandSequencer {
     LockMachine machine();
 
+    /** Adds a task that runs after each command. */
+    void afterCommand(Runnable task);
+
     /** Kills the process and starts it again. */
     void restart();
 

@@ -5,6 +5,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.spi.TimeSource;
 import io.claviger.test.VirtualTime;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +35,7 @@ final class VolatileVirtualServer implements VirtualServer {
 
     private OptionalLong downSince = OptionalLong.empty();
 
-    /** Runs after each command. */
-    Runnable afterCommand = () -> {};
+    private final List<Runnable> afterCommand = new ArrayList<>();
 
     private TimeSource.@Nullable Timer tick;
 
@@ -64,6 +64,11 @@ final class VolatileVirtualServer implements VirtualServer {
     }
 
     @Override
+    public void afterCommand(Runnable task) {
+        afterCommand.add(task);
+    }
+
+    @Override
     public LockMachine machine() {
         return machine;
     }
@@ -71,7 +76,7 @@ final class VolatileVirtualServer implements VirtualServer {
     @Override
     public CompletionStage<Event.Reply> submit(Command command) {
         List<Event> events = machine.apply(machine.lastIndex() + 1, nanoTime(), command);
-        afterCommand.run();
+        afterCommand.forEach(Runnable::run);
         if (++commands < ALL_CHECKED || commands % ONE_IN == 0) {
             machine.checkInvariants();
         }
