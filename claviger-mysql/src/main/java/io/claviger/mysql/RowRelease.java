@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Removes a claim from its row: a release, a withdrawal or a hand-off. In an outage it goes on after its caller has given up,
- * until the session has expired by itself.
+ * until the claim has expired by itself.
  */
 final class RowRelease implements LaneMember {
     private final CompletableFuture<Boolean> result = new CompletableFuture<>();
@@ -88,7 +88,7 @@ final class RowRelease implements LaneMember {
 
     @Override
     public void failed(Throwable cause) {
-        isDone = !(cause instanceof UnavailableException) || !session.mayBeAlive();
+        isDone = !(cause instanceof UnavailableException) || !session.mayNeedEnd(isUnused);
         if (isDone || !retries.continuesAfter(cause)) {
             result.completeExceptionally(
                     context.lanes().isClosed()

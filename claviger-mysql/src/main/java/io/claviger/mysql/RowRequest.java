@@ -63,7 +63,8 @@ final class RowRequest implements LaneMember {
         this.time = context.time();
         this.request = request;
         this.ticket = ticket;
-        this.session = new RowSession(context.settings(), time);
+        this.session =
+                new RowSession(context.settings(), time, request.options().atLeast());
         this.began = SendTime.now(time);
         this.retries = context.outage().retries();
         this.polls = new PollSchedule(request.leaseNanos());

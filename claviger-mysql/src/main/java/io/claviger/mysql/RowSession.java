@@ -9,6 +9,8 @@ import io.claviger.mysql.LaneMember.Step;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.Validity;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,7 @@ final class RowSession {
     private final Origin origin = Origin.unnumbered(Row.randomId());
     private final TimeSource time;
     private final String label;
+    private final long minimumNanos;
 
     /** Counts from the last confirmed renewal. Before that it counts from the request, or from an earlier read that a write has used. */
     private volatile Validity validity;
@@ -31,7 +34,9 @@ final class RowSession {
     /** The last step that has tried to open or renew the session. */
     private volatile @Nullable SendTime lastAttempt;
 
-    RowSession(MySqlSettings settings, TimeSource time) {
+    /** @param minimum the minimum hold time of the request */
+    RowSession(MySqlSettings settings, TimeSource time, Optional<Duration> minimum) {
+        this.minimumNanos = minimum.map(Duration::toNanos).orElse(0L);
         this.time = time;
         this.label = settings.label();
         this.validity = new Validity(SendTime.now(time), settings.sessionTtl().toNanos());
@@ -53,10 +58,10 @@ final class RowSession {
         return validity.lengthNanos() / HEARTBEATS - validity.since().elapsedNanos(time);
     }
 
-    /** Returns whether the row may still have this session. */
-    boolean mayBeAlive() {
+    /** Returns whether the row may still have something for {@link #end} to remove. A minimum hold time outlasts the session. */
+    boolean mayNeedEnd(boolean isUnused) {
         SendTime last = lastAttempt;
-        return last != null && last.elapsedNanos(time) < validity.lengthNanos();
+        return last != null && last.elapsedNanos(time) < validity.lengthNanos() + (isUnused ? minimumNanos : 0);
     }
 
     /** Opens or renews the session, and returns the action that extends its validity after the write. */
