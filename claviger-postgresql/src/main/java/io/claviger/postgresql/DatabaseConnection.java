@@ -1,6 +1,7 @@
 package io.claviger.postgresql;
 
 import io.claviger.client.internal.jdbc.ConnectionSource;
+import io.claviger.client.internal.jdbc.PoolEviction;
 import io.claviger.client.internal.jdbc.PooledConnectionReservation;
 import io.claviger.internal.ConnectFailure;
 import java.sql.Connection;
@@ -107,7 +108,7 @@ final class DatabaseConnection implements AutoCloseable {
         try {
             return new DatabaseConnection(source, connection, settings.schema());
         } catch (SQLException | RuntimeException failed) {
-            connection.close();
+            PoolEviction.closeAfterFailure(connection);
             throw failed;
         }
     }
@@ -300,7 +301,9 @@ final class DatabaseConnection implements AutoCloseable {
             synchronized (this) {
                 returned = true;
             }
-            if (reusable && restored && !aborted) {
+            if (!restored || aborted) {
+                PoolEviction.closeAfterFailure(connection);
+            } else if (reusable) {
                 source.keep(connection);
             } else {
                 connection.close();

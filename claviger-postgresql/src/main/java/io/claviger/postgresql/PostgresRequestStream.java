@@ -6,6 +6,7 @@ import io.claviger.client.internal.jdbc.ConnectionSource;
 import io.claviger.client.internal.jdbc.PooledConnectionReservation;
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.ByteWriter;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.local.SystemTimeSource;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.NativeProtocol;
@@ -124,15 +125,30 @@ final class PostgresRequestStream implements Connector.Stream, PostgresSessionHa
             database = opened;
             watch(opened);
             if (!ended.get()) {
-                opened.check();
-                if (source instanceof PooledConnectionReservation reservation) {
-                    reservation.setBehindPooler(opened.isPooled());
-                }
-                serve(opened);
+                checkAndServe(opened);
             }
             opened.markReusable();
         } catch (SQLException | RuntimeException | Error failed) {
             fail(failed);
+        }
+    }
+
+    private void checkAndServe(DatabaseConnection opened) throws SQLException {
+        try {
+            opened.check();
+            if (source instanceof PooledConnectionReservation reservation) {
+                reservation.setBehindPooler(opened.isPooled());
+            }
+            serve(opened);
+        } catch (SQLException failed) {
+            ConnectFailure reason =
+                    PostgresErrorClassifier.describe(failed, settings).reason();
+            if (settings.source() instanceof ConnectionSource.Borrowed
+                    && (reason == ConnectFailure.STANDBY || reason == ConnectFailure.RIGHTS)) {
+                // The pool would lend this connection again, although a new one may lead to another server or role.
+                opened.abort();
+            }
+            throw failed;
         }
     }
 

@@ -12,12 +12,15 @@ import io.claviger.kv.Value;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 class DataSourceTest {
@@ -71,6 +74,27 @@ class DataSourceTest {
 
                 assertThat(log.take("routine || '=' || settings"))
                         .isEqualTo("acquire=read committed/on release=read committed/on exchange=read committed/on");
+            }
+        }
+    }
+
+    /** The first is a connection to a former primary, and the second one of an account that has been replaced. */
+    @ParameterizedTest
+    @ValueSource(strings = {"SET default_transaction_read_only = on", "SET ROLE pg_monitor"})
+    void aConnectionThatOnlyFailsIsReplaced(String damage) throws Exception {
+        try (HikariDataSource pool = pool(1)) {
+            pool.setAutoCommit(true);
+            Connection physical;
+            try (Connection only = pool.getConnection()) {
+                physical = only.unwrap(Connection.class);
+            }
+            try (LockClient client = config(pool).listen(false).build().connect();
+                    Statement statement = physical.createStatement()) {
+                Lease held = client.lock("a").acquire();
+                statement.execute(damage);
+
+                assertThat(client.lock("b").tryAcquire()).isPresent();
+                held.release();
             }
         }
     }
