@@ -111,7 +111,7 @@ final class FenceTable {
     /** Asks MariaDB or MySQL whether the transaction may write. Changes and locks no row. */
     static boolean acceptsWrites(Connection connection) throws SQLException {
         try (Statement probe = connection.createStatement()) {
-            probe.executeUpdate("UPDATE " + NAME + " SET token = token WHERE name = '' LIMIT 0");
+            probe.executeUpdate("UPDATE " + NAME + " SET token = token WHERE name = '' AND name IS NULL");
             return true;
         } catch (SQLException failed) {
             if (isReadOnly(failed)) {

@@ -67,7 +67,7 @@ final class FencedConnection implements InvocationHandler {
                 }
             }
             case "setSavepoint" -> {
-                if (!connection.getAutoCommit()) {
+                if (!transaction.isAutoCommit()) {
                     transaction.beforePassive(Fence.current(), 0);
                 }
                 Object savepoint = Objects.requireNonNull(call(connection, method, arguments));
@@ -100,7 +100,11 @@ final class FencedConnection implements InvocationHandler {
             transaction.beforeCommit();
             boolean done = false;
             try {
+                if (method.getName().equals("setAutoCommit")) {
+                    transaction.beforeAutoCommit();
+                }
                 call(connection, method, arguments);
+
                 done = true;
             } finally {
                 transaction.ended(done);
@@ -111,7 +115,7 @@ final class FencedConnection implements InvocationHandler {
     }
 
     private void setAutoCommit(Method method, Object @Nullable [] arguments, boolean on) throws Throwable {
-        boolean before = connection.getAutoCommit();
+        boolean before = transaction.isAutoCommit();
         if (on && !before) {
             commit(method, arguments);
             return;

@@ -38,6 +38,9 @@ final class FencedTransaction {
     /** Whether the caller has an object of the driver, through which it can work unseen. */
     private boolean unwrapped;
 
+    /** Whether the driver reports auto-commit although it is off. MariaDB's does so on a MySQL server with {@code autocommit=0}. */
+    private boolean isModeMisreported;
+
     FencedTransaction(Connection connection, FenceClaimRegistry claims) {
         this.connection = connection;
         this.claimer = new FenceRowClaimer(connection, claims);
@@ -55,7 +58,7 @@ final class FencedTransaction {
     }
 
     void beforeStatement(SqlTransactionEffects text, List<Fence> fences, int timeoutSeconds) throws SQLException {
-        if (!fences.isEmpty() && connection.getAutoCommit()) {
+        if (!fences.isEmpty() && isAutoCommit()) {
             throw FenceTable.needsTransaction(fences.get(0));
         }
         if (text.mayCommit()) {
@@ -141,14 +144,27 @@ final class FencedTransaction {
 
     /** Assumes that the caller has worked under its current fences, if it can do so unseen. */
     void addUnseenWork() throws SQLException {
-        if (unwrapped && !Fence.current().isEmpty() && !connection.getAutoCommit()) {
+        if (unwrapped && !Fence.current().isEmpty() && !isAutoCommit()) {
             Fence.current().forEach(claimer::recordWork);
         }
     }
 
     /** Records that auto-commit was switched off. */
-    void began() {
+    void began() throws SQLException {
+        isModeMisreported = connection.getAutoCommit();
         startSeen = true;
+    }
+
+    /** Commits guarded work before auto-commit is switched on. A driver that is wrong about the mode would not. */
+    void beforeAutoCommit() throws SQLException {
+        if (!claimer.isIdle() && !FenceTable.isPostgres(connection)) {
+            connection.commit();
+        }
+        isModeMisreported = false;
+    }
+
+    boolean isAutoCommit() throws SQLException {
+        return connection.getAutoCommit() && !isModeMisreported;
     }
 
     /** @param certain whether the connection is certain to have no transaction now */

@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -14,6 +15,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The table {@code claviger_receipt} in format 1, which has a row for each run whose work has committed. Only its
@@ -25,6 +27,8 @@ import java.util.Set;
 public final class ReceiptTable {
     /** How long an insert waits for the open transaction of another attempt. */
     static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    static final System.Logger LOG = System.getLogger("io.claviger.fence.Receipts");
 
     private static final int TRIM_BATCH = 500;
 
@@ -43,7 +47,11 @@ public final class ReceiptTable {
         T run(Connection connection) throws SQLException;
     }
 
+    /** @param commitsItself whether the server has ended the transaction of the read */
+    private record Lookup(Optional<Receipt> receipt, boolean commitsItself) {}
+
     private final ConnectionSource connections;
+    private final AtomicBoolean hasWarnedOfMode = new AtomicBoolean();
 
     public ReceiptTable(ConnectionSource connections) {
         this.connections = connections;
@@ -51,16 +59,19 @@ public final class ReceiptTable {
 
     /** Returns the statements that create the table. On MariaDB and MySQL, a text column may refuse some characters. */
     public static List<String> definition(Connection connection) throws SQLException {
-        boolean mysql =
-                Set.of("MariaDB", "MySQL").contains(connection.getMetaData().getDatabaseProductName());
+
         return List.of(
                 "CREATE TABLE claviger_receipt (id char(64) PRIMARY KEY, "
-                        + (mysql
+                        + (isMySql(connection)
                                 ? "job blob NOT NULL, run_key blob NOT NULL, result mediumblob,"
                                         + " created timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP) ENGINE = InnoDB"
                                 : "job text NOT NULL, run_key text NOT NULL, result bytea,"
                                         + " created timestamp with time zone NOT NULL DEFAULT CURRENT_TIMESTAMP)"),
                 "CREATE INDEX claviger_receipt_created ON claviger_receipt (created)");
+    }
+
+    private static boolean isMySql(Connection connection) throws SQLException {
+        return Set.of("MariaDB", "MySQL").contains(connection.getMetaData().getDatabaseProductName());
     }
 
     /** Returns the primary key of a run. A hash fits every index, and no collation takes two keys for one. */
@@ -82,21 +93,63 @@ public final class ReceiptTable {
      */
     public Optional<Receipt> find(String name, String key) throws SQLException {
         return unfenced(connection -> {
-            try (connection;
-                    PreparedStatement read = prepare(connection, "SELECT result FROM claviger_receipt WHERE id = ?")) {
-                read.setString(1, id(name, key));
-                try (ResultSet row = query(connection, read)) {
-                    return row.next()
-                            ? Optional.of(new Receipt(Optional.ofNullable(row.getBytes(1))
-                                    .map(bytes -> new String(bytes, StandardCharsets.UTF_8))))
-                            : Optional.empty();
-                } finally {
-                    if (!connection.getAutoCommit()) {
-                        connection.rollback();
-                    }
-                }
+            try (connection) {
+                return connection.getAutoCommit()
+                        ? findAndCommit(connection, id(name, key))
+                        : findAndRollBack(connection, id(name, key));
             }
         });
+    }
+
+    private static Optional<Receipt> findAndCommit(Connection connection, String id) throws SQLException {
+        Lookup lookup = read(connection, id);
+        if (!lookup.commitsItself()) {
+            // The driver does not know of this transaction, whose snapshot may be much older than the read.
+            execute(connection, "COMMIT");
+            lookup = read(connection, id);
+            execute(connection, "COMMIT");
+        }
+        return lookup.receipt();
+    }
+
+    private Optional<Receipt> findAndRollBack(Connection connection, String id) throws SQLException {
+        try {
+            Lookup lookup = read(connection, id);
+            if (lookup.commitsItself() && !hasWarnedOfMode.getAndSet(true)) {
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "the driver reports a transaction, but the server commits each statement, so work can commit"
+                                + " without its receipt. Set autocommit only through JDBC, and not with SQL");
+            }
+            return lookup.receipt();
+        } finally {
+            connection.rollback();
+        }
+    }
+
+    /** The drivers for MariaDB and MySQL can be wrong about {@code autocommit}, so the same statement asks the server. */
+    private static Lookup read(Connection connection, String id) throws SQLException {
+        boolean isMySql = isMySql(connection);
+        try (PreparedStatement read = prepare(
+                connection,
+                isMySql
+                        ? "SELECT id, result, @@autocommit FROM (SELECT 1) o LEFT JOIN claviger_receipt ON id = ? LIMIT 1"
+                        : "SELECT id, result FROM claviger_receipt WHERE id = ?")) {
+            read.setString(1, id);
+            try (ResultSet row = query(connection, read)) {
+                Optional<Receipt> receipt = row.next() && row.getString(1) != null
+                        ? Optional.of(new Receipt(Optional.ofNullable(row.getBytes(2))
+                                .map(bytes -> new String(bytes, StandardCharsets.UTF_8))))
+                        : Optional.empty();
+                return new Lookup(receipt, isMySql ? row.getBoolean(3) : connection.getAutoCommit());
+            }
+        }
+    }
+
+    private static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
     }
 
     /** Writes a receipt in the caller's transaction. It fails if the run has one. */
@@ -124,6 +177,10 @@ public final class ReceiptTable {
     void probe(String name, String key) throws SQLException {
         unfenced(connection -> {
             try (JdbcTransaction probe = new JdbcTransaction(connection)) {
+                if (isMySql(connection)) {
+                    // If the driver were wrong about the mode, the receipt would stay, and the work would never run.
+                    execute(connection, "START TRANSACTION");
+                }
                 insert(probe.connection(), name, key, new Receipt(Optional.empty()));
                 return true;
             }

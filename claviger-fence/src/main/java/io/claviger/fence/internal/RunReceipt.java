@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The receipt comes last in its transaction. At the start, it would let a paused attempt block its successor.
  */
 public final class RunReceipt {
-    private static final System.Logger LOG = System.getLogger("io.claviger.fence.Receipts");
+    private static final System.Logger LOG = ReceiptTable.LOG;
 
     /** After a network fault, a pool can hand out more broken connections. A probe can also lose a deadlock. */
     private static final int MAX_PROBES = 5;
