@@ -62,7 +62,8 @@ class DatabaseOptionsTest {
                 "ls --tls-ca ca.pem --url MYSQL | ssl-ca=FILE",
                 "ls --tls-cert a.pem --tls-key a.key --url MYSQL | jdbc:mariadb:",
                 "ls --tls-ca ca.pem --url jdbc:mariadb://127.0.0.1:1/shop?password=s3cret | serverSslCert=FILE",
-                "ls --url jdbc:mysql://127.0.0.1:1/shop?password=s3cret | Write mysql://USER@HOST/DATABASE",
+                "ls --url jdbc:mysql://127.0.0.1:1,127.0.0.1:2/shop?password=s3cret | only one host",
+                "ls --tls --url jdbc:mysql://127.0.0.1:1/shop | sslMode=VERIFY_IDENTITY",
                 "schema --pause | needs --mysql",
                 "schema --mysql --schema a | another database",
                 "schema --mysql --grant-admin a | Use --grant",
@@ -89,7 +90,7 @@ class DatabaseOptionsTest {
                 "mysql://app:s3cret@db.invalid:port/shop",
                 "mysql://app:s3cret@db.invalid",
                 "mysql+pymysql://app:s3cret@db.invalid/shop",
-                "jdbc:mysql://app:s3cret@db.invalid/shop",
+                "jdbc:mysql://app:s3cret@db.invalid",
                 "jdbc:mariadb://app:s3cret@127.0.0.1/shop",
                 "jdbc:sqlserver://db.invalid;password=s3cret",
                 "host=db.invalid password=s3cret",
@@ -193,6 +194,6 @@ class DatabaseOptionsTest {
         assertThat(schema(variables, "schema")).isEqualTo(PostgresSchema.sql());
         assertThat(schema(variables, "schema", "--mysql")).isEqualTo(MySqlSchema.sql());
         assertThat(schema(Map.of("CLAVIGER_GRANT", "app"), "schema", "--mysql", "--pause"))
-                .isEqualTo(MySqlSchema.pauseSql() + ";\n");
+                .isEqualTo(MySqlSchema.pauseSql() + ";\nCOMMIT;\n");
     }
 }

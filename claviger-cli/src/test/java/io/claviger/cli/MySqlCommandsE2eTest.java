@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.LockClient;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.process.Signals;
 import io.claviger.fixtures.Program;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -190,7 +192,8 @@ class MySqlCommandsE2eTest {
         String database = install();
         String url = url(database);
         run(0, url, "run --once v7 migrate -- true");
-        server.sql(database, "UPDATE claviger_control SET pause_seconds = 3600;" + schema("--pause"));
+        server.sql(
+                database, "SET autocommit = 0; UPDATE claviger_control SET pause_seconds = 3600;" + schema("--pause"));
         InProcessCli waiting =
                 start(Map.of("CI", "true", "CLAVIGER_CONNECT_TIMEOUT", "60s"), url, "run --once v8 migrate -- true");
         assertThat(run(0, url, "once ls")).contains("migrate");
@@ -204,6 +207,75 @@ class MySqlCommandsE2eTest {
         assertThat(waiting.err())
                 .contains("waiting, because the database pauses")
                 .hasLineCount(1);
+    }
+
+    @Test
+    void M3_aJobFromCronOutlastsThePauseInSilence_unlessItHasALimit() throws Exception {
+        String database = install();
+        String url = url(database) + "?connect-timeout=3s";
+        server.sql(database, "UPDATE claviger_control SET pause_seconds = 3600, server_id = 77");
+        List<InProcessCli> jobs = Stream.of(
+                        "--no-wait a", "--skip --at-least 1h b", "--skip --once-per day c", "--no-wait --one-of x,y d")
+                .map(options -> start(Map.of(), url, "run " + options + " -- false"))
+                .toList();
+        for (String limited : List.of("run --wait 0 e -- true", "hold --no-wait e")) {
+            InProcessCli call = start(Map.of(), url, limited);
+            assertThat(call.status()).isEqualTo(125);
+            assertThat(call.err()).contains("the locks pause");
+        }
+        server.sql(database, "UPDATE claviger_control SET paused_until = 0");
+        for (InProcessCli job : jobs) {
+            assertThat(job.status()).as(job.err()).isEqualTo(1);
+            assertThat(job.err()).doesNotContain("pause");
+        }
+    }
+
+    @Test
+    void aUrlFromSpringKeepsItsTls() throws Exception {
+        String place = "//localhost:" + server.port() + "/" + install() + "?serverTimezone=UTC&password=" + PASSWORD;
+        assertThat(run(125, "jdbc:mysql:" + place, "ls")).contains("add the option user=NAME");
+        String url = "jdbc:mysql:" + place + "&user=secure";
+        run(0, url, "run x -- true");
+        assertThat(run(125, url + "&useSSL=false", "ls")).contains("Access denied");
+        assertThat(run(125, url + "&verifyServerCertificate=true", "ls")).contains("not trusted");
+        String trusting = url + "&sslMode=VERIFY_IDENTITY&tlsVersions=TLSv1.3&trustCertificateKeyStoreUrl=file:"
+                + pki.trustStore();
+        assertThat(program(Map.of(), "why", "x", "--url", trusting))
+                .isEqualTo(new Program.Result(0, "x is free\n", ""));
+        assertThat(run(125, trusting.replace("localhost", "127.0.0.1"), "ls")).contains("another host");
+
+        Program.Result plain = program(Map.of(), "ls", "--url", "jdbc:mariadb:" + place + "&user=app&requireSSL=true");
+        assertThat(plain.status()).isZero();
+        assertThat(plain.err()).containsOnlyOnce("ignores what the URL says about TLS in: requireSSL");
+    }
+
+    @Test
+    void anUnsafeSettingIsPrintedOnlyAtATerminal() throws Exception {
+        JobLauncher.assumeLinuxWith("script");
+        String database = install();
+        server.sql(database, "UPDATE claviger_control SET synchronous = TRUE");
+        Map<String, String> variables = Map.of("CLAVIGER_URL", url(database));
+        assertThat(program(variables, "run", "x", "--", "true")).isEqualTo(new Program.Result(0, "", ""));
+        for (String command : List.of("run x -- true", "doctor")) {
+            String line = "'" + String.join("' '", CliPrograms.command("claviger")) + "' " + command;
+            Program.Result typed = CliPrograms.isolated(List.of("script", "-qec", line, "/dev/null"))
+                    .environment(PATIENT)
+                    .environment(variables)
+                    .run();
+            assertThat(typed.out()).containsOnlyOnce("The locks do not pause");
+        }
+    }
+
+    @Test
+    void doctorMentionsTheCostOfAQueue() throws Exception {
+        String url = url(install());
+        try (LockClient client = LockClient.connect(url + "?connect-timeout=60s")) {
+            for (int instances = 0; instances < 3; instances++) {
+                var unused = client.lock("leader").acquireAsync();
+            }
+            assertThat(client.lock("leader").tryAcquire()).isEmpty();
+            assertThat(run(0, url, "doctor")).contains("'leader' has 2 waiters", "binary log", "session-ttl");
+        }
     }
 
     @Test

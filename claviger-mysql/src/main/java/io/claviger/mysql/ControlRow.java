@@ -8,6 +8,9 @@ import io.claviger.mysql.MySqlErrorClassifier.ClassifiedSqlException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * The row of {@code claviger_control}, with the server's clock and id. Each read returns it beside its rows.
@@ -16,20 +19,27 @@ import java.time.Duration;
  * {@code server_id} starts a pause, in which no client writes. It lasts until every session has expired (SPEC M3).
  *
  * @param now the server's clock. All times are microseconds since 1970
+ * @param commitsItself whether the connection had {@code autocommit}. If not, the read must be repeated
  * @param knownServerId the server that the row names; {@link #NO_SERVER} if an administrator has asked for a pause
  * @param isSynchronous whether all servers have each commit, so that a change of the server needs no pause
  */
 record ControlRow(
-        long now, long serverId, long knownServerId, boolean isSynchronous, long pauseSeconds, long pausedUntil) {
+        long now,
+        long serverId,
+        boolean commitsItself,
+        long knownServerId,
+        boolean isSynchronous,
+        long pauseSeconds,
+        long pausedUntil) {
     static final long NO_SERVER = -1;
 
     /** The clock. Unlike {@code NOW()} and {@code UNIX_TIMESTAMP()}, it does not depend on a time zone. */
     static final String NOW = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
 
     /** The first columns of a read. Short names keep the response small. */
-    static final String COLUMNS = NOW + " n, @@server_id s, @@read_only r, c.*";
+    static final String COLUMNS = NOW + " n, @@server_id s, @@read_only r, c.*, @@autocommit a";
 
-    static final int COLUMN_COUNT = 8;
+    static final int COLUMN_COUNT = 9;
 
     private static final long MICROS_PER_SECOND = 1_000_000;
 
@@ -55,11 +65,23 @@ record ControlRow(
         }
         long known = row.getLong(5);
         known = row.wasNull() ? NO_SERVER : known;
-        return new ControlRow(row.getLong(1), row.getLong(2), known, row.getBoolean(6), row.getLong(7), row.getLong(8));
+        return new ControlRow(
+                row.getLong(1),
+                row.getLong(2),
+                row.getBoolean(9),
+                known,
+                row.getBoolean(6),
+                row.getLong(7),
+                row.getLong(8));
     }
 
     private boolean needsPause() {
         return knownServerId == NO_SERVER || (knownServerId != serverId && !isSynchronous);
+    }
+
+    /** Returns whether this server has replaced the given one, and no client has started the pause yet. */
+    boolean needsPauseAfter(long previousServerId) {
+        return needsPause() && knownServerId != NO_SERVER && knownServerId == previousServerId;
     }
 
     boolean isPaused() {
@@ -79,6 +101,21 @@ record ControlRow(
      * @throws UnavailableException during the pause
      */
     void requireNoPause(MySqlConnection connection, String table, Duration sessionTtl) throws SQLException {
+        startPauseIfDue(connection, table, sessionTtl);
+        if (isPaused()) {
+            String pause = "the locks pause after a failover or a restore, for another "
+                    + Durations.format(remainingPause()) + ", so that earlier holders can stop";
+            Duration left = needsPause()
+                    ? Collections.max(List.of(remainingPause(), sessionTtl))
+                    : Duration.of(pausedUntil - now, ChronoUnit.MICROS);
+            throw ConnectFailure.PAUSED.attachTo(
+                    new UnavailableException(pause + ". If the pause does not end, run claviger doctor"),
+                    new ConnectDetails(false, pause, left));
+        }
+    }
+
+    /** Does the writes of {@link #requireNoPause}. */
+    void startPauseIfDue(MySqlConnection connection, String table, Duration sessionTtl) throws SQLException {
         long seconds = sessionTtl.plusSeconds(1).minusNanos(1).toSeconds();
         if (pauseSeconds < seconds) {
             var unused = connection.update(
@@ -91,13 +128,6 @@ record ControlRow(
                     serverId,
                     knownServerId,
                     serverId);
-        }
-        if (isPaused()) {
-            String pause = "the locks pause after a failover or a restore, for another "
-                    + Durations.format(remainingPause()) + ", so that earlier holders can stop";
-            throw ConnectFailure.PAUSED.attachTo(
-                    new UnavailableException(pause + ". If the pause does not end, run claviger doctor"),
-                    new ConnectDetails(false, pause));
         }
     }
 }

@@ -2,6 +2,7 @@ package io.claviger.mysql;
 
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.ConnectDetails;
 import io.claviger.mysql.LaneMember.Kind;
 import io.claviger.mysql.LaneMember.Step;
 import io.claviger.spi.SendTime;
@@ -223,13 +224,19 @@ final class Lanes {
             synchronized (Lanes.this) {
                 isRunning = false;
                 List<LaneMember> live = live();
-                long next = failure != null ? Outage.RETRY_NANOS : isWoken ? 0 : nextStepNanos(live);
+                long next = failure != null ? retryNanos(failure) : isWoken ? 0 : nextStepNanos(live);
                 if (next > 0 && !live.isEmpty()) {
                     timer = time.schedule(this::wake, next);
                     return;
                 }
             }
             wake();
+        }
+
+        /** The hosts that have started one job must ask together after a pause, or a short job would run on one after the other. */
+        private long retryNanos(Throwable failure) {
+            long pauseNanos = ConnectDetails.of(failure).pauseLeft().toNanos();
+            return pauseNanos == 0 ? Outage.RETRY_NANOS : Math.min(pauseNanos, Outage.RETRY_NANOS);
         }
 
         private long nextStepNanos(List<LaneMember> live) {

@@ -58,7 +58,8 @@ public final class MySqlConfig {
      *
      * <p>Claviger's options are {@code session-ttl}, {@code connect-timeout}, {@code label}, {@code lazy} and {@code password-file}.
      * The first two forms also have {@code ssl-mode} and {@code ssl-ca}, and take a missing password from {@code MYSQL_PWD}. The other
-     * options of a JDBC URL go to its driver.
+     * options of a JDBC URL go to its driver. If the application has only MariaDB's driver, that also serves a
+     * {@code jdbc:mysql:} URL with one host, and gets its login and its options for TLS.
      *
      * @throws IllegalArgumentException if the URL is malformed. The message never contains the password
      * @throws IllegalStateException if a module of the JDK is missing. The message has the line to add
@@ -70,7 +71,7 @@ public final class MySqlConfig {
     /** Like {@link #of(String)}, with other environment variables than those of this process. */
     public static MySqlConfig of(String url, Map<String, String> environment) {
         RequiredModule.check("claviger-mysql", MySqlConfig.class, RequiredModule.SQL);
-        MySqlUrl parsed = MySqlUrl.parse(url, environment);
+        MySqlUrl parsed = UrlConnectionSource.forInstalledDriver(MySqlUrl.parse(url, environment), environment);
         Builder builder = new Builder(new UrlConnectionSource(parsed), RemoteConfig.builder());
         UrlOptions options = parsed.options();
         options.passwordFile().ifPresent(builder::passwordFile);
@@ -88,6 +89,7 @@ public final class MySqlConfig {
 
     /**
      * Opens a client. This also works during the pause after a failover, in which the client can only read.
+     * The client logs its database, and each unsafe setting of the server once, with the logger {@code io.claviger.mysql}.
      *
      * <p><b>Blocks</b> until the client has checked the tables, at most for the connect timeout. While an attempt to log in is
      * in progress, it blocks for up to three times as long. With {@link Builder#lazy} it does not block.
@@ -126,11 +128,16 @@ public final class MySqlConfig {
 
     RowBackend connectBackend(TimeSource time) {
         MySqlSettings settings = settings();
-        StatementRunner runner = StatementRunner.start(settings);
+        PrimaryTracker primary = new PrimaryTracker(settings.sessionTtl());
+        ServerAnnouncer announcer = new ServerAnnouncer(source);
+        StatementRunner runner = StatementRunner.start(settings, (table, server, control) -> {
+            primary.track(table, control);
+            announcer.announce(server, table.database(), control);
+        });
         if (!client.lazy()) {
             runner.awaitConnection();
         }
-        return new RowBackend(settings, runner, time);
+        return new RowBackend(settings, runner, primary, time);
     }
 
     private MySqlSettings settings() {

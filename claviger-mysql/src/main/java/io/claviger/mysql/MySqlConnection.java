@@ -1,6 +1,7 @@
 package io.claviger.mysql;
 
 import io.claviger.client.internal.jdbc.ConnectionSource;
+import io.claviger.client.internal.jdbc.PoolEviction;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -27,6 +28,11 @@ final class MySqlConnection implements AutoCloseable {
     private final int originalTimeoutMillis;
     private volatile boolean isBroken;
 
+    /** Whether the server has shown that it commits each statement. A driver only knows the mode that it has set itself. */
+    private boolean isModeConfirmed;
+
+    private boolean hasForcedAutoCommit;
+
     /** Whether the connection may have another user by now. Guarded by this. */
     private boolean isReturned;
 
@@ -51,7 +57,7 @@ final class MySqlConnection implements AutoCloseable {
         try {
             return new MySqlConnection(source, connection, settings.statementTimeoutMillis());
         } catch (SQLException | RuntimeException failed) {
-            connection.close();
+            PoolEviction.closeAfterFailure(connection);
             throw failed;
         }
     }
@@ -103,18 +109,32 @@ final class MySqlConnection implements AutoCloseable {
         return statement;
     }
 
+    boolean isModeConfirmed() {
+        return isModeConfirmed;
+    }
+
+    /** Records the value of {@code @@autocommit} that a read has returned, and switches it on if it was off. */
+    void confirmMode(boolean commitsItself) throws SQLException {
+        if (!commitsItself) {
+            hasForcedAutoCommit = true;
+            var unused = update("SET autocommit = 1");
+        }
+        isModeConfirmed = true;
+    }
+
     boolean isSilentFor(long nanos) {
         long start = statementStartNanos;
         return start != 0 && System.nanoTime() - start >= nanos;
     }
 
-    /** Finds out after a failure whether the connection is still of use. One to a former primary is not. Blocks. */
-    void inspectAfter(Throwable failure) {
-        try {
-            isBroken |= MySqlErrorClassifier.isReadOnly(failure) || !connection.isValid(1);
-        } catch (SQLException unknown) {
-            isBroken = true;
-        }
+    /** Finds out after a failure whether the connection still responds. Blocks. */
+    void inspect() {
+        isBroken |= !PoolEviction.responds(connection);
+    }
+
+    /** Gives up a connection that may still respond. */
+    void markBroken() {
+        isBroken = true;
     }
 
     boolean isBroken() {
@@ -123,14 +143,9 @@ final class MySqlConnection implements AutoCloseable {
 
     /** Closes the socket, from any thread. May block. */
     synchronized void abort() {
-        try {
-            if (!isReturned) {
-                isBroken = true;
-                // Agroal would leave the socket open, and never take the connection back.
-                connection.unwrap(Connection.class).abort(Runnable::run);
-            }
-        } catch (SQLException alreadyClosed) {
-            // The connection is gone in any case.
+        if (!isReturned) {
+            isBroken = true;
+            PoolEviction.abort(connection);
         }
     }
 
@@ -138,12 +153,10 @@ final class MySqlConnection implements AutoCloseable {
     public void close() throws SQLException {
         boolean isReusable = false;
         try {
-            if (isBroken) {
-                abort();
-                // A pool would keep a connection to a former primary for good. It drops one only after it has seen an
-                // error.
-                var unused = update("DO 0");
-            } else {
+            if (!isBroken) {
+                if (hasForcedAutoCommit) {
+                    var unused = update("SET autocommit = 0");
+                }
                 if (!originalAutoCommit) {
                     connection.setAutoCommit(false);
                 }
@@ -151,7 +164,7 @@ final class MySqlConnection implements AutoCloseable {
                 isReusable = true;
             }
         } catch (SQLException broken) {
-            // The pool has seen this error.
+            // The connection is evicted below.
         } finally {
             synchronized (this) {
                 isReturned = true;
@@ -159,7 +172,7 @@ final class MySqlConnection implements AutoCloseable {
             if (isReusable && !isBroken) {
                 source.keep(connection);
             } else {
-                connection.close();
+                PoolEviction.evict(connection);
             }
         }
     }

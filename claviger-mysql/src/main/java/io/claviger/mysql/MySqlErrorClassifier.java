@@ -37,6 +37,16 @@ final class MySqlErrorClassifier {
             ConnectFailure.SCHEMA_MISSING,
             ConnectFailure.SCHEMA_TOO_NEW);
 
+    /** The refusals that a migration or an upgrade ends. Until then, each connection of the pool would get them. */
+    private static final Set<ConnectFailure> SET_UP_FAULTS = EnumSet.of(
+            ConnectFailure.UNKNOWN_DATABASE,
+            ConnectFailure.NOT_MYSQL,
+            ConnectFailure.SCHEMA_MISSING,
+            ConnectFailure.SCHEMA_TOO_NEW);
+
+    /** A statement has waited too long for a row or a table. */
+    private static final Set<Integer> LOCK_TIMEOUTS = Set.of(1205, 1969, 3024);
+
     private MySqlErrorClassifier() {}
 
     /** A failure with its reason and its remedy. */
@@ -68,6 +78,17 @@ final class MySqlErrorClassifier {
         return REFUSALS.contains(classify(failed).reason);
     }
 
+    /**
+     * Returns whether another connection may succeed where one has failed, because it leads to another server or account.
+     *
+     * @param isLasting whether statements have failed for a while. One error is no reason, since a busy pool may have no other connection
+     */
+    static boolean needsNewConnection(SQLException failed, boolean isLasting) {
+        return !SET_UP_FAULTS.contains(classify(failed).reason)
+                && !LOCK_TIMEOUTS.contains(failed.getErrorCode())
+                && (isLasting || isReadOnly(failed) || isRefusal(failed));
+    }
+
     static boolean isServerWithoutTls(Throwable failed) {
         return says(failed, "ssl not enabled in the server");
     }
@@ -94,6 +115,11 @@ final class MySqlErrorClassifier {
     private static ClavigerException toException(ConnectionSource source, Throwable failed, boolean isFinal) {
         ClassifiedSqlException known = classify(failed);
         String message = source + ": " + known.getMessage();
+        if (source instanceof UrlConnectionSource direct
+                && direct.lacksUser()
+                && (known.reason == ConnectFailure.PASSWORD || known.reason == ConnectFailure.RIGHTS)) {
+            message += ". The URL names no user: add the option user=NAME";
+        }
         boolean isWrongPassword = known.reason == ConnectFailure.PASSWORD && !says(failed, "using password: NO");
         return known.reason.attachTo(
                 isFinal ? new RejectedException(message) : new UnavailableException(message),
@@ -113,6 +139,10 @@ final class MySqlErrorClassifier {
     }
 
     private static ClassifiedSqlException ofServer(SQLException error) {
+        if (LOCK_TIMEOUTS.contains(error.getErrorCode())) {
+            return of(
+                    ConnectFailure.OTHER, error, "Look for a dump or an open transaction that locks Claviger's tables");
+        }
         return switch (error.getErrorCode()) {
             case 1045, 1698 ->
                 of(
@@ -141,11 +171,10 @@ final class MySqlErrorClassifier {
                         ConnectFailure.SCHEMA_MISSING,
                         error,
                         "A table named claviger or claviger_control has other columns than Claviger's. Use another database");
-            case 1290, 1792, 1836 -> new ClassifiedSqlException(ConnectFailure.STANDBY, READ_ONLY);
+            case 1015, 1036, 1290, 1792, 1836 -> new ClassifiedSqlException(ConnectFailure.STANDBY, READ_ONLY);
             case 1047 -> of(ConnectFailure.STANDBY, error, "Connect to a node of the cluster that has a quorum");
             case 1040, 1203, 1226 -> of(ConnectFailure.OTHER, error, "Close connections, or raise their limit");
-            case 1205, 1969, 3024 ->
-                of(ConnectFailure.OTHER, error, "Look for a dump or an open transaction that locks Claviger's tables");
+
             default -> new ClassifiedSqlException(ConnectFailure.OTHER, line(error));
         };
     }

@@ -33,7 +33,7 @@ public final class MySqlSchema {
 
     /**
      * Returns the statement that makes a restored database safe. Run it before clients can connect. They then grant nothing
-     * until the holders of the locks that the backup lacks have stopped.
+     * until the holders of the locks that the backup lacks have stopped. Commit it, unless the server does.
      */
     public static String pauseSql() {
         return "UPDATE claviger_control SET server_id = NULL WHERE id = 1";

@@ -46,13 +46,24 @@ record MySqlUrl(Target target, Map<String, String> login, UrlOptions options) {
     /** The target of a JDBC URL, which only its driver understands. */
     record Jdbc(String location, List<String> driverOptions) implements Target {}
 
+    /** The target of a {@code jdbc:mysql:} URL for MariaDB's driver, with that driver's properties. */
+    record Translated(Jdbc original, Server server, Map<String, String> properties) implements Target {}
+
     /** The values of {@code ssl-mode}, as MySQL's own programs name them. */
     enum SslMode {
         DISABLED,
         PREFERRED,
         REQUIRED,
         VERIFY_CA,
-        VERIFY_IDENTITY
+        VERIFY_IDENTITY;
+
+        static SslMode of(String text, String option) {
+            String name = text.toUpperCase(Locale.ROOT).replace('-', '_');
+            return Arrays.stream(values())
+                    .filter(known -> known.name().equals(name))
+                    .findFirst()
+                    .orElseThrow(() -> invalid(option + " is one of " + Arrays.toString(values())));
+        }
     }
 
     static MySqlUrl parse(String text, Map<String, String> environment) {
@@ -89,11 +100,15 @@ record MySqlUrl(Target target, Map<String, String> login, UrlOptions options) {
         return new MySqlUrl(new Server(address, decode(database), sslMode(options, ca), ca), login, options);
     }
 
-    private static MySqlUrl parseJdbc(String url) {
+    private static void refuseUserBeforeHost(String url) {
         if (url.matches("(?s)jdbc:mariadb:([^?]*|[^=]*)@.*")) {
             // The driver would take the password for a port, and quote it.
             throw invalid("jdbc:mariadb: takes no user before the host. Add ?user=USER, or begin with mysql://");
         }
+    }
+
+    private static MySqlUrl parseJdbc(String url) {
+        refuseUserBeforeHost(url);
         String[] locationAndQuery = url.split("\\?", 2);
         List<String> own = new ArrayList<>();
         List<String> ofDriver = new ArrayList<>();
@@ -122,7 +137,7 @@ record MySqlUrl(Target target, Map<String, String> login, UrlOptions options) {
     }
 
     @SuppressWarnings("UnusedException") // The message of the cause may have a part of the password.
-    private static ServerAddress address(String text) {
+    static ServerAddress address(String text) {
         if (text.contains(",")) {
             throw invalid("it names several hosts. Name one, or use a JDBC URL");
         }
@@ -139,11 +154,7 @@ record MySqlUrl(Target target, Map<String, String> login, UrlOptions options) {
 
     private static SslMode sslMode(UrlOptions options, Optional<Path> ca) {
         SslMode mode = options.text("ssl-mode")
-                .map(text -> text.toUpperCase(Locale.ROOT).replace('-', '_'))
-                .map(name -> Arrays.stream(SslMode.values())
-                        .filter(known -> known.name().equals(name))
-                        .findFirst()
-                        .orElseThrow(() -> invalid("ssl-mode is one of " + Arrays.toString(SslMode.values()))))
+                .map(text -> SslMode.of(text, "ssl-mode"))
                 .orElse(ca.isPresent() ? SslMode.VERIFY_CA : SslMode.PREFERRED);
         if (ca.isPresent() && mode != SslMode.VERIFY_CA && mode != SslMode.VERIFY_IDENTITY) {
             throw invalid("ssl-mode=" + mode + " would ignore ssl-ca. Use VERIFY_IDENTITY or VERIFY_CA");
@@ -156,7 +167,7 @@ record MySqlUrl(Target target, Map<String, String> login, UrlOptions options) {
     }
 
     @SuppressWarnings("UnusedException") // The message of the cause may have a part of the password.
-    private static String decode(String text) {
+    static String decode(String text) {
         try {
             return URLDecoder.decode(text, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException quotesTheUrl) {
@@ -167,6 +178,14 @@ record MySqlUrl(Target target, Map<String, String> login, UrlOptions options) {
     private static IllegalArgumentException invalid(String problem) {
         return new IllegalArgumentException(
                 "invalid database URL: " + problem + ". Expected mysql://USER@HOST:PORT/DATABASE?OPTION=VALUE");
+    }
+
+    /** Returns this JDBC URL with the scheme {@code jdbc:mariadb:}. */
+    MySqlUrl withMariaDbScheme() {
+        Jdbc jdbc = (Jdbc) target;
+        String location = jdbc.location().replaceFirst("^jdbc:mysql:", "jdbc:mariadb:");
+        refuseUserBeforeHost(location);
+        return new MySqlUrl(new Jdbc(location, jdbc.driverOptions()), login, options);
     }
 
     /** Returns this URL with another {@code user} or {@code password}. */
@@ -182,7 +201,7 @@ record MySqlUrl(Target target, Map<String, String> login, UrlOptions options) {
             return "mysql://" + login.get("user") + "@" + server.address() + "/" + server.database();
         }
         // Connector/J also accepts a password before a host, and in parentheses. A ? in it would leave no path.
-        return ((Jdbc) target)
+        return (target instanceof Translated translated ? translated.original() : (Jdbc) target)
                 .location()
                 .replaceFirst("(?s)//.*@", "//")
                 .replaceFirst("(?s)[(;&=].*", "…")

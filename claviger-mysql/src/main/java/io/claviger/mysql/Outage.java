@@ -35,7 +35,7 @@ final class Outage {
         return Optional.ofNullable(failure).map(Failure::cause);
     }
 
-    private boolean hasLasted(long nanos) {
+    boolean hasLasted(long nanos) {
         Failure current = failure;
         return current != null && System.nanoTime() - current.sinceNanos() >= nanos;
     }

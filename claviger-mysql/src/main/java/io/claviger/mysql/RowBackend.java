@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 
 /** The client of a MySQL or MariaDB database. Thread-safe. */
 final class RowBackend implements LockBackend {
-    /** The time between two sweeps: 1 min. They also keep an idle connection open. */
+    /** The time between two sweeps: 1 min. They also keep an idle connection open, and notice a failover. */
     private static final long SWEEP_INTERVAL_NANOS = 60_000_000_000L;
 
     /** How long {@link #close} waits for a database that fails: 1 s. */
@@ -32,6 +32,7 @@ final class RowBackend implements LockBackend {
 
     private final MySqlSettings settings;
     private final StatementRunner runner;
+    private final PrimaryTracker primary;
     private final TimeSource time;
     private final Lanes lanes;
     private final WriteOrder writes = new WriteOrder();
@@ -39,7 +40,8 @@ final class RowBackend implements LockBackend {
     private final RowContext context;
     private volatile TimeSource.Timer nextSweep;
 
-    RowBackend(MySqlSettings settings, StatementRunner runner, TimeSource time) {
+    RowBackend(MySqlSettings settings, StatementRunner runner, PrimaryTracker primary, TimeSource time) {
+        this.primary = primary;
         this.settings = settings;
         this.runner = runner;
         this.time = time;
@@ -122,7 +124,7 @@ final class RowBackend implements LockBackend {
     private void sweep() {
         runner.tryOnce(
                         /* isUrgent= */ false, table -> {
-                            var unused = table.control();
+                            primary.track(table, table.control());
                             return table.sweep();
                         })
                 .whenComplete((deleted, failure) -> {

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A statement writes every row that its decision depends on, because a cluster compares only writes.
  *   <li>Each read ends in {@code FOR UPDATE}, by which proxies recognize a statement for the primary.
  *   <li>No statement leaves a setting on its connection.
+ *   <li>Without {@code autocommit}, a statement neither locks nor writes a row. A read then switches it on.
+ *   <li>An SQL firewall, such as Druid's, accepts each statement.
  * </ul>
  */
 final class RowTable {
@@ -75,12 +77,14 @@ final class RowTable {
     record Location(String database, boolean isGalera) {}
 
     private final MySqlConnection connection;
+    private final String database;
     private final String table;
     private final String controlTable;
     private final String select;
 
     RowTable(MySqlConnection connection, Location location) {
         this.connection = connection;
+        this.database = location.database();
         this.table = "`" + location.database().replace("`", "``") + "`.claviger";
         this.controlTable = table + "_control";
         // MySQL would keep waiting for a locked table after the client has gone, so that the retries would use up its
@@ -90,15 +94,20 @@ final class RowTable {
     }
 
     /** Checks the tables and the rights. Sweeps too, because a client may end before its first regular sweep. */
-    void check() throws SQLException {
-        var unusedRow = control();
+    ControlRow check() throws SQLException {
+        ControlRow control = control();
         for (String noOp : List.of(
                 "INSERT INTO " + table + " (id, stamp, version) SELECT '', 0, 0 FROM DUAL WHERE FALSE",
-                "UPDATE " + table + " SET stamp = 0 WHERE id = '' AND FALSE",
-                "UPDATE " + controlTable + " SET id = 0 WHERE id = 0 AND FALSE")) {
+                "UPDATE " + table + " SET stamp = 0 WHERE id = '' AND id IS NULL",
+                "UPDATE " + controlTable + " SET id = 0 WHERE id = 0 AND id IS NULL")) {
             var unused = connection.update(noOp);
         }
         var unused = sweep();
+        return control;
+    }
+
+    String database() {
+        return database;
     }
 
     MySqlConnection connection() {
@@ -110,7 +119,7 @@ final class RowTable {
     }
 
     Row read(byte[] id) throws SQLException {
-        Row row = query(columns(MAX_LOCKED_BYTES), table + " ON id = ?", MAX_LOCKED_BYTES, id, id)
+        Row row = query(columns(MAX_LOCKED_BYTES), table + " ON id = ? AND @@autocommit = 1", MAX_LOCKED_BYTES, id, id)
                 .get(0);
         return isLeftOut(row) ? readUnlocked(id) : row;
     }
@@ -120,6 +129,10 @@ final class RowTable {
         Row row = read(id);
         row.control().requireNoPause(connection, controlTable, sessionTtl);
         return row;
+    }
+
+    void startPauseIfDue(ControlRow control, Duration sessionTtl) throws SQLException {
+        control.startPauseIfDue(connection, controlTable, sessionTtl);
     }
 
     private Row readUnlocked(byte[] id) throws SQLException {
@@ -166,18 +179,27 @@ final class RowTable {
     /** Returns at least one row. If none matches, that row is absent. */
     private List<Row> query(String columns, String join, int maxBytes, byte[] idIfAbsent, Object... values)
             throws SQLException {
-        List<Row> rows = connection.query(
-                select + ", " + columns + " FROM " + ControlRow.subquery(controlTable) + " LEFT JOIN " + join
-                        + " FOR UPDATE",
-                result -> row(result, maxBytes, idIfAbsent),
-                values);
-        if (rows.isEmpty()) {
-            throw new ClassifiedSqlException(
-                    ConnectFailure.SCHEMA_MISSING,
-                    "the table claviger_control is empty, so the tables are incomplete. "
-                            + MySqlErrorClassifier.INSTALL_ADVICE);
+        String sql = select + ", " + columns + " FROM " + ControlRow.subquery(controlTable) + " LEFT JOIN " + join
+                + " FOR UPDATE";
+        for (int reads = 0; reads < 2; reads++) {
+            List<Row> rows = connection.query(sql, result -> row(result, maxBytes, idIfAbsent), values);
+            boolean commitsItself = rows.isEmpty()
+                    ? connection
+                            .query("SELECT @@autocommit LIMIT 1", row -> row.getBoolean(1))
+                            .get(0)
+                    : rows.get(0).control().commitsItself();
+            connection.confirmMode(commitsItself);
+            if (commitsItself && rows.isEmpty()) {
+                throw new ClassifiedSqlException(
+                        ConnectFailure.SCHEMA_MISSING,
+                        "the table claviger_control is empty, so the tables are incomplete. "
+                                + MySqlErrorClassifier.INSTALL_ADVICE);
+            } else if (commitsItself) {
+                return rows;
+            }
         }
-        return rows;
+        throw new SQLException(
+                "the connection ignores SET autocommit = 1, so no write would commit. Change that setting in the proxy or the server");
     }
 
     private static Row row(ResultSet result, int maxBytes, byte[] idIfAbsent) throws SQLException {
@@ -234,7 +256,11 @@ final class RowTable {
             sql.append(" AND " + NOW + " < ?");
             values.add(notAfter);
         }
-        if (connection.update(sql.toString(), values.toArray()) == 0) {
+        if (connection.update(sql + " AND @@autocommit = 1", values.toArray()) == 0) {
+            if (!connection.isModeConfirmed()) {
+                // The connection must not return to its pool inside a transaction.
+                var unused = control();
+            }
             throw new ConflictException();
         }
         return new Row(seen.id(), next.stamp(), next.version(), next.due(), next.state(), seen.control());

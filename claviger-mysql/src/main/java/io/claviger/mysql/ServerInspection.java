@@ -103,7 +103,7 @@ record ServerInspection(MySqlConnection connection, Map<String, String> variable
         if (is("wsrep_on", "ON") && !isMariaDb() && is("wsrep_sync_wait", "0")) {
             warnings.add("A node of this cluster may return outdated records. Set wsrep_sync_wait = 1");
         }
-        String setting = "Run: UPDATE claviger_control SET synchronous = %s WHERE id = 1";
+        String setting = "Run: UPDATE claviger_control SET synchronous = %s WHERE id = 1; COMMIT";
         if (is("wsrep_on", "ON") && !control.isSynchronous()) {
             warnings.add("The database is a Galera cluster, but the locks pause whenever a client reaches a node with"
                     + " another server_id. " + setting.formatted("TRUE"));

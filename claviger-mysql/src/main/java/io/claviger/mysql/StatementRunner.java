@@ -1,5 +1,6 @@
 package io.claviger.mysql;
 
+import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.client.internal.jdbc.ConnectionSource;
@@ -29,6 +30,11 @@ final class StatementRunner implements AutoCloseable {
     /** Work on the table. After a conflict it runs again, so it must begin with a read. */
     interface Work<T> {
         T run(RowTable table) throws SQLException;
+    }
+
+    /** Learns of each kept connection that has passed its check, before any task runs on it. */
+    interface ConnectionListener {
+        void connected(RowTable table, ServerInspection server, ControlRow control) throws SQLException;
     }
 
     private static final String THREAD_NAME = "claviger-mysql";
@@ -64,6 +70,7 @@ final class StatementRunner implements AutoCloseable {
     private final MySqlSettings settings;
     private final @Nullable PooledConnectionReservation reservation;
     private final Outage outage;
+    private final ConnectionListener listener;
     private final StatementQueue<Task<?>> queue = new StatementQueue<>();
     private final AtomicInteger unfinishedTasks = new AtomicInteger();
     private final CountDownLatch connected = new CountDownLatch(1);
@@ -78,7 +85,8 @@ final class StatementRunner implements AutoCloseable {
     /** 0 until a connection has passed its check. */
     private volatile int maxExtraConnections;
 
-    private StatementRunner(MySqlSettings settings) {
+    private StatementRunner(MySqlSettings settings, ConnectionListener listener) {
+        this.listener = listener;
         this.settings = settings;
         this.outage = new Outage(settings);
         this.reservation =
@@ -87,7 +95,11 @@ final class StatementRunner implements AutoCloseable {
 
     /** Starts to connect, and returns at once. */
     static StatementRunner start(MySqlSettings settings) {
-        StatementRunner runner = new StatementRunner(settings);
+        return start(settings, (table, server, control) -> {});
+    }
+
+    static StatementRunner start(MySqlSettings settings, ConnectionListener listener) {
+        StatementRunner runner = new StatementRunner(settings, listener);
         THREADS.execute(runner::keepConnected);
         later(runner::watch, WATCH_INTERVAL_NANOS);
         return runner;
@@ -216,11 +228,11 @@ final class StatementRunner implements AutoCloseable {
             RowTable.Location known = location;
             RowTable.Location found = new RowTable.Location(
                     known == null ? server.database() : known.database(), server.isMariaDbGalera());
-            new RowTable(connection, found).check();
+            RowTable table = new RowTable(connection, found);
+            listener.connected(table, server, table.check());
             location = found;
         } catch (SQLException failed) {
-            outage.failed(failed);
-            connection.inspectAfter(failed);
+            recordFailure(connection, failed);
             return false;
         }
         int half = settings.source().poolSize().orElse(2 * DEFAULT_EXTRA_CONNECTIONS) / 2;
@@ -228,6 +240,15 @@ final class StatementRunner implements AutoCloseable {
         outage.ended();
         connected.countDown();
         return true;
+    }
+
+    private void recordFailure(MySqlConnection connection, SQLException failed) {
+        outage.failed(failed);
+        if (MySqlErrorClassifier.needsNewConnection(failed, outage.hasLasted(SILENCE_NANOS))) {
+            connection.markBroken();
+        } else {
+            connection.inspect();
+        }
     }
 
     private void serve(MySqlConnection connection) throws InterruptedException {
@@ -344,10 +365,13 @@ final class StatementRunner implements AutoCloseable {
                 if (MySqlErrorClassifier.isConflict(failed)) {
                     return this::retry;
                 }
-                outage.failed(failed);
-                table.connection().inspectAfter(failed);
+                recordFailure(table.connection(), failed);
                 return () -> fail(MySqlErrorClassifier.ofCall(settings.source(), failed));
             } catch (RuntimeException | Error failed) {
+                if (!(failed instanceof ClavigerException)) {
+                    // A pool may have taken the connection back, and its wrapper throws.
+                    table.connection().inspect();
+                }
                 // The database has responded, for example with the pause.
                 outage.ended();
                 return () -> fail(failed);

@@ -9,6 +9,7 @@ import java.sql.Driver;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
@@ -48,6 +49,33 @@ final class UrlConnectionSource implements ConnectionSource {
         this.applicationLoader = applicationLoader;
     }
 
+    /** Adapts a JDBC URL to MariaDB's driver if the application has no other, and warns of the options for TLS that it ignores. */
+    static MySqlUrl forInstalledDriver(MySqlUrl url, Map<String, String> environment) {
+        if (!(url.target() instanceof MySqlUrl.Jdbc jdbc)) {
+            return url;
+        }
+        if (jdbc.location().startsWith("jdbc:mysql:")) {
+            UrlConnectionSource drivers = new UrlConnectionSource(url);
+            if (drivers.load(MYSQL_DRIVER).isPresent()
+                    || drivers.load(MARIADB_DRIVER).isEmpty()) {
+                return url;
+            }
+            // With this option, the URL was written for MariaDB's driver.
+            if (jdbc.driverOptions().stream().noneMatch(option -> option.startsWith("permitMysqlScheme"))) {
+                return ConnectorJUrlTranslator.translate(jdbc, url.options(), environment);
+            }
+        }
+        IgnoredTlsOptions.warn(jdbc);
+        return url.withMariaDbScheme();
+    }
+
+    /** Spring has the user in a property of its own, so a URL that was copied from there lacks it. */
+    boolean lacksUser() {
+        return !url.login().containsKey("user")
+                && !(url.target() instanceof MySqlUrl.Jdbc jdbc
+                        && (jdbc.location() + jdbc.driverOptions()).matches("(?is).*(user=|@).*"));
+    }
+
     /** Returns a source with another {@code user} or {@code password}. */
     UrlConnectionSource with(String property, String value) {
         if (value.isEmpty()) {
@@ -79,7 +107,7 @@ final class UrlConnectionSource implements ConnectionSource {
                             .orElseThrow(
                                     () -> missing("com.mysql:mysql-connector-j", ", or begin the URL with mysql://"))
                     : load(MARIADB_DRIVER).orElseThrow(() -> missing("org.mariadb.jdbc:mariadb-java-client", ""));
-        } else if (((MySqlUrl.Server) url.target()).ca().isPresent()) {
+        } else if (url.target() instanceof MySqlUrl.Server server && server.ca().isPresent()) {
             // Connector/J reads a CA only from a key store.
             driver = load(MARIADB_DRIVER)
                     .orElseThrow(() -> missing(
@@ -125,6 +153,10 @@ final class UrlConnectionSource implements ConnectionSource {
         }
         settings.put("connectTimeout", Long.toString(Math.max(1, timeout.toMillis())));
         settings.put("socketTimeout", Long.toString(Math.max(1, 2 * timeout.toMillis())));
+        if (url.target() instanceof MySqlUrl.Translated translated) {
+            settings.putAll(translated.properties());
+            return open(translated.server(), settings);
+        }
         return url.target() instanceof MySqlUrl.Jdbc jdbc
                 ? open(jdbc, settings)
                 : open((MySqlUrl.Server) url.target(), settings);
@@ -142,7 +174,7 @@ final class UrlConnectionSource implements ConnectionSource {
 
     private Connection open(MySqlUrl.Server server, Properties settings) throws SQLException {
         // MySQL's default login needs the server's key if there is no TLS.
-        settings.put("allowPublicKeyRetrieval", "true");
+        settings.putIfAbsent("allowPublicKeyRetrieval", "true");
         // A forged server could otherwise ask for the files of this host.
         Stream.of("allowLocalInfile", "allowLoadLocalInfile").forEach(name -> settings.put(name, "false"));
         Connection connection;

@@ -23,3 +23,5 @@ CREATE TABLE IF NOT EXISTS claviger_control (
 
 INSERT INTO claviger_control (id, format_version, server_id, synchronous, pause_seconds, paused_until)
 VALUES (1, 1, @@server_id, FALSE, 30, 0) ON DUPLICATE KEY UPDATE id = 1;
+
+COMMIT;

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,6 +38,9 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests pools, broken connections, TLS and several servers, in real time. */
 @Tag("full")
@@ -135,14 +139,15 @@ class ConnectionsE2eTest {
         }
     }
 
-    @Test
-    void M6_aClientLeavesAGaleraNodeWithoutAQuorum() {
-        // Such a node refuses all statements, but its connections stay valid.
+    /** A Galera node without a quorum; a dropped account; InnoDB that is read-only, twice; a full disk. */
+    @ParameterizedTest
+    @ValueSource(ints = {1047, 1142, 1015, 1036, 1114})
+    void M6_aClientReplacesAConnectionThatRespondsButOnlyFails(int error) {
         AtomicReference<Connection> cutOff = new AtomicReference<>();
         HookedDataSource.Hook node = (connection, sql, statement) -> {
             cutOff.compareAndSet(null, InVirtualDatabase.isWrite(sql) ? connection : null);
             if (connection.equals(cutOff.get())) {
-                throw new SQLException("WSREP has not yet prepared node for application use", "08S01", 1047);
+                throw new SQLException("refused", "HY000", error);
             }
             return statement.call();
         };
@@ -151,6 +156,25 @@ class ConnectionsE2eTest {
                 LockClient client = connect(HookedDataSource.of(pool, node), Duration.ofSeconds(15))) {
             assertThat(client.lock("x").tryAcquire()).isPresent();
             assertThat(cutOff.get()).isNotNull();
+        }
+    }
+
+    /** A killed query; a missing table; a locked table. A busy pool might have no other connection. */
+    @ParameterizedTest
+    @CsvSource({"1317, 1", "1146, 6", "1205, 6"})
+    void M6_aClientKeepsItsConnectionIfAnotherWouldNotHelp(int error, int failures) {
+        List<Connection> writers = new CopyOnWriteArrayList<>();
+        HookedDataSource.Hook failing = (connection, sql, statement) -> {
+            if (InVirtualDatabase.isWrite(sql) && writers.add(connection) && writers.size() <= failures) {
+                throw new SQLException("refused", "HY000", error);
+            }
+            return statement.call();
+        };
+        try (HikariDataSource pool = VirtualDatabase.pool(
+                        server.jdbcUrl("mariadb", database), config -> config.setMaximumPoolSize(1));
+                LockClient client = connect(HookedDataSource.of(pool, failing), Duration.ofSeconds(15))) {
+            assertThat(client.lock("x").tryAcquire()).isPresent();
+            assertThat(writers).hasSizeGreaterThan(failures).containsOnly(writers.get(0));
         }
     }
 

@@ -8,9 +8,13 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.kv.Value;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the control row: the pause after a failover or a restore, and the format. */
 @SuppressWarnings("MemberName")
@@ -42,6 +46,37 @@ class PauseTest extends InVirtualDatabase {
         sql(FAILOVER);
         assertThat(secondsUntilGrant(old)).isBetween(30, 31);
         assertThat(remainingPause()).isZero();
+    }
+
+    @Test
+    void M3_anIdleClientOfThePreviousPrimaryStartsThePause() {
+        AtomicBoolean hasFailedOver = new AtomicBoolean();
+        var unused = database.open((connection, sql, statement) -> {
+            try (Statement set = connection.createStatement()) {
+                // On MariaDB, a session can have its own id. The connection stays, as behind a proxy.
+                set.execute("SET server_id = " + (hasFailedOver.get() ? "77" : "@@global.server_id"));
+            }
+            return statement.call();
+        });
+        a.close();
+        b.close();
+        hasFailedOver.set(true);
+        database.jump(Duration.ofMinutes(1));
+        assertThat(sql("SELECT server_id, paused_until > 0 FROM claviger_control"))
+                .isEqualTo("77\t1");
+    }
+
+    /** The tables are a copy of those of the server 77, or a restored backup. */
+    @ParameterizedTest
+    @ValueSource(strings = {"77", "NULL"})
+    void M3_noOtherIdleClientUsesThePauseUp(String knownServer) {
+        sql("UPDATE claviger_control SET server_id = " + knownServer);
+        assertThat(database.open().holders("x")).isEmpty();
+        for (int sweeps = 0; sweeps < 3; sweeps++) {
+            database.jump(Duration.ofMinutes(1));
+        }
+        assertThat(remainingPause()).hasSeconds(30);
+        assertThat(sql("SELECT server_id FROM claviger_control")).isEqualTo(knownServer);
     }
 
     @Test

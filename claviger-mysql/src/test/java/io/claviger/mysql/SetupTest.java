@@ -19,9 +19,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -193,5 +198,70 @@ class SetupTest {
                             engine -> assertThat(engine).endsWith("ALTER TABLE claviger_control ENGINE=InnoDB"),
                             pause -> assertThat(pause).contains("SET synchronous = FALSE"));
         }
+    }
+
+    @Test
+    void M2_writesCommitAlthoughTheDriverIsWrongAboutTheMode() throws Exception {
+        try (HikariDataSource pool = VirtualDatabase.pool(server.jdbcUrl("mysql", database), config -> {
+            config.setMaximumPoolSize(1);
+            config.setConnectionInitSql("SET autocommit = 0");
+        })) {
+            assertWorks(MySqlConfig.of(pool).toBuilder()
+                    .connectTimeout(Duration.ofSeconds(60))
+                    .build());
+            assertThat(server.sql(database, "SELECT COUNT(*) FROM claviger")).isEqualTo("2");
+            try (Connection returned = pool.getConnection();
+                    Statement statement = returned.createStatement();
+                    ResultSet mode = statement.executeQuery("SELECT CONCAT(@@autocommit + 0, @@in_transaction)")) {
+                assertThat(mode.next()).isTrue();
+                assertThat(mode.getString(1)).as("the connection is as it was").isEqualTo("00");
+            }
+        }
+    }
+
+    @Test
+    void M2_aWriteCommitsIfTheModeHasChangedSinceItsRead() {
+        AtomicBoolean changed = new AtomicBoolean();
+        HookedDataSource.Hook anotherConnection = (connection, sql, statement) -> {
+            if (InVirtualDatabase.isWrite(sql) && !changed.getAndSet(true)) {
+                try (Statement set = connection.createStatement()) {
+                    set.execute("SET autocommit = 0");
+                }
+            }
+            return statement.call();
+        };
+        try (HikariDataSource pool = VirtualDatabase.pool(server.jdbcUrl("mysql", database), config -> {});
+                LockClient client = MySqlConfig.of(HookedDataSource.of(pool, anotherConnection)).toBuilder()
+                        .connectTimeout(Duration.ofSeconds(60))
+                        .build()
+                        .connect()) {
+            assertThat(client.lock("x").tryAcquire()).isPresent();
+            assertThat(server.sql(database, "SELECT COUNT(*) FROM claviger")).isEqualTo("1");
+        }
+    }
+
+    @Test
+    void theScriptCommits() {
+        String other = server.newDatabase("SET autocommit = 0;\n" + MySqlSchema.sql());
+        assertThat(server.sql(other, "SELECT COUNT(*) FROM claviger_control")).isEqualTo("1");
+    }
+
+    @Test
+    void aClientLogsItsDatabaseAndEachUnsafeSettingOnce() {
+        List<String> lines = new CopyOnWriteArrayList<>();
+        Logger logger = Logger.getLogger("io.claviger.mysql");
+        logger.setFilter(line -> lines.add(line.getLevel() + " " + line.getMessage()));
+        try (LockClient client = MySqlConfig.of(urlOfNewUser("ALL"), Map.of("MYSQL_PWD", "p@ss/word"))
+                .connect()) {
+            server.sql(database, "KILL USER " + database);
+            assertThat(client.lock("x").tryAcquire()).isPresent();
+        } finally {
+            logger.setFilter(null);
+        }
+        assertThat(lines)
+                .satisfiesExactly(
+                        place -> assertThat(place).startsWith("INFO The locks are in the database '" + database + "'"),
+                        flush ->
+                                assertThat(flush).startsWith("WARNING").endsWith("innodb_flush_log_at_trx_commit = 1"));
     }
 }

@@ -1,15 +1,22 @@
 package io.claviger.shedlock;
 
+import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.UnavailableException;
+import io.claviger.internal.ConnectDetails;
+import io.claviger.internal.PauseWait;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
+import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +27,10 @@ import org.jspecify.annotations.Nullable;
  * interrupted before another node can get the lock, and a warning names the lock and the reason.
  *
  * <p>A job that runs longer than {@code lockAtMostFor} causes a warning, but is not interrupted.
+ *
+ * <p>While MySQL or MariaDB pauses its locks after a failover, a job waits for the end of that pause. It fails instead where a
+ * late start could repeat it: with {@link #alongWith}, and behind a {@link KeepAliveLockProvider} if the wait would use half
+ * of {@code lockAtMostFor}.
  */
 public final class ClavigerLockProvider implements ExtensibleLockProvider {
     private final LockClient client;
@@ -60,9 +71,38 @@ public final class ClavigerLockProvider implements ExtensibleLockProvider {
     public Optional<SimpleLock> lock(LockConfiguration wanted) {
         Duration atLeast = wanted.getLockAtLeastFor();
         LockOptions options = atLeast.isZero() ? LockOptions.DEFAULT : LockOptions.atLeast(atLeast);
-        return client.lock(wanted.getName(), options)
-                .tryAcquire()
+        return tryAfterPause(client.lock(wanted.getName(), options), wanted)
                 .flatMap(lease -> other == null ? Optional.of(hold(lease, wanted)) : holdBoth(lease, other, wanted));
+    }
+
+    private Optional<Lease> tryAfterPause(DistributedLock lock, LockConfiguration config) {
+        PauseWait pause = new PauseWait();
+        while (true) {
+            try {
+                return lock.tryAcquire();
+            } catch (UnavailableException failed) {
+                // The nodes that have only the other provider do not wait, and may have run the job by then.
+                if (other != null || !pause.retriesAfter(failed) || endsKeepAlive(config, failed)) {
+                    throw failed;
+                }
+            }
+        }
+    }
+
+    /**
+     * ShedLock's wrapper first extends a lock at half of {@code lockAtMostFor} after the grant. It stops instead if the whole of
+     * that time has passed since the job was due, and the lock would then end under the running job.
+     */
+    private static boolean endsKeepAlive(LockConfiguration config, UnavailableException paused) {
+        Instant firstExtension = ClockProvider.now()
+                .plus(ConnectDetails.of(paused).pauseLeft())
+                .plus(PauseWait.MARGIN)
+                .plus(config.getLockAtMostFor().dividedBy(2));
+        String wrapper = KeepAliveLockProvider.class.getName();
+        return firstExtension.isAfter(config.getLockAtMostUntil())
+                && StackWalker.getInstance()
+                        .walk(frames ->
+                                frames.anyMatch(frame -> frame.getClassName().equals(wrapper)));
     }
 
     /** Claviger's lock comes first, because only it can be released without its minimum time. */

@@ -8,9 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.UnavailableException;
 import io.claviger.fence.StaleTokenException;
 import io.claviger.fixtures.TestMySql;
 import io.claviger.mysql.MySqlSchema;
+import io.claviger.shedlock.ClavigerLockProvider;
 import io.claviger.testkit.FaultProxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -19,12 +21,18 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,8 +46,10 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
+import reactor.core.publisher.Mono;
 
 /** Tests applications whose locks are in a real MariaDB. */
 @Tag("full") // starts a database
@@ -80,6 +90,27 @@ class MySqlLocksE2eTest {
         public void write(String key, Runnable work) {
             work.run();
         }
+    }
+
+    static class Nightly {
+        @Scheduled(cron = "0 0 3 * * *")
+        @Locked(value = "blocking", skip = true)
+        public String blocking() {
+            return "ran";
+        }
+
+        @Scheduled(cron = "0 0 3 * * *")
+        @Locked(value = "reactive", skip = true)
+        public Mono<String> reactive() {
+            return Mono.just("ran");
+        }
+
+        @Scheduled(cron = "0 0 3 * * *")
+        @Locked(value = "limited", skip = true, maxWait = "0s")
+        public void limited() {}
+
+        @Locked(value = "unscheduled", skip = true)
+        public void unscheduled() {}
     }
 
     private String sql(String script) {
@@ -130,6 +161,45 @@ class MySqlLocksE2eTest {
                     sql("UPDATE claviger_fence SET token = token * 2");
                     assertThatThrownBy(() -> orders.charge(2)).hasRootCauseInstanceOf(StaleTokenException.class);
                     assertThat(sql("SELECT id FROM charge")).isEqualTo("1");
+                });
+    }
+
+    @Test
+    void M3_scheduledJobsOutlastThePause_unlessTheyHaveALimit() {
+        sql("UPDATE claviger_control SET pause_seconds = 3600, server_id = 77");
+        runner.withBean(Nightly.class)
+                .withPropertyValues("claviger.url=datasource:?connect-timeout=1s")
+                .run(context -> {
+                    await().until(() -> health(context).equals(Status.UP));
+                    Nightly nightly = context.getBean(Nightly.class);
+                    ClavigerLockProvider provider = new ClavigerLockProvider(context.getBean(LockClient.class));
+                    LockConfiguration job =
+                            new LockConfiguration(Instant.now(), "job", Duration.ofMinutes(1), Duration.ZERO);
+                    ScheduledExecutorService threads = Executors.newScheduledThreadPool(2);
+                    try {
+                        List<Future<String>> waiting = List.of(
+                                threads.submit(nightly::blocking),
+                                nightly.reactive().toFuture(),
+                                threads.submit(() ->
+                                        provider.lock(job).map(lock -> "ran").orElse("skipped")));
+                        for (Runnable call : List.<Runnable>of(
+                                nightly::limited,
+                                nightly::unscheduled,
+                                () -> new KeepAliveLockProvider(provider, threads).lock(job),
+                                () -> provider.alongWith(any -> Optional.empty())
+                                        .lock(job))) {
+                            assertThatThrownBy(call::run)
+                                    .isInstanceOf(UnavailableException.class)
+                                    .hasMessageContaining("the locks pause");
+                        }
+                        assertThat(waiting).noneMatch(Future::isDone);
+                        sql("UPDATE claviger_control SET paused_until = 0");
+                        for (Future<String> result : waiting) {
+                            assertThat(result.get()).isEqualTo("ran");
+                        }
+                    } finally {
+                        threads.shutdownNow();
+                    }
                 });
     }
 

@@ -61,12 +61,10 @@ public final class MySqlBackend extends DatabaseBackend {
     }
 
     private synchronized MySqlConfig parsed() {
-        if (url().startsWith("jdbc:mysql:")) {
-            throw malformed("jdbc:mysql: needs MySQL's Connector/J, which Claviger does not include."
-                    + " Write mysql://USER@HOST/DATABASE, and set TLS with ssl-mode");
-        }
+
         if (parsed == null) {
             LibraryLogSilencer.install();
+            MySqlWarningPrinter.install();
             try {
                 parsed = MariaDbDriverLoader.parse(url());
             } catch (IllegalArgumentException e) {
@@ -98,6 +96,12 @@ public final class MySqlBackend extends DatabaseBackend {
     }
 
     private void refuseTlsOptions(ConnectionOptions options) {
+        if (url().startsWith("jdbc:mysql:")) {
+            String verified = "sslMode=VERIFY_IDENTITY";
+            refuse("--tls-cert", options.tlsCert.isPresent(), verified + "&clientCertificateKeyStoreUrl=file:FILE");
+            refuse("--tls-ca", options.tlsCa.isPresent(), verified + "&trustCertificateKeyStoreUrl=file:FILE");
+            refuse("--tls", options.tls.isPresent(), options.isTls() ? verified : "sslMode=DISABLED");
+        }
         boolean isJdbc = url().startsWith("jdbc:");
         String verified = isJdbc ? "sslMode=verify-full" : "ssl-mode=VERIFY_IDENTITY";
         String plain = isJdbc ? "sslMode=disable" : "ssl-mode=DISABLED";

@@ -3,6 +3,7 @@ package io.claviger.cli.doctor;
 import io.claviger.ClavigerException;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.DatabaseBackend;
+import io.claviger.cli.command.MySqlWarningPrinter;
 import io.claviger.cli.command.PostgresBackend;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.RemoteAdmin;
@@ -10,10 +11,16 @@ import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.postgresql.PostgresSchema;
 import io.claviger.wire.ProtocolTexts;
 import io.claviger.wire.ProtocolTexts.Durability;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /** Checks whether the commands of this host can use their database: the login, the schema, the rights and the settings. */
 final class DatabaseCheck {
+
+    /** The waiters of an election among three instances. */
+    private static final int COSTLY_QUEUE = 2;
 
     private DatabaseCheck() {}
 
@@ -28,7 +35,13 @@ final class DatabaseCheck {
                 return true;
             }
             findings.ok("It is writable and has Claviger's tables, and this user may read and write them");
-            admin.warnings().forEach(findings::fault);
+            for (String warning : admin.warnings()) {
+                findings.fault(warning);
+                MySqlWarningPrinter.omit(warning);
+            }
+            if (status.waiters() >= COSTLY_QUEUE) {
+                mentionLongestQueue(admin, findings);
+            }
             // The request for a lock would only wait for the end of the pause.
             Optional<String> pause = database.pause(connection);
             pause.ifPresent(text -> findings.fault("No lock can be granted yet: " + text
@@ -38,6 +51,19 @@ final class DatabaseCheck {
         } catch (ClavigerException failed) {
             findings.fault(String.valueOf(failed.getMessage()));
             return false;
+        }
+    }
+
+    /** Each member of a queue rewrites the whole row at its heartbeat, so the cost grows with the square of their number. */
+    private static void mentionLongestQueue(RemoteAdmin admin, FindingsPrinter findings) {
+        NavigableMap<Integer, String> namesByWaiters = new TreeMap<>();
+        admin.forEachLock("", lock -> namesByWaiters.putIfAbsent(lock.waiting(), lock.name()));
+        Map.Entry<Integer, String> longest =
+                namesByWaiters.tailMap(COSTLY_QUEUE, true).lastEntry();
+        if (longest != null) {
+            findings.ok("'" + longest.getValue() + "' has " + longest.getKey() + " waiters. If they stay, as in an"
+                    + " election, their heartbeats fill the binary log: about 0.07 GB a day for 3 instances, and 5 GB"
+                    + " for 30. A longer session-ttl reduces that");
         }
     }
 

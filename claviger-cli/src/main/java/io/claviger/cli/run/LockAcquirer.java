@@ -18,6 +18,7 @@ import io.claviger.cli.process.Signals;
 import io.claviger.client.CommandExit;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Durations;
+import io.claviger.internal.PauseWait;
 import io.claviger.once.JobStart;
 import java.time.Duration;
 import java.util.List;
@@ -31,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +75,8 @@ final class LockAcquirer implements AutoCloseable {
     /** Whether that failure allows another request only in an outage. */
     private boolean unreachable;
 
+    private volatile Predicate<Throwable> retriesInPause = failure -> false;
+
     /** @param reporter prints a line for the user */
     LockAcquirer(
             LockSelection selection, ConnectionSettings connection, CliContext context, Consumer<String> reporter) {
@@ -86,6 +90,12 @@ final class LockAcquirer implements AutoCloseable {
     interface LeaseCheck {
         /** Returns whether the leases are valid for long enough. <b>May block</b> for a renewal. */
         boolean isEnough(MultiLease leases) throws EarlyExitException, InterruptedException;
+    }
+
+    /** Lets a single try wait for the end of MySQL's pause, unless a person has started it and can repeat it. */
+    void outlastPause() {
+        PauseWait pause = new PauseWait();
+        retriesInPause = failure -> pause.retriesAfter(failure) && !Terminal.isInteractive();
     }
 
     /** Returns the client that has granted the locks. */
@@ -253,10 +263,7 @@ final class LockAcquirer implements AutoCloseable {
             }
             MultiLock locks = selection.of(opened);
             Optional<JobInvocation> job = selection.job();
-            job.ifPresent(started -> started.begin(client()));
-            Optional<MultiLease> granted = limit.isPresent()
-                    ? locks.acquire(limit.get().isNegative() ? Duration.ZERO : limit.get())
-                    : Optional.of(locks.acquire());
+            Optional<MultiLease> granted = acquireAfterPause(locks, limit);
             unused = granted.orElse(null);
             boolean isDone = granted.isEmpty()
                     && job.filter(JobInvocation::isDoneWithoutLock).isPresent();
@@ -270,6 +277,23 @@ final class LockAcquirer implements AutoCloseable {
         } catch (Error e) {
             // Without this event, the main thread would wait forever.
             events.add(new RunLoopEvent.AcquireFailed(new IllegalStateException(e.toString(), e)));
+        }
+    }
+
+    private Optional<MultiLease> acquireAfterPause(MultiLock locks, Optional<Duration> limit)
+            throws InterruptedException {
+        while (true) {
+            selection.job().ifPresent(started -> started.begin(client()));
+            try {
+                return limit.isPresent()
+                        ? locks.acquire(limit.get().isNegative() ? Duration.ZERO : limit.get())
+                        : Optional.of(locks.acquire());
+            } catch (UnavailableException failed) {
+                // Any other wait has reached its limit, such as the job's next time.
+                if (!selection.waitLimit().orElse(Duration.ZERO).isZero() || !retriesInPause.test(failed)) {
+                    throw failed;
+                }
+            }
         }
     }
 

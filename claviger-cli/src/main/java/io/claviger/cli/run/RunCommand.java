@@ -130,6 +130,9 @@ public final class RunCommand extends CliCommand {
                 .orElse(locks);
         ConnectionSettings connection = connection(command.get(0));
         try (LockAcquirer acquirer = new LockAcquirer(selection, connection, context, this::printError)) {
+            if (locking.waiting.limit.isEmpty() && !options.hasConnectTimeout()) {
+                acquirer.outlastPause();
+            }
             LockedCommand.require(
                     command.get(0), Optional.ofNullable(context.environment().get("PATH")));
             // Without the option, the command inherits the variable, if it is set.

@@ -21,7 +21,7 @@ final class MySqlScript {
     }
 
     static String pause() {
-        return MySqlSchema.pauseSql() + ";\n";
+        return MySqlSchema.pauseSql() + ";\nCOMMIT;\n";
     }
 
     private static String grants(String list) {

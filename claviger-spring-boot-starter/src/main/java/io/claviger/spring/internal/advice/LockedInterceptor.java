@@ -5,6 +5,7 @@ import io.claviger.ClavigerException;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.UnavailableException;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.holds.SharedLease;
 import io.claviger.spring.LockBusyException;
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -77,7 +79,7 @@ final class LockedInterceptor implements MethodInterceptor {
         Optional<SharedLease> threadLease = LockedMethodHold.share(request.target());
         Optional<SharedLease> held = threadLease.or(() -> scheduled
                 .map(StandByJob::acquire)
-                .orElseGet(() -> acquire(request.lock(), request.method().maxWait(job)))
+                .orElseGet(() -> acquire(request, request.method().maxWait(job)))
                 .map(lease -> new SharedLease(lease, request.target())));
         if (held.isEmpty()) {
             boolean standsBy = scheduled.filter(wait -> !wait.hasTimedOut()).isPresent();
@@ -182,12 +184,20 @@ final class LockedInterceptor implements MethodInterceptor {
         return result;
     }
 
-    private static Optional<Lease> acquire(DistributedLock lock, Optional<Duration> maxWait) {
-        try {
-            return maxWait.isPresent() ? lock.acquire(maxWait.get()) : Optional.of(lock.acquire());
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new LockBusyException("interrupted while waiting for the lock '" + lock.name() + "'");
+    private static Optional<Lease> acquire(MethodLockRequest request, Optional<Duration> maxWait) {
+        DistributedLock lock = request.lock();
+        Predicate<Throwable> retries = request.newRetries();
+        while (true) {
+            try {
+                return maxWait.isPresent() ? lock.acquire(maxWait.get()) : Optional.of(lock.acquire());
+            } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+                throw new LockBusyException("interrupted while waiting for the lock '" + lock.name() + "'");
+            } catch (UnavailableException failed) {
+                if (!retries.test(failed)) {
+                    throw failed;
+                }
+            }
         }
     }
 

@@ -43,6 +43,9 @@ public final class LockedMethod {
     private final Optional<Duration> maxWait;
     private final Optional<RunOnceJobSettings> job;
 
+    /** Whether the method is scheduled, and tries its lock only once. A run-once job stands by instead. */
+    private final boolean outlastsPause;
+
     /**
      * Reads the settings of a method.
      *
@@ -72,6 +75,8 @@ public final class LockedMethod {
                     text(settings.keep()).map(Durations::parseRetention),
                     placeholders,
                     beans);
+            this.outlastsPause =
+                    settings.skip() && limit.isEmpty() && job.isEmpty() && MethodCronSchedule.isScheduled(method);
         } catch (IllegalArgumentException invalid) {
             throw new InvalidSettingException(location() + ": " + invalid.getMessage(), "Correct the annotation.");
         }
@@ -274,7 +279,8 @@ public final class LockedMethod {
                     client,
                     lock,
                     targetOf(client, lock),
-                    job.map(once -> once.calls(client, lock.name(), name.isConstant(), arguments, isShuttingDown)));
+                    job.map(once -> once.calls(client, lock.name(), name.isConstant(), arguments, isShuttingDown)),
+                    () -> outlastsPause && !isShuttingDown.getAsBoolean());
         } catch (IllegalArgumentException failed) {
             throw new IllegalArgumentException(location() + ": " + failed.getMessage(), failed);
         }

@@ -11,7 +11,9 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Queues inner calls for the leases on one name that a reactive transaction or an enclosing call holds, and that no
@@ -28,8 +30,11 @@ final class NestedCallLeaseQueue {
     /**
      * Returns a share of an idle lease or a new grant, whichever comes first. The result is empty if the timeout
      * has passed. Cancelling the future withdraws the request.
+     *
+     * @param retries tells whether to repeat a request that has failed
      */
-    CompletableFuture<Optional<SharedLease>> take(LockTarget target, DistributedLock lock, Optional<Duration> maxWait) {
+    CompletableFuture<Optional<SharedLease>> take(
+            LockTarget target, DistributedLock lock, Optional<Duration> maxWait, Predicate<Throwable> retries) {
         CompletableFuture<Optional<SharedLease>> result = new CompletableFuture<>();
         Waiter waiter = new Waiter(target, result, new CompletableFuture<>());
         waiters.add(waiter);
@@ -39,29 +44,41 @@ final class NestedCallLeaseQueue {
         });
         serve(waiter);
         if (!result.isDone()) {
-            try {
-                request(waiter, lock, maxWait);
-            } catch (RuntimeException refused) {
-                result.completeExceptionally(refused);
-            }
+            request(waiter, lock, maxWait, retries);
         }
         return result;
     }
 
-    private static void request(Waiter waiter, DistributedLock lock, Optional<Duration> maxWait) {
-        if (maxWait.isPresent()) {
-            follow(waiter, lock.acquireAsync(maxWait.get()), lease -> lease);
-        } else {
-            follow(waiter, lock.acquireAsync(), Optional::of);
+    private static void request(
+            Waiter waiter, DistributedLock lock, Optional<Duration> maxWait, Predicate<Throwable> retries) {
+        Consumer<Throwable> onFailure = failure -> {
+            if (retries.test(failure)) {
+                request(waiter, lock, maxWait, retries);
+            } else {
+                waiter.result.completeExceptionally(failure);
+            }
+        };
+        try {
+            if (maxWait.isPresent()) {
+                follow(waiter, lock.acquireAsync(maxWait.get()), lease -> lease, onFailure);
+            } else {
+                follow(waiter, lock.acquireAsync(), Optional::of, onFailure);
+            }
+        } catch (RuntimeException refused) {
+            waiter.result.completeExceptionally(refused);
         }
     }
 
-    private static <T> void follow(Waiter waiter, CompletableFuture<T> request, Function<T, Optional<Lease>> grant) {
+    private static <T> void follow(
+            Waiter waiter,
+            CompletableFuture<T> request,
+            Function<T, Optional<Lease>> grant,
+            Consumer<Throwable> onFailure) {
         UserCallbacks.continueCall(waiter.result, request, (value, failure) -> {
             if (failure == null) {
                 complete(waiter, grant.apply(value));
             } else if (!waiter.withdrawn.isDone()) {
-                waiter.result.completeExceptionally(failure);
+                onFailure.accept(failure);
             }
         });
         waiter.withdrawn.thenRun(() -> request.cancel(true));

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscription;
@@ -53,6 +54,7 @@ public final class ReactiveLockOperator {
     private final LockedMethod method;
     private final DistributedLock lock;
     private final LockTarget target;
+    private final Predicate<Throwable> retries;
     private final Optional<RunOnceJobCall> job;
     private final Optional<StandByJob> scheduled;
     private final MethodBody body;
@@ -68,6 +70,7 @@ public final class ReactiveLockOperator {
         this.method = request.method();
         this.lock = request.lock();
         this.target = request.target();
+        this.retries = request.newRetries();
         this.job = request.newJob();
         this.scheduled = scheduled;
         this.body = body;
@@ -167,7 +170,7 @@ public final class ReactiveLockOperator {
         job.ifPresent(started -> started.start().begin());
         CompletableFuture<Optional<SharedLease>> acquired = scheduled
                 .map(this::acquireForStandBy)
-                .orElseGet(() -> leaseQueue.take(target, lock, method.maxWait(job)));
+                .orElseGet(() -> leaseQueue.take(target, lock, method.maxWait(job), retries));
         CompletableFuture<Optional<SharedLease>> ready = acquired.thenCompose(this::beginJob);
         work.whenEnded().thenRun(() -> {
             acquired.cancel(true);

@@ -1,0 +1,36 @@
+package io.claviger.mysql;
+
+import io.claviger.client.internal.jdbc.ConnectionSource;
+import java.lang.System.Logger.Level;
+import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.Set;
+
+/** Logs the database of a client, and each unsafe setting of its servers, once. Used by the thread that connects. */
+final class ServerAnnouncer {
+    private static final System.Logger LOG = System.getLogger("io.claviger.mysql");
+
+    private final ConnectionSource source;
+    private final Set<String> logged = new HashSet<>();
+
+    ServerAnnouncer(ConnectionSource source) {
+        this.source = source;
+    }
+
+    void announce(ServerInspection server, String database, ControlRow control) {
+        log(Level.INFO, "The locks are in the database '" + database + "' of " + source);
+        try {
+            server.warnings(control).forEach(warning -> log(Level.WARNING, warning));
+        } catch (SQLException failed) {
+            // A proxy may refuse this query although locks work.
+            LOG.log(Level.DEBUG, "cannot check the settings of " + source, failed);
+        }
+    }
+
+    private void log(Level level, String text) {
+        if (logged.add(text)) {
+            // The user can be a login with an encoded colon.
+            LOG.log(level, text.replaceFirst("(?s)//.*@", "//").replaceAll("\\p{Cc}", "?"));
+        }
+    }
+}
