@@ -153,6 +153,7 @@ public final class MySqlRun {
         if (servers instanceof ReplicatedMySql pair) {
             all.add(new Fault("crash", COSTLY, keepingLocks(this::crash)));
             all.add(new Fault("failover", COSTLY, details -> failOver(pair, details)));
+            all.add(new Fault("idle-failover", COSTLY, details -> failOverWhileIdle(pair, details)));
             all.add(new Fault("restore", COSTLY, this::restore));
         } else if (servers instanceof GaleraCluster cluster) {
             all.add(new Fault("node-cut-off", COSTLY, losingNode(cluster, cluster::cutOff, "was cut off")));
@@ -305,6 +306,24 @@ public final class MySqlRun {
         String outcome = loseGrants(details, () -> pair.failOver(relay));
         pair.restartFormerPrimary();
         return "kill -9 of the primary, and promotion of a lagging replica" + outcome;
+    }
+
+    /** The load is kept out meanwhile, because its first write would start the pause. */
+    private String failOverWhileIdle(ReplicatedMySql pair, Random details) throws IOException, InterruptedException {
+        prepareLoss();
+        pair.makeLaggingReplica(100 + details.nextInt(300));
+        relay.keepOut();
+        load.expectLostWrites();
+        records.ifPresent(LinearizabilityWorkload::expectLostWrites);
+        boolean overlapped =
+                new IdleFailover(pair, load, SESSION_SECONDS).run(counts.getOrDefault("idle-failover", 0) % 2 == 1);
+        overlaps += overlapped ? 1 : 0;
+        relay.route(servers.writable());
+        load.beginNewRecords();
+        checkService();
+        var unused = load.takeLosses();
+        pair.restartFormerPrimary();
+        return "a failover with idle clients, one of which had reached the new primary early";
     }
 
     private String restore(Random details) throws IOException, InterruptedException {

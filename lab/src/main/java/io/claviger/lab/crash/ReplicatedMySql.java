@@ -56,6 +56,12 @@ final class ReplicatedMySql implements MySqlServers {
         replica.sql("STOP REPLICA", "RESET REPLICA ALL");
     }
 
+    /** Lets the replica accept writes before its promotion, as the copy of a planned switch often does, and returns it. */
+    MySqlServer openReplica() throws IOException {
+        replica.sql("SET GLOBAL read_only = OFF");
+        return replica;
+    }
+
     /** Copies the tables, and returns the file and the position of the binary log that belong to the copy. */
     private List<String> copyTables() throws IOException, InterruptedException {
         Path dump = folder.resolve("replica.sql");
