@@ -55,10 +55,14 @@ class HelmCase(unittest.TestCase):
 
 
 class ValuesTest(HelmCase):
-    def test_the_schema_the_defaults_and_the_reference_have_the_same_values(self):
+    def test_each_value_of_the_schema_has_a_default_and_a_comment(self):
         known = set(json.loads((CHART / "values.schema.json").read_text())["properties"])
-        self.assertEqual(known - {"global", "enabled"}, set(yaml.safe_load((CHART / "values.yaml").read_text())))
-        self.assertEqual(known - set(re.findall(r"`(\w+)", (ROOT / "docs/reference/chart.md").read_text())), set())
+        values = (CHART / "values.yaml").read_text()
+        of_subchart = {"global", "enabled"}
+        self.assertEqual(known - of_subchart, set(yaml.safe_load(values)))
+        self.assertEqual(known - of_subchart, set(re.findall(r"^# \S.*\n(\w+):", values, re.MULTILINE)))
+        for name in of_subchart:
+            self.assertRegex(values, f'# .*"{name}"')
 
     def test_each_value_has_an_effect(self):
         def without(values, name):

@@ -32,8 +32,8 @@ class GeneratedPagesTest {
         assertThat(section(page, "`GET /api/v1/requests/{id}`"))
                 .contains("`queued`")
                 .doesNotContain("`limit_reached`");
-        assertThat(section(page, "`GET /api/v1/locks`")).contains("clients, visibility, time", "400, 401, 503");
-        assertThat(page).containsOnlyOnce("`client` describes").containsOnlyOnce("Chosen by the client");
+        assertThat(section(page, "`GET /api/v1/changes`")).contains("400, 401, 403, 429, 431, 503");
+        assertThat(page).containsOnlyOnce("Chosen by the client");
     }
 
     private static String section(String page, String heading) {

@@ -20,36 +20,24 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Builds {@code docs/reference/routes.md} from the server's three OpenAPI files. */
+/** Builds {@code docs/reference/routes.md} from the OpenAPI file of the API for locks and records. */
 final class RoutesPage {
     private static final Path FOLDER = Path.of("../claviger-server/src/main/resources/io/claviger/server/http");
 
     /** A row of a status up to this length is repeated, because a reference would be no shorter. */
     private static final int MAX_REPEATED_LENGTH = 100;
 
-    private static final String TIME_FIELD =
-            "`time_millis` | integer | The server's clock, in milliseconds since 1970.";
-
-    /** The texts that many routes of the administration share, each with the word that stands for it. */
-    private static final List<Map.Entry<String, String>> NOTES = List.of(
-            Map.entry(
-                    "clients",
-                    "`client` describes a client by its `label`, and has its `identity`, `program`, `host`, `user` and"
-                            + " `pid` if they are known."),
-            Map.entry("visibility", "Lists and counts cover only the names that the identity may see."));
-
     private final JsonObject requests = read("requests-openapi.json");
-    private final JsonObject admin = read("admin-openapi.json");
     private final JsonObject ldlm = read("openapi.json");
     private final StringBuilder page = new StringBuilder();
 
-    /** The named schemas of the current API's answers. */
+    /** The named schemas of the API's responses. */
     private final Map<String, JsonObject> bodies = new TreeMap<>();
 
     /** The first route with each row of an input or a status. Later routes refer to it. */
     private final Map<String, String> firstUses = new HashMap<>();
 
-    /** The rows that describe the headers of the current API's responses. */
+    /** The rows that describe the headers of the API's responses. */
     private final Set<String> headers = new LinkedHashSet<>();
 
     RoutesPage() throws IOException {}
@@ -62,22 +50,18 @@ final class RoutesPage {
         page.append("""
                 # HTTP routes
 
-                The HTTP port, by default 3145, serves three APIs, which its `/openapi.json` describes for programs.
-                [The guide](../http.md) has the rules for a client. [The list of error codes](http-details.md#errors) includes those
-                that belong to no route.
+                This page lists the calls for locks and records on the HTTP port, by default 3145. [The guide](../http.md) has the rules
+                for a client, and [the list of error codes](http-details.md#errors) includes those that belong to no route.
+
+                The same port serves [the console's API](console.md#views), [metrics and health checks](metrics.md), and
+                [LDLM's REST API](../migration/ldlm.md#clients-in-any-language). The server's `/openapi.json` describes all of them.
                 """);
-        addApi("Locks and records", "", requests.getAsJsonObject("paths"));
-        StringBuilder notes = new StringBuilder("\nThe routes below refer to these notes:\n\n");
-        NOTES.forEach(note -> notes.append("* **" + note.getKey() + "**: " + note.getValue() + "\n"));
-        notes.append(
-                "* **time**: The response has the integer `time_millis`: the server's clock, in milliseconds since 1970.\n");
-        addApi("Administration", notes.toString(), admin);
-        addApi("The REST API of LDLM", "", ldlm.getAsJsonObject("paths"));
+        addApi("Locks and records", requests.getAsJsonObject("paths"));
         return page.toString();
     }
 
-    private void addApi(String heading, String introduction, JsonObject paths) {
-        page.append("\n## " + heading + "\n" + introduction);
+    private void addApi(String heading, JsonObject paths) {
+        page.append("\n## " + heading + "\n");
         Map<String, String> shared = sharedRows(paths);
         for (String path : paths.keySet()) {
             JsonObject methods = paths.getAsJsonObject(path);
@@ -96,13 +80,11 @@ final class RoutesPage {
         if (!headers.isEmpty()) {
             page.append("\n### " + heading + ": response headers\n");
             addTable("header | meaning", List.copyOf(headers));
-            headers.clear();
         }
         bodies.forEach((name, schema) -> {
             page.append("\n### The body " + name + "\n");
             addTable("field | type | meaning", fields("", schema));
         });
-        bodies.clear();
     }
 
     /** Returns, by status, the most frequent row of each error that routes share. */
@@ -125,39 +107,24 @@ final class RoutesPage {
 
     private void addRoute(String api, String route, JsonObject path, JsonObject operation, Map<String, String> shared) {
         String description = (text(operation, "summary") + ". " + text(operation, "description")).strip();
-        List<String> notes = new ArrayList<>();
-        for (Map.Entry<String, String> note : NOTES) {
-            if (description.contains(" " + note.getValue())) {
-                description = description.replace(" " + note.getValue(), "");
-                notes.add(note.getKey());
-            }
-        }
         JsonObject responses = child(operation, "responses");
         Map<String, List<String>> fieldsByStatus = new TreeMap<>();
         for (String status : responses.keySet()) {
             JsonObject schema = bodyOf(child(responses, status));
             if (parts(schema).noneMatch(part -> part.has("$ref"))) {
-                List<String> fields = fields("", schema);
-                if (fields.remove(TIME_FIELD)) {
-                    notes.add("time");
-                }
-                fieldsByStatus.put(status, fields);
+                fieldsByStatus.put(status, fields("", schema));
             }
         }
-        page.append("\n" + description);
-        page.append(notes.isEmpty() ? "\n" : " " + link("Notes", api) + ": " + String.join(", ", notes) + ".\n");
+        page.append("\n" + description + "\n");
         addInputs(route, path, operation);
 
         List<String> own = new ArrayList<>();
         List<String> common = new ArrayList<>();
         for (String status : responses.keySet()) {
             String row = statusRow(status, child(responses, status));
-            // The table of its fields says more than this row.
-            boolean isDescribedByFields = row.equals(status + " |  | The response.")
-                    && !fieldsByStatus.getOrDefault(status, List.of()).isEmpty();
             if (row.equals(shared.get(status))) {
                 common.add(status);
-            } else if (!isDescribedByFields) {
+            } else {
                 String first = row.length() > MAX_REPEATED_LENGTH ? firstUses.putIfAbsent(row, route) : null;
                 own.add(first == null ? row : status + " |  | As for " + link(first, first) + ".");
             }
@@ -214,9 +181,7 @@ final class RoutesPage {
                 String name = text(part, "$ref").replaceAll(".*/", "");
                 String link = "[" + name + "](#the-body-" + name.toLowerCase(Locale.ROOT) + ")";
                 links.add(link);
-                if (page.indexOf("### The body " + name + "\n") < 0) {
-                    bodies.put(name, resolve(part));
-                }
+                bodies.put(name, resolve(part));
             }
             codes.addAll(choices(child(resolve(part), "properties", "code")));
         }

@@ -68,6 +68,12 @@ public final class PostgresConfig {
      * and {@code password-file}. The others are those of the JDBC driver, and libpq's options for TLS. Without a password, the client
      * uses {@code PGPASSWORD}, and then {@code ~/.pgpass}.
      *
+     * <p>Unlike libpq, the client takes only the options for TLS from a {@code service}. It reads {@code options},
+     * {@code application_name} and {@code connect_timeout} only from the URL, and {@code PGPASSFILE} only from the
+     * environment. It ignores {@code target_session_attrs} and the options for keep-alives. Other options of libpq,
+     * such as {@code require_auth}, are refused in the URL, and ignored as variables. An encrypted {@code sslkey} in
+     * PEM must be PKCS #8.
+     *
      * @throws IllegalArgumentException if the URL is malformed, or a service of libpq would choose the database. The message never
      *     contains the password
      * @throws IllegalStateException if the JDBC driver or a module of the JDK is missing. The message has the line to add
