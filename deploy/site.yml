@@ -15,6 +15,7 @@ markdown_extensions:
 nav:
   - Start:
       - Overview: index.md
+      - Contents: contents.md
       - Concepts: concepts.md
       - Troubleshooting: troubleshooting.md
       - Known issues: known-issues.md
@@ -65,11 +66,10 @@ nav:
           - PostgreSQL: reference/postgresql-details.md
           - MySQL and MariaDB: reference/mysql-details.md
           - DynamoDB: reference/dynamodb-details.md
-      - Protocols:
+      - HTTP:
           - HTTP routes: reference/routes.md
           - HTTP details: reference/http-details.md
           - curl and Go: reference/languages.md
-          - Native protocol: protocol.md
       - Server:
           - Packages: reference/packages.md
           - Helm chart: reference/chart.md
@@ -82,7 +82,6 @@ nav:
       - Configuration: reference/configuration.md
       - Failures: reference/failures.md
       - Messages: reference/messages.md
-      - Specification: SPEC.md
       - Performance: reference/performance.md
       - Comparison: reference/comparison.md
       - Compatibility: compatibility.md
@@ -97,6 +96,8 @@ nav:
   - Contribute:
       - Contributing: contributing.md
       - Architecture: ARCHITECTURE.md
+      - Specification: SPEC.md
+      - Native protocol: protocol.md
       - How a job starts: internals/jobs.md
       - Memory of a server: internals/memory.md
       - Changes to JRaft: internals/jraft.md

@@ -40,6 +40,19 @@ class DocumentationTest {
     }
 
     @Test
+    void theTableOfContentsListsEveryPage() throws IOException {
+        Path contents = ROOT.resolve("docs/README.md");
+        List<Path> listed = LINK.matcher(Files.readString(contents))
+                .results()
+                .map(link -> contents.resolveSibling(link.group(1)))
+                .toList();
+        assertThat(documents())
+                .filteredOn(page -> page.startsWith(ROOT.resolve("docs")) && !page.equals(contents))
+                .isNotEmpty()
+                .isSubsetOf(listed);
+    }
+
+    @Test
     void everyPageThatTheCodeNamesExists() throws IOException {
         List<Path> files = new ArrayList<>();
         try (DirectoryStream<Path> modules = Files.newDirectoryStream(ROOT, "claviger-*")) {
@@ -150,6 +163,7 @@ class DocumentationTest {
             all.add(ROOT.resolve("CHANGELOG.md"));
             all.add(ROOT.resolve("CONTRIBUTING.md"));
             all.add(ROOT.resolve("lab/README.md"));
+            all.add(ROOT.resolve("lab/bench/README.md"));
             return all;
         }
     }
