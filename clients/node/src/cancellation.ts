@@ -107,19 +107,21 @@ export function sleep(ms: number, cancel?: Cancellation, background = false): Pr
 /** A fair semaphore within the process. */
 export class Semaphore {
   readonly #waiting = new Set<() => void>();
-  #free: number;
+  readonly #permits: () => number;
+  #running = 0;
 
-  constructor(permits: number) {
-    this.#free = permits;
+  /** @param permits a function if their number can change. That does not affect work that has begun. */
+  constructor(permits: number | (() => number)) {
+    this.#permits = typeof permits === 'number' ? () => permits : permits;
   }
 
   get free(): number {
-    return this.#free;
+    return this.#permits() - this.#running;
   }
 
   async run<T>(cancel: Cancellation | undefined, work: () => Promise<T>): Promise<T> {
-    if (this.#free > 0) {
-      this.#free--;
+    if (this.free > 0 && this.#waiting.size === 0) {
+      this.#running++;
     } else {
       await until(cancel, done => {
         this.#waiting.add(done);
@@ -129,9 +131,13 @@ export class Semaphore {
     try {
       return await work();
     } finally {
-      const [next] = this.#waiting;
-      if (next && this.#waiting.delete(next)) next();
-      else this.#free++;
+      this.#running--;
+      for (const next of this.#waiting) {
+        if (this.free <= 0) break;
+        this.#waiting.delete(next);
+        this.#running++;
+        next();
+      }
     }
   }
 }

@@ -3,15 +3,17 @@ import https from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { type Cancellation, until } from './cancellation';
-import { type Instant, now } from './clock';
+import { type Instant, clearTimeout, elapsed, now, setTimeout } from './clock';
 import { HostResolver } from './resolver';
 import { Response } from './response';
 import type { Credentials } from './settings';
 import { ITERATIONS_TO_CONNECT, ITERATIONS_TO_READ, Timeout } from './timers';
-import { IDLE_MS } from './times';
+import { IDLE_MS, SURPLUS_IDLE_MS } from './times';
 import type { Server } from './url';
 
 const MAX_IDLE = 72;
+/** The connections to a server that an agent keeps after a burst: enough for the throttled requests and endings. */
+const KEPT = 28;
 const MAX_BODY_BYTES = 64 << 20;
 
 export interface HttpCall {
@@ -38,6 +40,8 @@ export interface CallFailure {
   readonly permanent?: boolean;
   /** Whether the server is up, but was too busy for this call or its response. */
   readonly busy?: boolean;
+  /** Whether a limit of connections may be the cause. A proxy, or a server that refuses many, does not say so. */
+  readonly maybeOverLimit?: boolean;
 }
 
 /** Sends single calls. Its own agents use no proxy and follow no redirect, so no secret can reach another host. */
@@ -48,6 +52,7 @@ export class ConnectionPool {
   /** Waiting calls leave the other connections to renewals, for which a new one may be too slow or impossible. */
   readonly #waitingAgent: http.Agent;
   readonly #idleSince = new WeakMap<Duplex, Instant>();
+  #surplusTimer?: NodeJS.Timeout;
 
   constructor(usesTls: boolean) {
     const options = {
@@ -119,6 +124,7 @@ export class ConnectionPool {
           hasEnded = true;
           timeout.clear();
           this.#idleSince.set(socket, waitMs ? now() : sent);
+          if (!this.#surplusTimer) this.#closeSurplus();
           done(
             new Response(server, statusCode, Buffer.concat(chunks), response.headers.etag ?? '', sent, {
               id: secret,
@@ -133,8 +139,26 @@ export class ConnectionPool {
   }
 
   closeIdle(): void {
+    clearTimeout(this.#surplusTimer);
+    this.#surplusTimer = undefined;
     for (const agent of [this.#agent, this.#waitingAgent]) {
       for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
+    }
+  }
+
+  /** Gives the server's slots back to other clients. It repeats itself while there is a surplus. */
+  #closeSurplus(): void {
+    this.#surplusTimer = undefined;
+    for (const { sockets, freeSockets } of [this.#agent, this.#waitingAgent]) {
+      for (const name in freeSockets) {
+        // The oldest is the first. The newest always stays, for a renewal.
+        const surplus = freeSockets[name]?.slice(0, -Math.max(1, KEPT - (sockets[name]?.length ?? 0))) ?? [];
+        for (const socket of surplus) {
+          const since = this.#idleSince.get(socket);
+          if (since && elapsed(since) >= SURPLUS_IDLE_MS) socket.destroy();
+          else this.#surplusTimer ??= setTimeout(() => this.#closeSurplus(), SURPLUS_IDLE_MS / 8).unref();
+        }
+      }
     }
   }
 
@@ -189,5 +213,5 @@ function describe(error: NodeJS.ErrnoException, request: http.ClientRequest): Ca
   const advice = request.reusedSocket
     ? ''
     : '. Check that this is the HTTP port, and whether it needs TLS or a client certificate';
-  return { reason: `the connection failed (${code})${advice}`, sent: true };
+  return { reason: `the connection failed (${code})${advice}`, sent: true, maybeOverLimit: !request.reusedSocket };
 }

@@ -186,7 +186,7 @@ export class LockRequest {
     this.#inFlight = undefined;
     this.#isKnown ||=
       result instanceof Response
-        ? [200, 408].includes(result.status) || result.status >= 500 || isWaiting(result)
+        ? [200, 408].includes(result.status) || (result.status >= 500 && !result.refusesConnection) || isWaiting(result)
         : result.sent;
   }
 

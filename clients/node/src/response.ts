@@ -54,6 +54,11 @@ export class Response {
     return textOf(this.fields.code);
   }
 
+  /** Whether the server had no slot for the connection, and has not run the call. Other limits have the same code. */
+  get refusesConnection(): boolean {
+    return this.status === 503 && this.code === 'overloaded' && this.reason.includes('too many connections');
+  }
+
   get reason(): string {
     const text =
       (this.code ? textOf(this.fields.message) || this.code : textOf(this.fields.error)) ||

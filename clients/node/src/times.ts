@@ -20,6 +20,10 @@ export const MAX_BACKOFF_MS = 250;
 export const STEP_MS = 1000;
 /** An older idle connection is not used. It outlasts the pause between two renewals, and ends before the server ends it. */
 export const IDLE_MS = 50_000;
+/** The extra connections of a burst close after this idle time. A single try of a client that they keep out lasts longer. */
+export const SURPLUS_IDLE_MS = 2000;
+/** A client sends fewer calls at once for this long after a server has refused a connection. */
+export const THROTTLE_MS = 60_000;
 
 // Waiters and watches
 

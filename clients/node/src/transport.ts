@@ -5,7 +5,7 @@ import { UnavailableError } from './errors';
 import { ServerHealth, describe } from './health';
 import { NOTHING_CHANGED, Response } from './response';
 import type { Credentials, Settings } from './settings';
-import { CONNECT_MS, GRACE_MS, MAX_BACKOFF_MS, RECONNECT_MS, RESPONSE_MS } from './times';
+import { CONNECT_MS, GRACE_MS, MAX_BACKOFF_MS, RECONNECT_MS, RESPONSE_MS, THROTTLE_MS } from './times';
 import type { Server } from './url';
 
 const RETRYABLE_STATUSES = [408, 502, 503, 504];
@@ -36,20 +36,24 @@ export type Lane = 'requests' | 'renewals' | 'endings';
  *
  * There are four kinds of connections, so that neither new work nor waiters can starve a holder (L6). `send` queues a short
  * call in one of three lanes, and retries it. `attempt` sends a waiting call once, and its caller decides what to send next.
+ *
+ * A refused connection throttles the lanes. Otherwise a retry would find all open connections busy, and be refused again.
  */
 export class Transport {
   readonly #lanes: Record<Lane, Semaphore> = {
     /** Requests for locks, and the application's records. */
-    requests: new Semaphore(32),
+    requests: new Semaphore(() => (this.#isThrottled ? 12 : 32)),
     renewals: new Semaphore(8),
     /** Releases, and the records that a job needs under its lock. With fewer than `requests`, held locks would pile up. */
-    endings: new Semaphore(40),
+    endings: new Semaphore(() => (this.#isThrottled ? 16 : 40)),
   };
   /** The waiting calls of waiters and holders. Nothing queues for them, and each watch has one more. */
   readonly waits = new Semaphore(48);
   readonly health: ServerHealth;
   readonly connections: ConnectionPool;
   #credentials: Credentials;
+  #throttledUntil = -Infinity;
+  #wasRefused = false;
 
   constructor(readonly settings: Settings) {
     this.#credentials = settings.readCredentials();
@@ -63,7 +67,13 @@ export class Transport {
   }
 
   get limitMs(): number {
-    return this.ownLimitMs ?? (this.health.hasResponded ? RECONNECT_MS : CONNECT_MS);
+    // A refusal proves that the URL is right, so the short default for the first contact has served its purpose.
+    const isReached = this.health.hasResponded || (this.#wasRefused && this.settings.reconnectTimeoutMs === undefined);
+    return this.ownLimitMs ?? (isReached ? RECONNECT_MS : CONNECT_MS);
+  }
+
+  get #isThrottled(): boolean {
+    return steady() < this.#throttledUntil;
   }
 
   unavailable(failed: string, maybeAppliedText?: string, failureReason = this.health.failureReason): UnavailableError {
@@ -134,8 +144,9 @@ export class Transport {
       this.health.responded();
       return result;
     }
-    const failure =
-      result instanceof Response ? { reason: result.reason, sent: true, busy: result.code === 'overloaded' } : result;
+    const failure = result instanceof Response ? failureOf(result) : result;
+    this.#wasRefused ||= result instanceof Response && result.refusesConnection;
+    if (failure.maybeOverLimit) this.#throttledUntil = steady() + THROTTLE_MS;
     this.health.failed(server, failure, began);
     return failure;
   }
@@ -152,6 +163,15 @@ export class Transport {
     }
     return this.#credentials !== refused;
   }
+}
+
+function failureOf({ status, code, reason, refusesConnection }: Response): CallFailure {
+  return {
+    reason,
+    sent: !refusesConnection,
+    busy: code === 'overloaded',
+    maybeOverLimit: refusesConnection || (status === 503 && !code),
+  };
 }
 
 export function doubledTimeout(timeoutMs: number): number {

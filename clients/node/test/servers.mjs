@@ -99,7 +99,10 @@ export async function freePort() {
 }
 
 /** A durable server or a node. It keeps its ports over a restart. */
-export async function serve(...options) {
+export const serve = (...options) => serveThrough([], ...options);
+
+/** `wrapper` is a command that replaces itself with the server, such as prlimit. */
+export async function serveThrough(wrapper, ...options) {
   const [home, port, nativePort] = [folder(), await freePort(), await freePort()];
   const ports = ['--text-port', nativePort, '--http-port', port, '--grpc-port', 'off', '--ipc-socket', 'off'];
   const env = { CLAVIGER_JAVA_OPTS: '-XX:TieredStopAtLevel=1 -Xmx256m', HOME: home };
@@ -108,7 +111,7 @@ export async function serve(...options) {
     port,
     url: `http://127.0.0.1:${port}`,
     async start() {
-      child = start(PROGRAM, ['serve', '--data-dir', `${home}/data`, ...ports, ...options], env);
+      child = start('env', [...wrapper, PROGRAM, 'serve', '--data-dir', `${home}/data`, ...ports, ...options], env);
       await until(() => /^ready$/m.test(child.output) || child.exitCode !== null);
       assert.equal(child.exitCode, null, child.output);
       return started;

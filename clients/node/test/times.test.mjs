@@ -15,6 +15,7 @@ test('the times of the client fit those of the server, and each other', () => {
   assert(times.RECONNECT_MS + times.GRACE_MS + times.RESPONSE_MS < SERVER.write);
   assert(times.WAITER_POLL_MS + times.RESPONSE_MS + times.MAX_BACKOFF_MS < SERVER.ready);
   assert(times.renewalIntervalMs(Infinity) < times.IDLE_MS && times.IDLE_MS < SERVER.idle);
+  assert(times.SURPLUS_IDLE_MS + times.STEP_MS < times.RESPONSE_MS);
   assert(times.CLOSE_LEASES_MS + times.STEP_MS < JEST_HOOK && times.RELEASE_MS + times.STOP_WORK_MS < DOCKER_KILL);
   for (const ttl of [1000, 3000, times.DEFAULT_TTL_MS, 3_600_000]) {
     const [interval, valid] = [times.renewalIntervalMs(ttl), Math.min(0.98 * ttl, ttl - times.MARGIN_MS)];

@@ -84,9 +84,10 @@ def reserved_port():
 class Server:
     """A durable server or a node. It keeps its ports over a restart."""
 
-    def __init__(self, folder, *options, password=None):
+    def __init__(self, folder, *options, password=None, wrapper=()):
+        """`wrapper` is a command that replaces itself with the server, such as prlimit."""
         folder.mkdir(exist_ok=True)
-        self.password = password
+        self.password, self._wrapper = password, wrapper
         self._reserved = [reserved_port(), reserved_port()]
         self.native_port, self.port = (each.getsockname()[1] for each in self._reserved)
         self.url, self.native_url = f"http://127.0.0.1:{self.port}", f"claviger://127.0.0.1:{self.native_port}"
@@ -100,7 +101,7 @@ class Server:
     def start(self):
         with self._log.open("w") as log:
             self.process = subprocess.Popen(
-                [program(), "serve", *map(str, self._options)],
+                [*self._wrapper, program(), "serve", *map(str, self._options)],
                 env=environment(CLAVIGER_JAVA_OPTS="-XX:TieredStopAtLevel=1 -Xmx256m", HOME=str(self._log.parent)),
                 stdin=subprocess.DEVNULL,
                 stdout=log,

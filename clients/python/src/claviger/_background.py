@@ -172,9 +172,11 @@ class WorkerPool:
 class Lane:
     """Runs actions that block: a limited number at a time, and the others in order."""
 
-    def __init__(self, workers: WorkerPool, limit: int) -> None:
+    def __init__(self, workers: WorkerPool, limit: int | Callable[[], int]) -> None:
+        """`limit` is a function if it can change. That does not affect actions that have begun."""
         self._workers = workers
-        self._free = limit
+        self._limit = limit if callable(limit) else lambda: limit
+        self._running = 0
         self._queue: collections.deque[Action] = collections.deque()
 
     def submit(self, action: Action) -> None:
@@ -184,22 +186,23 @@ class Lane:
     def run(self, action: Action) -> None:
         """Like `submit`, but saves a change of threads. Only for the last step of an action outside of a lane."""
         with self._workers.mutex:
-            if not self._free:
-                self._queue.append(action)
+            self._queue.append(action)
+            if self._running >= self._limit():
                 return
-            self._free -= 1
+            action = self._queue.popleft()
+            self._running += 1
             self._workers.begin_blocking()
         self._drain(action)
 
     def offer(self, action: Action) -> bool:
         """Starts an action only if that is possible now, and leaves a thread for others. Only for workers."""
         with self._workers.mutex:
-            if not self._free:
+            if self._running >= self._limit():
                 return False
             if not self._workers.begin_blocking():
                 self._workers.end_blocking()
                 return False
-            self._free -= 1
+            self._running += 1
         self._workers.submit(functools.partial(self._drain, action))
         return True
 
@@ -207,8 +210,8 @@ class Lane:
         while True:
             _run(action)
             with self._workers.mutex:
-                if not self._queue:
-                    self._free += 1
+                if not self._queue or self._running > self._limit():
+                    self._running -= 1
                     self._workers.end_blocking()
                     return
                 action = self._queue.popleft()

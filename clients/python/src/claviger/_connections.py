@@ -12,7 +12,8 @@ import contextlib
 from http.client import HTTPConnection, HTTPException, HTTPResponse, IncompleteRead  # Not the replacements of a VCR.py cassette.
 from typing import Protocol
 
-from . import _values
+from . import _native, _values
+from ._background import WorkerPool
 from ._clock import Instant, steady
 from ._response import Call, Response
 from ._settings import Settings
@@ -23,6 +24,10 @@ SHORT_WAIT = 0.001
 """The wait of a call that only takes or keeps a position in the queue."""
 
 _MAX_IDLE = 32
+# The connections to a server that stay after a burst, beside those of waiting calls: enough for the throttled lanes.
+_KEPT = 16
+# The others close after this idle time. A single try of a client that they keep out lasts longer.
+_SURPLUS_IDLE_SECONDS = 2.0
 # Below the time after which the server closes an idle connection.
 _MAX_IDLE_SECONDS = 25.0
 _RESERVED_SECONDS = 0.5
@@ -71,12 +76,15 @@ class _Connection:
 class ConnectionPool:
     """Lends each connection to one call at a time. Thread-safe."""
 
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: Settings, workers: WorkerPool) -> None:
+        self._workers = workers
         self._tls = settings.tls
         self._idle: dict[Server, collections.deque[_Connection]] = {
             server: collections.deque() for server in settings.servers
         }
         self._open: set[_Connection] = set()
+        self._in_short_calls: set[_Connection] = set()
+        self._surplus_check = _native.mutex()  # It is taken while a check is scheduled.
         self._closed = False
         self._reserved_until = 0.0
         self._password_file = settings.password_file
@@ -111,6 +119,8 @@ class ConnectionPool:
                 connection = _Connection(server, self._tls is not None)
                 self._open.add(connection)
                 connection.socket.connect(server, self._tls, timeout)
+            if call.wait <= SHORT_WAIT:
+                self._in_short_calls.add(connection)
             if call.canceller is not None:
                 call.canceller.attach(connection.socket)
             sent = Instant.now()
@@ -137,13 +147,7 @@ class ConnectionPool:
                 # The calls of waiters would take each free connection before this call is retried.
                 self._reserved_until = steady() + _RESERVED_SECONDS
             raise ExchangeError(failure, sent=sent is not None, was_idle=was_idle and sent is not None) from None
-        if connection.http.sock is None or len(idle) >= _MAX_IDLE:
-            self._discard(connection)
-        else:
-            connection.idle_since = steady()
-            idle.append(connection)
-            if self._closed:
-                self._discard_all(idle)
+        self._take_back(connection, idle)
         if call.secret:
             body = body.replace(call.secret.encode(), b"ID")
         etag = "" if call.secret else response.getheader("ETag", "")
@@ -173,6 +177,34 @@ class ConnectionPool:
             self._discard(connection)
         return None
 
+    def _take_back(self, connection: _Connection, idle: collections.deque[_Connection]) -> None:
+        if connection.http.sock is None or len(idle) >= _MAX_IDLE:
+            self._discard(connection)
+            return
+        self._in_short_calls.discard(connection)
+        connection.idle_since = steady()
+        idle.append(connection)
+        if self._closed:
+            self._discard_all(idle)
+        self._schedule_surplus_check(idle)
+
+    def _has_surplus(self, idle: collections.deque[_Connection]) -> bool:
+        """One idle connection always stays, for a renewal."""
+        return len(idle) > max(1, _KEPT - len(self._in_short_calls))
+
+    def _schedule_surplus_check(self, idle: collections.deque[_Connection]) -> None:
+        if self._has_surplus(idle) and self._surplus_check.acquire(blocking=False):
+            self._workers.after(_SURPLUS_IDLE_SECONDS / 8, self._close_surplus)
+
+    def _close_surplus(self) -> None:
+        """Gives the server's slots back to other clients. The oldest idle connection is the first."""
+        self._surplus_check.release()
+        for idle in self._idle.values():
+            with contextlib.suppress(IndexError):  # Calls have taken them meanwhile.
+                while self._has_surplus(idle) and steady() - idle[0].idle_since >= _SURPLUS_IDLE_SECONDS:
+                    self._discard(idle.popleft())
+            self._schedule_surplus_check(idle)
+
     def _discard_all(self, idle: collections.deque[_Connection]) -> None:
         try:
             while True:
@@ -183,6 +215,7 @@ class ConnectionPool:
     def _discard(self, connection: _Connection) -> None:
         connection.socket.disconnect()
         self._open.discard(connection)
+        self._in_short_calls.discard(connection)
 
 
 def _headers(password: str | None) -> dict[str, str]:

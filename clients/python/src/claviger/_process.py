@@ -50,14 +50,14 @@ class ProcessContext:
 
     def __init__(self, contexts: ContextRegistry) -> None:
         self.workers = workers = _background.workers()
-        self.transport = Transport(contexts.settings, contexts.network())
+        self.transport = transport = Transport(contexts.settings, contexts.network())
         self.clock_offset = contexts.clock_offset
         self.label = contexts.settings.label or _default_label()
         # Each kind of call has its own lane, so that waiters cannot delay a holder (L6).
-        self.first_calls = Lane(workers, 16)
+        self.first_calls = Lane(workers, lambda: 8 if transport.is_throttled else 16)
         self.renewals = Lane(workers, 8)
         self.watches = Lane(workers, 32)
-        self.releases = Lane(workers, 16)
+        self.releases = Lane(workers, lambda: 8 if transport.is_throttled else 16)
         self.withdrawals = Lane(workers, 4)
         self.records = Lane(workers, 16)
         self.jobs = Lane(workers, 8)
@@ -123,7 +123,7 @@ class ContextRegistry:
         return isinstance(self._settings, Settings)
 
     def network(self) -> Network:
-        return ConnectionPool(self.settings)
+        return ConnectionPool(self.settings, _background.workers())
 
     def current(self) -> ProcessContext:
         self.check_open()

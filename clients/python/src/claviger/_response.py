@@ -74,6 +74,11 @@ class Response:
         return self.text("code")
 
     @property
+    def refuses_connection(self) -> bool:
+        """Whether the server had no slot for the connection, and has not run the call. Other limits share its code."""
+        return self.status == 503 and self.code == "overloaded" and "too many connections" in self.reason
+
+    @property
     def reason(self) -> str:
         if self.code:
             # The errors of this package end with their own statement about the effect.

@@ -27,7 +27,9 @@ SECOND_CHANCE = 1.5
 
 _MAX_BACKOFF = 0.25
 _RETRYABLE_STATUSES = (408, 502, 503, 504)
+_CLOSED_BY_PEER = (ConnectionResetError, BrokenPipeError, ssl.SSLEOFError, ssl.SSLZeroReturnError)
 _FILES_PAUSE = 5.0
+_THROTTLE_SECONDS = 60.0
 _NO_FILES = "this process has too many open files. Close some, or raise the limit with 'ulimit -n'"
 # The application's generator may be seeded.
 _random = random.Random()
@@ -64,7 +66,17 @@ class Transport:
         self.responded_at = -math.inf
         self._settings = settings
         self._current = 0
-        self._lacked_files_at = -math.inf
+        self._lacked_files_at = self._throttled_at = -math.inf
+        self._was_refused = False
+
+    @property
+    def is_throttled(self) -> bool:
+        """Whether a server seems to be at its limit of connections, so that fewer calls should be sent at once.
+
+        Otherwise a retry would find all open connections busy, and be refused again. A proxy does not name that cause,
+        and a server that refuses many connections just closes them.
+        """
+        return steady() - self._throttled_at < _THROTTLE_SECONDS
 
     @property
     def lacks_files(self) -> bool:
@@ -76,9 +88,13 @@ class Transport:
 
         The time that the call has spent in this process, from `since`, counts only during an outage.
         """
-        settings, outage = self._settings, self.outage
-        limit = settings.connect_timeout if self.responded_at == -math.inf else settings.reconnect_timeout
+        limit, outage = self._retry_limit(), self.outage
         return limit if outage is None else limit - (steady() - max(since, outage.began))
+
+    def _retry_limit(self) -> float:
+        # A refusal proves that the URL is right, so the short default for the first contact has served its purpose.
+        is_reached = self.responded_at > -math.inf or (self._was_refused and not self._settings.has_timeouts)
+        return self._settings.reconnect_timeout if is_reached else self._settings.connect_timeout
 
     def has_failed_since(self, since: float) -> bool:
         outage = self.outage
@@ -97,6 +113,7 @@ class Transport:
         make_call: Callable[[], Call],
         within: float,
         *,
+        at_most: float = 0,
         since: float = math.inf,
         response_timeout: float = RESPONSE_TIMEOUT,
         needed: Callable[[], bool] = lambda: True,
@@ -106,12 +123,13 @@ class Transport:
 
         The call is retried for `within` seconds, and only while it is `needed`. Without any time left, it is sent
         once, unless other calls have failed since the time `since`. The failure of a connection that had been idle
-        is no proof of an outage, so another round always follows it.
+        is no proof of an outage, so another round always follows it. If a refused connection raises the
+        `retry_timeout`, then `within` grows with it, up to `at_most`.
         """
         if within <= 0 and self.has_failed_since(since):
             raise self.unavailable(failed)
         servers, began = self._settings.servers, steady()
-        deadline = began + within
+        deadline, first_limit = began + within, self._retry_limit()
         failures: dict[Server, _CallFailure] = {}
         permanent: set[Server] = set()
         refusing: set[Server] = set()
@@ -144,6 +162,8 @@ class Transport:
                     now, outage = steady(), self.outage
                     first_failure = now if outage is None else outage.began
                     self.outage = Outage(first_failure, now, _cause(failures), refusing == set(servers))
+            if self._was_refused and self._retry_limit() > first_limit:
+                deadline = max(deadline, began + min(at_most, within + self._retry_limit() - first_limit))
             if timed_out:
                 response_timeout *= 2  # The servers may only be slow (L10).
             if is_in_doubt and needed():
@@ -159,12 +179,18 @@ class Transport:
         try:
             response = self.network.exchange(server, call, timeout, retried)
         except ExchangeError as broken:
+            if not broken.was_idle and isinstance(broken.cause, _CLOSED_BY_PEER):
+                self._throttled_at = steady()
             result = self._call_failure(server, broken.cause, broken.sent)
             return result._replace(is_tls=_is_about_tls(broken.cause), was_idle=broken.was_idle)
+        if response.refuses_connection:
+            self._was_refused = True
+        if response.refuses_connection or (response.status == 503 and not response.code):
+            self._throttled_at = steady()
         if response.status in _RETRYABLE_STATUSES and not (
             call.canceller is not None and response.code == "overloaded"
         ):
-            return _CallFailure(response.reason, sent=True)
+            return _CallFailure(response.reason, sent=not response.refuses_connection)
         return response
 
     def _call_failure(self, server: Server, failure: Exception, sent: bool) -> _CallFailure:
