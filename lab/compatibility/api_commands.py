@@ -34,7 +34,10 @@ SCRIPT = {
         "once forget --prefix kept --older-than 1h --yes", "once forget kept v1",
         "acquire --lease 1h --handle handle steps", "acquire --lease 1h --handle handle steps-too",
         "acquire --no-wait --lease 1h --handle refused steps", "renew --lease 2h --handle handle", "release --handle handle",
-        "renew --lease 1h --handle handle", "release --handle missing"]}
+        "renew --lease 1h --handle handle", "release --handle missing"],
+    "849939e0": [
+        "acquire --limit 2 --lease 1h --handle slot limited", "show limited --json", "run --limit 3 --no-wait limited -- true",
+        "run --limit 1 --no-wait limited -- true", "release --handle slot"]}
 LAST = "unlock taken --all"
 
 
@@ -73,7 +76,7 @@ def hold(place: Place, dist: Path, url: str, name: str) -> tuple[Process, str]:
 
 def use(place: Place, dist: Path, url: str, lines: list[str]) -> set[str]:
     found = set()
-    for handle in "handle", "refused":
+    for handle in "handle", "refused", "slot":
         (place.folder / handle).unlink(missing_ok=True)
     holder, token = hold(place, dist, url, "taken")
     for line in *lines, LAST:

@@ -141,11 +141,24 @@ def use_since_208cfc90(place: Place) -> set[str]:
     return Browser(place)("GET", "/api/v1/job-states?name=tolerant").facts("GET /api/v1/job-states, a job with a tolerance")
 
 
+def use_since_849939e0(place: Place) -> set[str]:
+    """Frees a lock at once, although its holder has not released it."""
+    browser = Browser(place)
+
+    def request(holder: str) -> Answer:
+        return browser("PUT", f"/api/v1/requests/{holder:-<16}", {"Content-Type": "application/json"}, name="stuck", ttl_seconds=600)
+
+    token = request("stuck").field("token")
+    found = browser("POST", f"/api/v1/unlock?name=stuck&token={token}&now=true").facts("POST /api/v1/unlock, now")
+    return found | request("next").facts("PUT /api/v1/requests, after unlock with now")
+
+
 def use(place: Place) -> set[str]:
     routes = description(place)["paths"]
     found = use_sessions(place, routes) | (use_requests(place) if "/api/v1/record" in routes else set())
     found |= use_changes(place) if "/api/v1/changes" in routes else set()
     found |= use_since_4e4e269e(place) if "return=minimal" in json.dumps(routes) else set()
     found |= use_since_208cfc90(place) if "/api/v1/record-warnings" in routes else set()
+    found |= use_since_849939e0(place) if '"now"' in json.dumps(routes.get("/api/v1/unlock")) else set()
     metrics = Browser(place)("GET", "/metrics").text
     return found | {f"metric {name}" for name in re.findall(r"^# TYPE (claviger_\S+)", metrics, re.M)}

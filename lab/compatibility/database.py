@@ -37,9 +37,9 @@ class Database:
             PERFORM note_origin(0, '{}');
         END IF; END $$""")
 
-    def dump(self) -> str:
-        """Returns the schema with its functions and rows, without the commands that only newer versions of psql know."""
-        lines = self._run("pg_dump", "--no-owner", "--schema", "claviger").split("\n")
+    def dump(self, *selection: str) -> str:
+        """Returns a schema or a table with its rows, without the commands that only newer versions of psql know."""
+        lines = self._run("pg_dump", "--no-owner", *selection).split("\n")
         return "\n".join(line for line in lines if not line.startswith(("\\restrict ", "\\unrestrict ", "SET transaction_timeout ")))
 
 

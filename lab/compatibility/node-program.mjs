@@ -119,14 +119,26 @@ async function since4e4e269e(client) {
   await show('a tolerance', () => states.jobs[0].tolerance_seconds);
 }
 
-async function since208cfc90(client) {
-  // No member shows whether a package has this option.
+/** No member shows whether a package has an option. */
+function mentions(option) {
   const files = fs.readdirSync(folder, { recursive: true }).filter(file => file.endsWith('.js'));
-  if (!files.some(file => fs.readFileSync(path.join(folder, file), 'utf8').includes('keepMs'))) return;
+  return files.some(file => fs.readFileSync(path.join(folder, file), 'utf8').includes(option));
+}
+
+async function since208cfc90(client) {
+  if (!mentions('keepMs')) return;
   const job = client.once('node/kept', 'v1', { keepMs: LONG_MS });
   await show('a run that expires', async () => [(await job.run(() => {})).ran, (await job.run(() => {})).ran]);
   const [record] = (await client.records.watch('.claviger/once/node/kept/v1').next()).value.records;
   await show('its time to keep', () => record.timeLeftMs > 0 && record.timeLeftMs <= LONG_MS);
+}
+
+async function since849939e0(client) {
+  if (!mentions('option limit')) return;
+  const take = () => client.tryAcquire('node/limit', { limit: 2 });
+  const leases = [await take(), await take(), await take()];
+  await show('a limit', () => leases.map(Boolean));
+  for (const lease of leases) await lease?.release();
 }
 
 /** `connect` opens no connection. That it reads a variable shows when it refuses the value, or needs it. */
@@ -154,5 +166,6 @@ async function variables() {
 
 await variables();
 const connected = claviger.connect(url, { label: 'node', connectTimeoutMs: 60_000 });
-for (const use of [locks, loss, records, jobs, watches, since4e4e269e, since208cfc90]) await use(connected);
+for (const use of [locks, loss, records, jobs, watches, since4e4e269e, since208cfc90, since849939e0])
+  await use(connected);
 await connected.close();

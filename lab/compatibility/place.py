@@ -71,6 +71,10 @@ def distribution_in(checkout: Path) -> Path:
     return checkout / "claviger-cli/target/claviger-dist"
 
 
+def class_path(dist: Path) -> str:
+    return f"{dist}/lib/*:{dist}/lib/mariadb/*"
+
+
 def distribution() -> Path:
     """Returns the distribution in DIST, or else that of this checkout, which is built if it is outdated."""
     if os.environ.get("DIST"):
@@ -93,7 +97,7 @@ class Place:
         self.helpers: dict[tuple[Path, str], Process] = {}
         self.oldest = dist  # The programs in SOURCES are compiled with its jars, and run with those of later releases.
         self.env = {name: value for name, value in os.environ.items()
-                    if not name.upper().startswith(("CLAVIGER_", "LDLM_", "TCPNETLOCK_", "AWS_", "XDG_", "PG"))
+                    if not name.upper().startswith(("CLAVIGER_", "LDLM_", "TCPNETLOCK_", "AWS_", "XDG_", "PG", "MYSQL_"))
                     and not name.upper().endswith("_PROXY")}
         self.env.pop("CI", None)  # The programs stand for those under cron. In a pipeline, a command explains its waits.
         self.env.update(HOME=str(self.folder), TMPDIR=str(self.folder), LC_ALL="C.UTF-8", AWS_REGION="eu-west-1",
@@ -146,7 +150,7 @@ class Place:
             names = {program, "CommandRunner", "FixtureClient"}
             self.run(jdk("javac"), *(f"-J{option}" for option in SHORT_RUN), "-proc:none", "-cp", self.oldest / "lib/*",
                      "-d", classes, *(SOURCES / f"{name}.java" for name in names))
-        return [jdk("java"), *SHORT_RUN, "-cp", f"{classes}:{dist}/lib/*", f"io.claviger.lab.compatibility.{program}"]
+        return [jdk("java"), *SHORT_RUN, "-cp", f"{classes}:{class_path(dist)}", f"io.claviger.lab.compatibility.{program}"]
 
     def helper(self, dist: Path, program: str) -> Process:
         """Returns the one process of a program that answers calls. It outlasts `kill_all`."""

@@ -17,8 +17,9 @@ ERROR_PRONE = ("-Werror", "-XDcompilePolicy=simple", "--should-stop=ifError=FLOW
                "-Xplugin:ErrorProne -Xep:FutureReturnValueIgnored:OFF")
 
 
-def class_path(place: Place, checkout: Path, profiles: str) -> str:
-    return ":".join([*(str(api_java.jar(checkout / f"claviger-{each}")) for each in MODULES), maven.class_path(place, profiles)])
+def class_path(place: Place, checkout: Path, profiles: str, sources: list[Path]) -> str:
+    modules = [*MODULES, *(["fence"] if any("io.claviger.fence" in each.read_text() for each in sources) else [])]
+    return ":".join([*(str(api_java.jar(checkout / f"claviger-{each}")) for each in modules), maven.class_path(place, profiles)])
 
 
 def compile_java(place: Place, commit: str, sources: list[Path]) -> None:
@@ -26,7 +27,8 @@ def compile_java(place: Place, commit: str, sources: list[Path]) -> None:
     exports = [line.replace(" ", "=") for line in (ROOT / ".mvn/jvm.config").read_text().splitlines() if line.startswith("--add-")]
     place.run(jdk("javac"), *(f"-J{option}" for option in (*SHORT_RUN, *exports)), "-proc:none", "-parameters",
               *ERROR_PRONE, "-processorpath", maven.class_path(place, "error-prone"),
-              "-cp", class_path(place, releases.built(commit).checkout, WITH_JPA), "-d", place.folder / commit / "classes", *sources)
+              "-cp", class_path(place, releases.built(commit).checkout, WITH_JPA, sources),
+              "-d", place.folder / commit / "classes", *sources)
 
 
 def install_node_package(place: Place, checkout: Path) -> None:
@@ -39,5 +41,6 @@ def command(place: Place, checkout: Path, source: Path) -> list[str]:
     """Returns the command for a program whose directory is RELEASE/NAME in the place."""
     if source.suffix != ".java":
         return [*{".py": [sys.executable, "-Bu"], ".mjs": ["node"], ".sh": ["sh"]}[source.suffix], source.name]
-    libraries = class_path(place, checkout, WITH_JPA if "jakarta.persistence" in source.read_text() else SPRING)
+    needs_database = any(package in source.read_text() for package in ("jakarta.persistence", "org.h2"))
+    libraries = class_path(place, checkout, WITH_JPA if needs_database else SPRING, [source])
     return [str(jdk("java")), *SHORT_RUN, *SPRING_OPTIONS, "-cp", f"../classes:{libraries}", f"{source.stem.lower()}.{source.stem}"]

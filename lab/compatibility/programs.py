@@ -9,6 +9,7 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
@@ -16,6 +17,7 @@ from typing import NamedTuple
 import api_commands
 import api_python
 import checksums
+import mariadb
 import program_builds
 import releases
 from place import PATIENCE, ROOT, Place, distribution_in
@@ -89,12 +91,25 @@ def execute(command: list[str], folder: Path, env: dict[str, str], cancelled: th
     return hangs + differences((folder / EXPECTED).read_text(), (folder / "out").read_text("utf-8", "replace"), process.wait())
 
 
+@contextlib.contextmanager
+def backend(place: Place, program: Program, folder: Path) -> Iterator[dict[str, str]]:
+    """Yields the variables that lead a program to its locks."""
+    if "/mysql-" in program.name:
+        with mariadb.started(place) as server:
+            yield {"CLAVIGER_URL": server.url, "MYSQL_TCP_PORT": server.port}
+    else:
+        scheme, port = ("http", HTTP_PORT) if program.uses_http else ("claviger", NATIVE_PORT)
+        with relay(port, folder) as address:
+            yield {"CLAVIGER_URL": f"{scheme}://{address}"}
+
+
 def passes(place: Place, checkout: Path, program: Program, command: list[str], cancelled: threading.Event) -> bool:
     began, folder = time.monotonic(), shutil.copytree(program.source.parent, place.folder / program.name)
-    settings = {} if checkout == releases.built(program.commit).checkout else PAST_EXCEPTIONS.get(program.name, {})
-    scheme, port = ("http", HTTP_PORT) if program.uses_http else ("claviger", NATIVE_PORT)
-    with relay(port, folder) as address:
-        wrong = execute(command, folder, {**place.env, "HOME": str(folder), "CLAVIGER_URL": f"{scheme}://{address}", **settings}, cancelled)
+    settings = PAST_EXCEPTIONS.get(program.name, {})
+    if settings and checkout == releases.built(program.commit).checkout:
+        settings = {}
+    with backend(place, program, folder) as variables:
+        wrong = execute(command, folder, {**place.env, "HOME": str(folder), **variables, **settings}, cancelled)
     title = " ".join([program.name, *(f"with {name}={value}" for name, value in settings.items())])
     log = [f"log: {line[:300]}" for line in (folder / "log").read_text("utf-8", "replace").splitlines() if not line.lstrip().startswith("at ")]
     lines = [f"{'FAILED' if wrong else 'ok':8}{title} ({time.monotonic() - began:.0f} s)", *wrong, *(log[-10:] if wrong else [])]

@@ -135,6 +135,12 @@ def since_208cfc90(client: Any) -> None:
     show("its time to keep", lambda: 0 < record.time_left <= 3600)
 
 
+def since_849939e0(client: Any) -> None:
+    if "limit" not in inspect.signature(client.lock).parameters:
+        return
+    show("a limit", lambda: [client.lock("python/limit", limit=2).try_acquire() is not None for _ in range(3)])
+
+
 def variables() -> None:
     """`connect` opens no connection. That it reads a variable shows when it refuses the value, or needs it."""
     def connect(name: str, value: str, url: Optional[str]) -> str:
@@ -169,6 +175,6 @@ async def coroutines(client: Any) -> object:
 
 variables()
 with claviger.connect(sys.argv[2], label="python", connect_timeout=PATIENCE) as connected:
-    for use in locks, loss, records, jobs, since_132aed82, since_4e4e269e, since_208cfc90:
+    for use in locks, loss, records, jobs, since_132aed82, since_4e4e269e, since_208cfc90, since_849939e0:
         use(connected)
     show("coroutines", lambda: asyncio.run(coroutines(connected)))

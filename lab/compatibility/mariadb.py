@@ -1,0 +1,48 @@
+"""A MariaDB server for the tables of claviger-mysql."""
+import uuid
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from place import ROOT, Place
+
+
+class MariaDb:
+    def __init__(self, place: Place, port: str) -> None:
+        self.place, self.port = place, port
+        self.url = f"mysql://root@127.0.0.1:{port}/shop?ssl-mode=DISABLED&connect-timeout=60s"
+        self.jdbc_url = f"jdbc:mariadb://127.0.0.1:{port}/shop?user=root"
+
+    def run(self, program: str, *options: object) -> str:
+        return self.place.run(program, "--no-defaults", "-h", "127.0.0.1", "-P", self.port, "-u", "root", *options)
+
+    def sql(self, statements: str) -> str:
+        return self.run("mariadb", f"--execute={statements}", "shop")
+
+    def install_schema(self) -> None:
+        self.sql(self.place.quickly("schema", "--mysql"))
+
+    def dump(self) -> str:
+        """Returns all tables, without the command that only newer versions of the client know."""
+        lines = self.run("mariadb-dump", "--hex-blob", "--skip-comments", "--skip-extended-insert", "shop").split("\n")
+        return "\n".join(line for line in lines if "enable the sandbox mode" not in line)
+
+    def postpone(self, seconds: int) -> None:
+        """Moves all expiries, which go by the wall clock. In format 1, those of a lock count from its first eight bytes."""
+        micros = seconds * 1_000_000
+        self.sql(f"""UPDATE claviger SET due = due + {micros};
+            UPDATE claviger SET state = CONCAT(
+                UNHEX(LPAD(HEX(CAST(CONV(HEX(LEFT(state, 8)), 16, 10) AS UNSIGNED) + {micros}), 16, '0')), SUBSTRING(state, 9))
+            WHERE id LIKE 'L%'""")
+
+
+@contextmanager
+def started(place: Place) -> Iterator[MariaDb]:
+    """Runs a server with the empty database `shop` on a free port."""
+    script, folder = ROOT / "lab/database", place.folder / f"mariadb-{uuid.uuid4().hex[:8]}"
+    place.run(script, "start", "mariadb", folder)
+    try:
+        server = MariaDb(place, (folder / "port").read_text().strip())
+        server.run("mariadb", "--execute=CREATE DATABASE shop")
+        yield server
+    finally:
+        place.run(script, "stop", folder)
