@@ -48,6 +48,7 @@ nav:
       - Backup and recovery: recovery.md
       - Monitoring: monitoring.md
       - Upgrade: upgrading.md
+      - Upgrade from 0.1.0 or 0.2.0: upgrading-old.md
   - Reference:
       - Command line:
           - Commands: reference/commands.md
