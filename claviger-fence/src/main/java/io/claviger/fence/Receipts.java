@@ -69,7 +69,7 @@ public final class Receipts {
 
     private Receipts(DataSource database) {
         this.database = database;
-        this.table = new ReceiptTable(database::getConnection);
+        this.table = ReceiptTable.in(database);
     }
 
     /**
@@ -198,6 +198,7 @@ public final class Receipts {
                 throw failure;
             }
             try (transaction) {
+                receipt.markStart(transaction.connection());
                 Optional<String> result = Optional.ofNullable(work.call(attempt, lent(transaction.connection())));
                 Receipt written = receipt.write(transaction.connection(), result, attempt.lease());
                 transaction.commit();

@@ -23,8 +23,10 @@ final class BooleanPropertyBinder implements ConfigurationPropertiesBindHandlerA
     static final ConfigurationPropertyName FENCE = ConfigurationPropertyName.of("claviger.fence");
     static final ConfigurationPropertyName LOCK_FIRST = ConfigurationPropertyName.of("claviger.lock-first");
 
+    static final ConfigurationPropertyName PERMIT_PER_FUTURE =
+            ConfigurationPropertyName.of("claviger.permit-per-future");
     private static final List<ConfigurationPropertyName> ALL =
-            List.of(FENCE, LOCK_FIRST, ConfigurationPropertyName.of("claviger.fail-fast"));
+            List.of(FENCE, LOCK_FIRST, PERMIT_PER_FUTURE, ConfigurationPropertyName.of("claviger.fail-fast"));
 
     private final Environment environment;
 

@@ -69,7 +69,10 @@ class ClavigerAutoConfiguration {
             ObjectProvider<LockClient> client,
             ConfigurableListableBeanFactory beans,
             ConfigurableApplicationContext context) {
-        return new LockedPostProcessor(client, beans, context::isClosed);
+        boolean hasPermitPerFuture = BooleanPropertyBinder.read(
+                        context.getEnvironment(), BooleanPropertyBinder.PERMIT_PER_FUTURE)
+                .orElse(false);
+        return new LockedPostProcessor(client, beans, context::isClosed, hasPermitPerFuture);
     }
 
     @Bean
@@ -207,9 +210,21 @@ class ClavigerAutoConfiguration {
                 return LockListenerRegistration.addAll(open(settings, program(environment)), listeners);
             } catch (IllegalArgumentException wrong) {
                 throw new InvalidSettingException(
-                        problem(settings.url(), wrong) + artifactAdvice(settings),
+                        problem(settings.url(), wrong)
+                                + artifactAdvice(settings)
+                                + schemeAdvice(settings.url(), environment),
                         "Correct 'claviger.url' or 'claviger.password'.");
             }
+        }
+
+        /** The commands accept a bare host in this variable, and Spring prefers it to the application's own property. */
+        private static String schemeAdvice(String url, Environment environment) {
+            if (!url.equals(environment.getProperty("CLAVIGER_URL"))) {
+                return "";
+            }
+            boolean hasScheme = StrayCharacters.remove(url).matches("(?s)[A-Za-z][\\w+]*:(?![0-9]).*");
+            return ". This value comes from the variable CLAVIGER_URL"
+                    + (hasScheme ? "" : ", which needs a scheme here. Write CLAVIGER_URL=claviger://HOST[:PORT]");
         }
 
         /** With claviger-mysql, such a URL would not have come here. */

@@ -25,6 +25,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     call waits for that long, and keeps its thread and its database connection meanwhile
  * @param databaseType the type of the DataSource that keeps the locks: postgresql, mysql or mariadb. Only an application with both
  *     claviger-postgresql and claviger-mysql needs it, and the default is then postgresql
+ * @param permitPerFuture whether each future of a method with a limit or a capacity has its own permit until it completes. Otherwise
+ *     the futures that one transaction or one locked caller starts share a permit
  */
 @ConfigurationProperties(prefix = "claviger", ignoreUnknownFields = false)
 record ClavigerProperties(
@@ -34,7 +36,8 @@ record ClavigerProperties(
         @DefaultValue("false") Boolean fence,
         @Nullable Boolean lockFirst,
         @DefaultValue("true") Boolean failFast,
-        @Nullable String databaseType) {
+        @Nullable String databaseType,
+        @DefaultValue("false") Boolean permitPerFuture) {
     static final String DEFAULT_URL = "claviger://localhost";
 
     ClavigerProperties {

@@ -1,6 +1,6 @@
 package io.claviger.spring;
 
-/** A method with {@link Locked} did not run, because its lock was not granted in time. */
+/** A method with {@link Locked} or {@link Idempotent} did not run, because its lock was not granted in time. */
 public final class LockBusyException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -41,7 +41,9 @@ import java.lang.annotation.Target;
  *
  * <p><b>Nested calls.</b> The caller's transaction keeps the lock even if the method has {@code REQUIRES_NEW}, and
  * further calls in it share the lock. Nested calls that return futures can run in parallel, while nested reactive calls
- * take turns. A reader that calls a writer gets an {@link IllegalStateException}.
+ * take turns. A reader that calls a writer gets an {@link IllegalStateException}. With
+ * {@code claviger.permit-per-future=true}, each future under a {@link #limit} or a {@link #capacity} instead has a permit of its
+ * own, which ends with the future and not with the caller's transaction.
  *
  * <p><b>Loss.</b> If the lock is lost, the thread of the method is interrupted, its transaction is rolled back, and the
  * caller gets a {@link LeaseLostException}. If the method has returned an asynchronous result, that result fails instead.
@@ -108,6 +110,9 @@ public @interface Locked {
      * default, 0, sets none. A composed annotation can set it only with {@code @AliasFor}.
      */
     int limit() default 0;
+
+    /** The {@link #limit} as a text, which can be a placeholder such as <code>${api.limit}</code>. It is read at the start. */
+    String limitString() default "";
 
     /** The time after which the lock ends without a renewal; see {@link LockOptions#lease}. By default it has none. */
     String lease() default "";
@@ -188,7 +193,7 @@ public @interface Locked {
      * Whether the transaction of a {@linkplain #once run-once} method commits together with a <i>receipt</i>, so that it commits
      * exactly once. Without one, a crash between the commit and the record of the success repeats the job.
      *
-     * <p>The method must begin its own transaction with {@code @Transactional}, and must not be asynchronous. It needs the
+     * <p>The method must begin its own transaction with {@code @Transactional}, and must not return a future or a publisher. It needs the
      * artifact {@code claviger-fence}, and the table {@code claviger_receipt} in the database of that transaction. Every
      * exception rolls back, even a checked one. If the work has committed, the call returns its result despite any failure. If the
      * database cannot tell, the caller gets an {@link io.claviger.IndeterminateException}.

@@ -32,6 +32,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -251,7 +252,7 @@ class AutoConfigurationTest {
                             assertThat(report.getAction())
                                     .startsWith(
                                             "Use claviger.url, claviger.username, claviger.password, claviger.fence,"
-                                                    + " claviger.lock-first, claviger.fail-fast, claviger.database-type.");
+                                                    + " claviger.lock-first, claviger.fail-fast, claviger.database-type, claviger.permit-per-future.");
                         }));
         assertRefused(
                 "claviger.url=claviger://", "'claviger.url=claviger://' cannot be used: 'claviger://' names no host");
@@ -279,5 +280,19 @@ class AutoConfigurationTest {
                         .rootCause()
                         .message()
                         .contains(message));
+    }
+
+    @Test
+    void aVariableWithoutASchemeIsNamed() {
+        for (String host : List.of("lock1", "lock1:7654", "[::1]:7654")) {
+            new ApplicationContextRunner()
+                    .withUserConfiguration(ClavigerAutoConfiguration.class)
+                    .withInitializer(context -> context.getEnvironment()
+                            .getPropertySources()
+                            .addFirst(new SystemEnvironmentPropertySource(
+                                    "test-systemEnvironment", Map.of("CLAVIGER_URL", host))))
+                    .run(context ->
+                            assertThat(context).getFailure().hasStackTraceContaining("CLAVIGER_URL=claviger://HOST"));
+        }
     }
 }

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -29,6 +30,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
+import java.util.logging.Logger;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -38,6 +41,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -76,6 +81,18 @@ class MySqlLocksE2eTest {
 
         Orders(JdbcClient database) {
             this.database = database;
+        }
+
+        @Idempotent("request/{#key}")
+        @Transactional
+        public void request(int key, Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "job", once = "{#key}", receipt = true)
+        @Transactional
+        public void job(int key, Runnable work) {
+            work.run();
         }
 
         @Locked(value = "order", once = "{#id}", receipt = true)
@@ -200,6 +217,43 @@ class MySqlLocksE2eTest {
                     } finally {
                         threads.shutdownNow();
                     }
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void O35_aSwallowedDeadlockFailsARequest_andAJobOnlyWarns(boolean isFenced) {
+        sql("CREATE TABLE account (id int PRIMARY KEY, paid int); INSERT INTO account VALUES (1, 0), (2, 0)");
+        runner.withBean(Orders.class)
+                .withPropertyValues("claviger.fence=" + isFenced)
+                .run(context -> {
+                    Orders orders = context.getBean(Orders.class);
+                    IntConsumer pay = id -> context.getBean(JdbcClient.class)
+                            .sql("UPDATE account SET paid = paid + 1 WHERE id = " + id)
+                            .update();
+                    Runnable colliding = () -> {
+                        pay.accept(1);
+                        // InnoDB ends the smaller transaction.
+                        CompletableFuture<String> larger = CompletableFuture.supplyAsync(
+                                () -> sql(
+                                        "BEGIN; INSERT INTO charge SELECT seq FROM seq_1_to_100;"
+                                                + " DELETE FROM account WHERE id = 2; DELETE FROM account WHERE id = 1; ROLLBACK"));
+                        await().until(() -> sql("SHOW PROCESSLIST").contains("DELETE FROM account WHERE id = 1"));
+                        assertThatThrownBy(() -> pay.accept(2)).hasMessageContaining("Deadlock");
+                        larger.join();
+                        pay.accept(2);
+                    };
+                    assertThatThrownBy(() -> orders.request(1, colliding)).hasMessageContaining("has ended early");
+                    assertThat(sql("SELECT SUM(paid) FROM account")).isEqualTo("0");
+                    orders.request(1, () -> pay.accept(1));
+                    List<String> warnings = new ArrayList<>();
+                    Logger logger = Logger.getLogger("io.claviger.fence.Receipts");
+                    logger.setFilter(line -> warnings.add(line.getMessage()));
+                    orders.job(2, () -> pay.accept(1));
+                    orders.job(3, colliding);
+                    logger.setFilter(null);
+                    assertThat(warnings).singleElement().asString().contains("the key '3'", "has ended early");
+                    assertThat(sql("SELECT SUM(paid) FROM account")).isEqualTo("3");
                 });
     }
 

@@ -135,7 +135,7 @@ class RefusedJobsTest {
         @Says("has a receipt, but is asynchronous")
         @Locked(value = "a", once = "v1", receipt = true)
         @Async
-        void receiptInAnotherThread();
+        CompletableFuture<Void> receiptInAnotherThread();
 
         @Says("can have no 'limit'")
         @Locked(value = "a", once = "v1", limit = 2)

@@ -14,12 +14,17 @@ import org.junit.jupiter.api.Test;
 /** Checks that the packages of the starter depend on each other in one direction only. */
 class SpringArchitectureTest {
     @Test
-    void aLayerUsesNothingAboveIt_exceptTheAnnotationAndItsException() {
+    void aLayerUsesNothingAboveIt_exceptTheAnnotationsAndTheirExceptions() {
         JavaClasses starter = new ClassFileImporter()
                 .importUrl(Locked.class.getProtectionDomain().getCodeSource().getLocation());
         DescribedPredicate<JavaClass> above = resideInAPackage("io.claviger.spring")
-                .and(DescribedPredicate.not(belongToAnyOf(Locked.class, LockBusyException.class)));
-        for (String name : new String[] {"advice", "reactive", "scheduling", "method"}) {
+                .and(DescribedPredicate.not(belongToAnyOf(
+                        Locked.class,
+                        LockBusyException.class,
+                        Idempotent.class,
+                        IdempotencyKeyReusedException.class,
+                        InvalidIdempotencyKeyException.class)));
+        for (String name : new String[] {"advice", "idempotent", "reactive", "scheduling", "method"}) {
             String layer = "io.claviger.spring.internal." + name;
             noClasses()
                     .that()

@@ -15,7 +15,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
 
 /**
  * The table {@code claviger_receipt} in format 1, which has a row for each run whose work has committed. Only its
@@ -28,22 +28,21 @@ public final class ReceiptTable {
     /** How long an insert waits for the open transaction of another attempt. */
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    static final System.Logger LOG = System.getLogger("io.claviger.fence.Receipts");
-
     private static final int TRIM_BATCH = 500;
 
     /** The last two SQL states are those of H2. */
     private static final Set<String> NO_SUCH_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
 
-    /** Gives a connection that has no transaction. */
+    /** Lends a connection that has no transaction. The statements close it. */
     public interface ConnectionSource {
-        Connection open() throws SQLException;
+        <T> T lend(Statements<T> statements) throws SQLException;
     }
 
     /** The proof that the work of a run has committed, with its result. */
     public record Receipt(Optional<String> result) {}
 
-    private interface Statements<T> {
+    /** Work on one connection. */
+    public interface Statements<T> {
         T run(Connection connection) throws SQLException;
     }
 
@@ -51,10 +50,25 @@ public final class ReceiptTable {
     private record Lookup(Optional<Receipt> receipt, boolean commitsItself) {}
 
     private final ConnectionSource connections;
-    private final AtomicBoolean hasWarnedOfMode = new AtomicBoolean();
+
+    /** Whether the latest lookup has reached MariaDB or MySQL. */
+    private volatile boolean isOnMySql;
 
     public ReceiptTable(ConnectionSource connections) {
         this.connections = connections;
+    }
+
+    public static ReceiptTable in(DataSource pool) {
+        return new ReceiptTable(new ConnectionSource() {
+            @Override
+            public <T> T lend(Statements<T> statements) throws SQLException {
+                return statements.run(pool.getConnection());
+            }
+        });
+    }
+
+    boolean isOnMySql() {
+        return isOnMySql;
     }
 
     /** Returns the statements that create the table. On MariaDB and MySQL, a text column may refuse some characters. */
@@ -94,6 +108,7 @@ public final class ReceiptTable {
     public Optional<Receipt> find(String name, String key) throws SQLException {
         return unfenced(connection -> {
             try (connection) {
+                isOnMySql = isMySql(connection);
                 return connection.getAutoCommit()
                         ? findAndCommit(connection, id(name, key))
                         : findAndRollBack(connection, id(name, key));
@@ -112,16 +127,9 @@ public final class ReceiptTable {
         return lookup.receipt();
     }
 
-    private Optional<Receipt> findAndRollBack(Connection connection, String id) throws SQLException {
+    private static Optional<Receipt> findAndRollBack(Connection connection, String id) throws SQLException {
         try {
-            Lookup lookup = read(connection, id);
-            if (lookup.commitsItself() && !hasWarnedOfMode.getAndSet(true)) {
-                LOG.log(
-                        System.Logger.Level.WARNING,
-                        "the driver reports a transaction, but the server commits each statement, so work can commit"
-                                + " without its receipt. Set autocommit only through JDBC, and not with SQL");
-            }
-            return lookup.receipt();
+            return read(connection, id).receipt();
         } finally {
             connection.rollback();
         }
@@ -233,7 +241,7 @@ public final class ReceiptTable {
     private <T> T unfenced(Statements<T> statements) throws SQLException {
         FenceBypass.begin();
         try {
-            return statements.run(connections.open());
+            return connections.lend(statements);
         } finally {
             FenceBypass.end();
         }

@@ -8,29 +8,58 @@ import io.claviger.once.Once;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receipt of one run of a job (SPEC O30 to O32). An attempt calls {@link #find} before its work, {@link #write}
+ * The receipt of one run of a job, or of one idempotent request (SPEC O30 to O32). An attempt calls {@link #find} and {@link #markStart} before its work, {@link #write}
  * just before its commit, and {@link #settle} unless that commit was confirmed.
  *
  * <p>The receipt comes last in its transaction. At the start, it would let a paused attempt block its successor.
  */
 public final class RunReceipt {
-    private static final System.Logger LOG = ReceiptTable.LOG;
+    private static final System.Logger LOG = System.getLogger("io.claviger.fence.Receipts");
 
     /** After a network fault, a pool can hand out more broken connections. A probe can also lose a deadlock. */
     private static final int MAX_PROBES = 5;
+
+    private static final int NO_SUCH_SAVEPOINT = 1305;
 
     private final ReceiptTable table;
     private final String name;
     private final String key;
 
+    private final boolean isRequest;
+    private volatile @Nullable Savepoint start;
+
+    /** Creates the receipt of a job's run. */
     public RunReceipt(ReceiptTable table, String name, String key) {
+        this(table, name, key, /* isRequest= */ false);
+    }
+
+    private RunReceipt(ReceiptTable table, String name, String key, boolean isRequest) {
         this.table = table;
         this.name = name;
         this.key = key;
+        this.isRequest = isRequest;
+    }
+
+    public static RunReceipt ofRequest(ReceiptTable table, String template, String key) {
+        return new RunReceipt(table, template, key, /* isRequest= */ true);
+    }
+
+    public boolean isRequest() {
+        return isRequest;
+    }
+
+    /** Like {@link #find(int)}, for a caller to whom a repetition is nothing unusual. */
+    public Optional<Receipt> find() {
+        try {
+            return table.find(name, key);
+        } catch (SQLException failed) {
+            throw unknown(failed, null);
+        }
     }
 
     /**
@@ -41,12 +70,7 @@ public final class RunReceipt {
      * @throws IndeterminateException if the database cannot be read
      */
     public Optional<Receipt> find(int attempt) {
-        Optional<Receipt> earlier;
-        try {
-            earlier = table.find(name, key);
-        } catch (SQLException failed) {
-            throw unknown(failed, null);
-        }
+        Optional<Receipt> earlier = find();
         if (earlier.isPresent() && attempt == 1) {
             LOG.log(
                     Level.WARNING,
@@ -62,11 +86,51 @@ public final class RunReceipt {
     }
 
     /**
+     * Marks the start of the work in its transaction. After a deadlock or DDL, MariaDB and MySQL silently begin another
+     * transaction, which lacks this savepoint.
+     */
+    public void markStart(Connection connection) throws SQLException {
+        start = null;
+        try {
+            start = table.isOnMySql() ? connection.setSavepoint("claviger_receipt") : null;
+        } catch (SQLException failed) {
+            if (isRequest) {
+                throw failed;
+            }
+            // Some proxies have no savepoints, and a job only loses a warning.
+            LOG.log(Level.DEBUG, "cannot set a savepoint for " + this, failed);
+        }
+    }
+
+    /** A job only gets a warning, because its work may contain a {@code TRUNCATE} on purpose. */
+    private void checkStart(Connection connection) throws SQLException {
+        Savepoint marked = start;
+        try {
+            if (marked != null) {
+                connection.releaseSavepoint(marked);
+            }
+        } catch (SQLException failed) {
+            if (failed.getErrorCode() != NO_SUCH_SAVEPOINT) {
+                throw failed;
+            }
+            String problem =
+                    "a receipt cannot cover all work of " + this + ", because its transaction has ended early, as"
+                            + " after a swallowed deadlock, DDL or a commit. Let every SQL error leave the work, and use DELETE"
+                            + " instead of TRUNCATE";
+            if (isRequest) {
+                throw new IllegalStateException(problem, failed);
+            }
+            LOG.log(Level.WARNING, problem);
+        }
+    }
+
+    /**
      * Writes the receipt in the transaction of the work, which must commit next.
      *
      * @throws io.claviger.LeaseLostException if the lock is lost
      */
     public Receipt write(Connection connection, Optional<String> result, Lease lease) throws SQLException {
+        checkStart(connection);
         Receipt receipt = new Receipt(result.filter(this::canBeKept));
         ReceiptTable.insert(connection, name, key, receipt);
         // A later holder may have settled before this insert, and told its caller that nothing has committed.
@@ -140,7 +204,8 @@ public final class RunReceipt {
 
     private IndeterminateException unknown(SQLException cause, @Nullable Exception failure) {
         IndeterminateException unknown = new IndeterminateException("the database cannot tell whether " + this
-                + " has committed. Call the job again, which repeats no committed work. The error was: "
+                + " has committed. " + (isRequest ? "Send it again" : "Call the job again")
+                + ", which repeats no committed work. The error was: "
                 + cause.getMessage());
         unknown.initCause(cause);
         if (failure != null) {
@@ -151,6 +216,7 @@ public final class RunReceipt {
 
     @Override
     public String toString() {
-        return ("the job '" + name + "' with the key '" + key + "'").replaceAll("\\p{Cc}", "?");
+        return ((isRequest ? "the request '" : "the job '") + name + "' with the key '" + key + "'")
+                .replaceAll("\\p{Cc}", "?");
     }
 }

@@ -32,7 +32,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Moves the advice that must precede a lock in front of it (SPEC S20). Methods without {@link Locked} keep their order.
- * With {@code claviger.lock-first=true}, it moves only the advice of run-once jobs, and an {@code @Async} that would
+ * With {@code claviger.lock-first=true}, it moves only the advice of run-once and idempotent methods, and an {@code @Async} that would
  * let its method run without the lock.
  *
  * <p>Order numbers cannot do this: validation and Spring's retry ignore them, a transaction can have any number, and
@@ -64,7 +64,7 @@ public final class AdviceOrderPostProcessor implements BeanPostProcessor, SmartI
         this.first = new DefaultPointcutAdvisor(
                 locks.pointcut(method -> method.isJob() && method.kind() == ReturnTypeKind.DIRECT),
                 (MethodInterceptor) ScheduledTaskRun::attach);
-        this.reordered = locks.pointcut(method -> method.isJob() || !lockFirst.orElse(false))
+        this.reordered = locks.pointcut(method -> method.storesResult() || !lockFirst.orElse(false))
                 .getMethodMatcher();
         this.isOrderChosen = lockFirst.isPresent();
         this.warnings = new EarlyReadWarnings(beans);

@@ -16,8 +16,11 @@ import org.springframework.aop.PointcutAdvisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.MethodMatchers;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.objenesis.ObjenesisException;
 import org.springframework.objenesis.SpringObjenesis;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.config.TaskManagementConfigUtils;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.interceptor.TransactionAttribute;
@@ -25,7 +28,7 @@ import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 
 /**
- * Checks the {@code @Transactional} of each run-once method, and finds the database of its receipts. Used only if Spring's
+ * Checks the {@code @Transactional} of each run-once or idempotent method, and finds the database of its receipts. Used only if Spring's
  * transactions are on the class path. Thread-safe.
  */
 final class JobTransactionChecks {
@@ -37,7 +40,7 @@ final class JobTransactionChecks {
     private record Transaction(TransactionInterceptor advice, TransactionAttribute settings) {}
 
     private final BeanFactory beans;
-    private final Map<LockedMethod, ReceiptDatabase> receipts = new ConcurrentHashMap<>();
+    private final Map<AdvisedMethod, ReceiptDatabase> receipts = new ConcurrentHashMap<>();
     private final Set<Method> reported = ConcurrentHashMap.newKeySet();
 
     JobTransactionChecks(BeanFactory beans) {
@@ -45,11 +48,11 @@ final class JobTransactionChecks {
     }
 
     /**
-     * Checks a run-once method of a bean.
+     * Checks a method of a bean.
      *
      * @throws InvalidSettingException if it has a receipt, but no transaction that could write it
      */
-    void add(Advised proxy, Class<?> type, Method method, LockedMethod job) {
+    void add(Advised proxy, Class<?> type, Method method, AdvisedMethod job) {
         Optional<Transaction> writing = transactionOf(proxy, type, method)
                 .filter(own -> BEGINNING.contains(own.settings().getPropagationBehavior())
                         && !own.settings().isReadOnly());
@@ -63,8 +66,22 @@ final class JobTransactionChecks {
                                 + " has a receipt, but begins no transaction that could write it.",
                         "Give the method a @Transactional with the propagation REQUIRED or REQUIRES_NEW, and without readOnly."
                                 + " Spring must apply it through a proxy, so put it on a class of yours, not on a repository."));
+        if (UnlockedCallWarnings.isAsyncInTarget(proxy, method, type, beans) || isAsyncWoven(method)) {
+            throw new InvalidSettingException(
+                    LockedMethod.location(method)
+                            + " has a receipt, but @Async would move its work out of its transaction.",
+                    "Remove 'mode' and 'order' from @EnableAsync.");
+        }
         receipts.computeIfAbsent(
-                job, absent -> new ReceiptDatabase(method, () -> new ManagerFinder(beans).find(transaction, type)));
+                job,
+                absent -> new ReceiptDatabase(
+                        method, transaction.settings(), () -> new ManagerFinder(beans).find(transaction, type)));
+    }
+
+    private boolean isAsyncWoven(Method method) {
+        return beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME)
+                && (AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                        || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class));
     }
 
     /** Checks the databases of all receipts. Call it after the migrations. */
@@ -75,8 +92,8 @@ final class JobTransactionChecks {
         }
     }
 
-    ReceiptDatabase receiptsOf(LockedMethod job) {
-        return Objects.requireNonNull(receipts.get(job));
+    Optional<ReceiptDatabase> receiptsOf(AdvisedMethod method) {
+        return Optional.ofNullable(receipts.get(method));
     }
 
     private static Optional<Transaction> transactionOf(Advised proxy, Class<?> type, Method method) {

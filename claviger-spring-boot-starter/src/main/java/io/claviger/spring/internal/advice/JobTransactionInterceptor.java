@@ -1,7 +1,6 @@
 package io.claviger.spring.internal.advice;
 
 import io.claviger.backend.UserCallbacks;
-import io.claviger.spring.internal.method.LockedMethod;
 import io.claviger.spring.internal.method.ReturnTypeKind;
 import io.claviger.spring.internal.method.RunOnceJobCall;
 import io.claviger.spring.internal.reactive.CoroutineLockAdapter;
@@ -28,9 +27,9 @@ final class JobTransactionInterceptor implements MethodInterceptor {
     private static final String JOB = RunOnceJobCall.class.getName();
     private static final String REPLACEMENT = JobTransactionInterceptor.class.getName();
 
-    private final Function<MethodInvocation, LockedMethod> methods;
+    private final Function<MethodInvocation, AdvisedMethod> methods;
 
-    JobTransactionInterceptor(Function<MethodInvocation, LockedMethod> methods) {
+    JobTransactionInterceptor(Function<MethodInvocation, AdvisedMethod> methods) {
         this.methods = methods;
     }
 

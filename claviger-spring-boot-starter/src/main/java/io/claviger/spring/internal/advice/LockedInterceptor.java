@@ -26,41 +26,34 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 
 /** Runs a method with {@link Locked} under its lock. */
-final class LockedInterceptor implements MethodInterceptor {
-    private final Function<MethodInvocation, LockedMethod> methods;
+final class LockedInterceptor {
     private final Supplier<LockClient> client;
     private final BooleanSupplier isShuttingDown;
-    private final Optional<JobTransactionChecks> transactions;
+    private final FuturePermits futures;
 
-    LockedInterceptor(
-            Function<MethodInvocation, LockedMethod> methods,
-            Supplier<LockClient> client,
-            BooleanSupplier isShuttingDown,
-            Optional<JobTransactionChecks> transactions) {
-        this.methods = methods;
+    LockedInterceptor(Supplier<LockClient> client, BooleanSupplier isShuttingDown, FuturePermits futures) {
         this.client = client;
         this.isShuttingDown = isShuttingDown;
-        this.transactions = transactions;
+        this.futures = futures;
     }
 
-    @Override
-    public @Nullable Object invoke(MethodInvocation call) throws Throwable {
-        ProxyMethodInvocation repeatable = (ProxyMethodInvocation) call;
-        MethodLockRequest requested = methods.apply(call).call(client.get(), call.getArguments(), isShuttingDown);
+    /** @param receipts the database of a job with a receipt */
+    @Nullable
+    Object invoke(LockedMethod method, Optional<ReceiptDatabase> receipts, ProxyMethodInvocation repeatable)
+            throws Exception {
+        MethodLockRequest requested = method.call(client.get(), repeatable.getArguments(), isShuttingDown);
         Optional<StandByJob> scheduled = ScheduledTaskRun.attachedTo(repeatable).map(start -> start.standBy(requested));
         MethodLockRequest request = scheduled.map(StandByJob::request).orElse(requested);
         // A call can proceed only once, so each subscription needs a copy.
         return switch (request.method().kind()) {
-            case DIRECT -> direct(request, scheduled, repeatable);
+            case DIRECT -> direct(request, scheduled, receipts, repeatable);
             case MONO ->
                 ReactiveLockOperator.mono(
                         request, repeatable, work -> repeatable.invocableClone().proceed());
@@ -73,22 +66,29 @@ final class LockedInterceptor implements MethodInterceptor {
     }
 
     private @Nullable Object direct(
-            MethodLockRequest request, Optional<StandByJob> scheduled, ProxyMethodInvocation call) throws Exception {
+            MethodLockRequest request,
+            Optional<StandByJob> scheduled,
+            Optional<ReceiptDatabase> receipts,
+            ProxyMethodInvocation call)
+            throws Exception {
         Optional<RunOnceJobCall> job = request.newJob();
         job.ifPresent(started -> started.start().begin());
         Optional<SharedLease> threadLease = LockedMethodHold.share(request.target());
-        Optional<SharedLease> held = threadLease.or(() -> scheduled
-                .map(StandByJob::acquire)
-                .orElseGet(() -> acquire(request, request.method().maxWait(job)))
-                .map(lease -> new SharedLease(lease, request.target())));
+        boolean hasOwnPermit = futures.needsOwnPermit(request.method(), call);
+        Optional<SharedLease> held = hasOwnPermit && threadLease.isPresent()
+                ? futures.unused(threadLease.get(), request)
+                : threadLease.or(() -> scheduled
+                        .map(StandByJob::acquire)
+                        .orElseGet(
+                                () -> acquire(request.lock(), request.method().maxWait(job), request.newRetries()))
+                        .map(lease -> new SharedLease(lease, request.target())));
         if (held.isEmpty()) {
             boolean standsBy = scheduled.filter(wait -> !wait.hasTimedOut()).isPresent();
             return standsBy ? skipped(job.orElseThrow(), call) : notGranted(request, job, call);
         }
         SharedLease shared = held.get();
-        Optional<ReceiptAttempt> receipt = request.method().hasReceipt()
-                ? Optional.of(new ReceiptAttempt(
-                        transactions.orElseThrow().receiptsOf(request.method()), job.orElseThrow(), shared.lease()))
+        Optional<JobReceipt> receipt = request.method().hasReceipt()
+                ? Optional.of(new JobReceipt(receipts.orElseThrow(), job.orElseThrow(), shared.lease()))
                 : Optional.empty();
         try {
             if (job.isPresent() && !begin(job.get(), receipt, shared, threadLease.isPresent())) {
@@ -105,18 +105,24 @@ final class LockedInterceptor implements MethodInterceptor {
             shared.closeUnused();
             return skipped(job.orElseThrow(), call);
         }
-        CompletableFuture<Void> transaction = OptionalLibraries.HAS_TRANSACTIONS
+        CompletableFuture<Void> transaction = OptionalLibraries.HAS_TRANSACTIONS && !hasOwnPermit
                 ? LeaseUsageTracker.of(shared).keepFor(LockTransactionBridge::whenEnded)
                 : CompletableFuture.completedFuture(null);
-        LockedMethodHold hold = new LockedMethodHold(shared, threadLease.isPresent());
+        LockedMethodHold hold = new LockedMethodHold(shared, held.equals(threadLease));
         hold.add();
         Runnable release = shared::close;
         try {
-            Callable<@Nullable Object> work = () -> hold.run(() -> run(call, shared, job));
+            Callable<@Nullable Object> work = () -> hold.run(() -> run(call, shared, job, hasOwnPermit));
             if (receipt.isPresent()) {
                 return receipt.get().run(call, work);
             }
             Object result = job.isPresent() ? attempt(job.get(), call, work) : work.call();
+            if (result instanceof CompletionStage
+                    && !hasOwnPermit
+                    && LeaseUsageTracker.of(shared).isKeptByTransaction()
+                    && !hold.isInRunningMethod()) {
+                futures.countInTransaction(request.method(), shared, result);
+            }
             // A generic method can return a publisher, whose work begins only with a subscription.
             Optional<Object> publisher = OptionalLibraries.HAS_REACTOR && transaction.isDone() && shared.isAlone()
                     ? ReactiveLockOperator.ofResult(request, call, result)
@@ -150,7 +156,7 @@ final class LockedInterceptor implements MethodInterceptor {
 
     /** Returns whether the method must run. If not, or if this throws, the caller's share is released. */
     private static boolean begin(
-            RunOnceJobCall job, Optional<ReceiptAttempt> receipt, SharedLease shared, boolean isNested) {
+            RunOnceJobCall job, Optional<JobReceipt> receipt, SharedLease shared, boolean isNested) {
         try {
             UserCallbacks.join(job.begin(shared));
             return job.isAttempt();
@@ -168,6 +174,7 @@ final class LockedInterceptor implements MethodInterceptor {
     /** Runs the work of an attempt, and reports its end. A future reports its own. */
     private static @Nullable Object attempt(
             RunOnceJobCall job, ProxyMethodInvocation call, Callable<@Nullable Object> work) throws Exception {
+        FallbackDetector.watch(job, call);
         Object result;
         try {
             if (OptionalLibraries.HAS_TRANSACTIONS) {
@@ -184,15 +191,12 @@ final class LockedInterceptor implements MethodInterceptor {
         return result;
     }
 
-    private static Optional<Lease> acquire(MethodLockRequest request, Optional<Duration> maxWait) {
-        DistributedLock lock = request.lock();
-        Predicate<Throwable> retries = request.newRetries();
+    static Optional<Lease> acquire(DistributedLock lock, Optional<Duration> maxWait, Predicate<Throwable> retries) {
         while (true) {
             try {
                 return maxWait.isPresent() ? lock.acquire(maxWait.get()) : Optional.of(lock.acquire());
             } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
-                throw new LockBusyException("interrupted while waiting for the lock '" + lock.name() + "'");
+                throw interrupted(lock);
             } catch (UnavailableException failed) {
                 if (!retries.test(failed)) {
                     throw failed;
@@ -201,16 +205,29 @@ final class LockedInterceptor implements MethodInterceptor {
         }
     }
 
-    /** Runs the method. If it returns a future, that gets a share of the lease. */
-    private static @Nullable Object run(MethodInvocation call, SharedLease shared, Optional<RunOnceJobCall> job)
-            throws Exception {
-        Object result = proceed(call);
-        return result instanceof CompletionStage<?> work && shared.share()
-                ? LockedFutureWrapper.follow(work, shared, job, call.getMethod().getReturnType())
-                : result;
+    /** Restores the interrupt of a waiting thread, and returns the exception for its caller. */
+    static LockBusyException interrupted(DistributedLock lock) {
+        Thread.currentThread().interrupt();
+        return new LockBusyException("interrupted while waiting for the lock '" + lock.name() + "'");
     }
 
-    private static @Nullable Object proceed(MethodInvocation call) throws Exception {
+    /** Runs the method. If it returns a future, that gets a share of the lease. */
+    private @Nullable Object run(
+            MethodInvocation call, SharedLease shared, Optional<RunOnceJobCall> job, boolean hasOwnPermit)
+            throws Exception {
+        Object result = proceed(call);
+        if (!(result instanceof CompletionStage<?> work) || !shared.share()) {
+            return result;
+        }
+        Object followed =
+                LockedFutureWrapper.follow(work, shared, job, call.getMethod().getReturnType());
+        if (hasOwnPermit) {
+            futures.occupy(shared, work);
+        }
+        return followed;
+    }
+
+    static @Nullable Object proceed(MethodInvocation call) throws Exception {
         try {
             return call.proceed();
         } catch (Exception | Error known) {

@@ -41,11 +41,7 @@ public final class LockedMethodHold extends ThreadHold {
     @SuppressWarnings("NullAway") // The result is null if the method returns nothing.
     @Nullable
     Object run(Callable<@Nullable Object> method) throws Exception {
-        if (!ThreadHolds.find(
-                        shared.target(),
-                        LockedMethodHold.class,
-                        outer -> outer.interruptsOnLoss && outer.shared.equals(shared))
-                .isEmpty()) {
+        if (isInRunningMethod()) {
             return method.call();
         }
         interruptsOnLoss = true;
@@ -55,6 +51,15 @@ public final class LockedMethodHold extends ThreadHold {
             interruptsOnLoss = false;
             stopListening.run();
         }
+    }
+
+    /** Returns whether a locked method of this thread is running under the same lease. */
+    boolean isInRunningMethod() {
+        return !ThreadHolds.find(
+                        shared.target(),
+                        LockedMethodHold.class,
+                        outer -> outer.interruptsOnLoss && outer.shared.equals(shared))
+                .isEmpty();
     }
 
     private void listen(Consumer<LossReason> listener) {

@@ -1,7 +1,10 @@
 package io.claviger.spring.internal.advice;
 
 import io.claviger.LockClient;
+import io.claviger.spring.Idempotent;
 import io.claviger.spring.Locked;
+import io.claviger.spring.internal.idempotent.IdempotentMethod;
+import io.claviger.spring.internal.idempotent.Json;
 import io.claviger.spring.internal.method.ExplicitMembers;
 import io.claviger.spring.internal.method.InvalidSettingException;
 import io.claviger.spring.internal.method.LockedMethod;
@@ -10,6 +13,7 @@ import io.claviger.spring.internal.method.OptionalLibraries;
 import io.claviger.spring.internal.method.ReturnTypeKind;
 import io.claviger.spring.internal.reactive.ReactorTrackingHooks;
 import io.claviger.spring.internal.scheduling.ScheduledTaskRun;
+import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.commons.logging.LogFactory;
@@ -38,11 +43,12 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.function.SingletonSupplier;
 
-/** Finds the methods with {@link Locked}, and puts their locks around the other advice. {@link AdviceOrderPostProcessor} makes the exceptions. */
+/** Finds the methods with {@link Locked} or {@link Idempotent}, and puts their locks around the other advice. {@link AdviceOrderPostProcessor} makes the exceptions. */
 public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor {
     private final ObjectProvider<LockClient> client;
-    private final Map<Class<?>, Map<Method, LockedMethod>> methods = new ConcurrentHashMap<>();
+    private final Map<Class<?>, Map<Method, AdvisedMethod>> methods = new ConcurrentHashMap<>();
     private final Set<String> jobTasks = ConcurrentHashMap.newKeySet();
     private final SharedJobWarnings sharedJobs = new SharedJobWarnings();
     private final UnlockedCallWarnings unlockedCalls;
@@ -53,13 +59,19 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
     /** The field of the superclass is private in Spring 6. */
     private final ConfigurableListableBeanFactory beans;
 
-    /** Finds the transaction in which a run-once job runs. It comes after all other advisors. */
-    private final Optional<Advisor> innermost;
+    /** Sees the transaction and the outcome of a run-once or idempotent method. It comes after all other advisors. */
+    private final Advisor innermost;
+
+    private final Supplier<Json> json;
 
     private final Optional<JobTransactionChecks> transactions;
 
     public LockedPostProcessor(
-            ObjectProvider<LockClient> client, ConfigurableListableBeanFactory beans, BooleanSupplier isShuttingDown) {
+            ObjectProvider<LockClient> client,
+            ConfigurableListableBeanFactory beans,
+            BooleanSupplier isShuttingDown,
+            boolean hasPermitPerFuture) {
+        this.json = SingletonSupplier.of(() -> Json.of(beans))::obtain;
         this.client = client;
         this.beans = beans;
         this.unlockedCalls = new UnlockedCallWarnings(beans);
@@ -67,11 +79,18 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
                 OptionalLibraries.HAS_TRANSACTIONS ? Optional.of(new JobTransactionChecks(beans)) : Optional.empty();
         this.advisor = new DefaultPointcutAdvisor(
                 new LockedMethodPointcut(method -> true),
-                new LockedInterceptor(this::methodOf, client::getObject, isShuttingDown, transactions));
-        this.innermost = OptionalLibraries.HAS_TRANSACTIONS
-                ? Optional.of(new DefaultPointcutAdvisor(
-                        new LockedMethodPointcut(LockedMethod::isJob), new JobTransactionInterceptor(this::methodOf)))
-                : Optional.empty();
+                new MethodDispatcher(
+                        this::methodOf,
+                        client::getObject,
+                        transactions,
+                        new LockedInterceptor(
+                                client::getObject, isShuttingDown, new FuturePermits(hasPermitPerFuture))));
+        this.innermost = new DefaultPointcutAdvisor(
+                new LockedMethodPointcut(AdvisedMethod::storesResult),
+                new FallbackDetector(
+                        OptionalLibraries.HAS_TRANSACTIONS
+                                ? new JobTransactionInterceptor(this::methodOf)
+                                : MethodInvocation::proceed));
         // The lock comes before the transaction, so it is released after the commit.
         setBeforeExistingAdvisors(true);
         // @Async must come before the lock. By default, its post-processor is the last one, and also adds itself at the
@@ -88,12 +107,12 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         }
         Object processed = super.postProcessAfterInitialization(bean, name);
         if (processed instanceof Advised proxy && proxy.indexOf(advisor()) >= 0) {
-            innermost.ifPresent(proxy::addAdvisor);
+            proxy.addAdvisor(innermost);
             addJobTasks(processed);
             Class<?> type = ClassUtils.getUserClass(AopUtils.getTargetClass(processed));
             warnOfMistakes(name, bean, type);
             methodsOf(type).forEach((method, settings) -> {
-                if (settings.isJob() && transactions.isPresent()) {
+                if (settings.storesResult() && transactions.isPresent()) {
                     transactions.get().add(proxy, type, method, settings);
                 }
             });
@@ -105,10 +124,14 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         if (beans.containsBeanDefinition(bean)) {
             proxiedBeans.add(bean);
         }
-        Map<Method, LockedMethod> locked = methodsOf(type);
+        Map<Method, AdvisedMethod> locked = methodsOf(type);
         unlockedCalls.checkProxied(bean, target, type, locked.keySet());
-        locked.forEach((method, settings) -> settings.jobIdentity()
-                .ifPresent(job -> sharedJobs.add(job, settings.nameTemplate(), bean, type, method)));
+        locked.forEach((method, settings) -> {
+            settings.locked()
+                    .ifPresent(lock -> lock.jobIdentity()
+                            .ifPresent(job -> sharedJobs.add(job, lock.nameTemplate(), bean, type, method)));
+            settings.idempotent().ifPresent(request -> sharedJobs.addIdempotent(request.outline(), bean, type, method));
+        });
     }
 
     /** Warns of the singletons with locked methods that this post-processor has not seen, or could not proxy. */
@@ -131,17 +154,18 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
     private static boolean hasLocks(@Nullable Object bean) {
         return AopUtils.isAopProxy(bean)
                 && bean instanceof Advised proxy
-                && (Stream.of(proxy.getAdvisors()).anyMatch(each -> each.getAdvice() instanceof LockedInterceptor)
+                && (Stream.of(proxy.getAdvisors()).anyMatch(each -> each.getAdvice() instanceof MethodDispatcher)
                         || hasLocks(AopProxyUtils.getSingletonTarget(proxy)));
     }
 
     /** Unlike {@link #methodsOf}, this refuses no setting, and declares no job. */
     private Set<Method> annotatedMethods(Class<?> type) {
-        Map<Method, LockedMethod> known = methods.get(type);
+        Map<Method, AdvisedMethod> known = methods.get(type);
         return known != null
                 ? known.keySet()
                 : MethodIntrospector.selectMethods(type, (ReflectionUtils.MethodFilter)
-                        method -> AnnotatedElementUtils.hasAnnotation(method, Locked.class));
+                        method -> AnnotatedElementUtils.hasAnnotation(method, Locked.class)
+                                || AnnotatedElementUtils.hasAnnotation(method, Idempotent.class));
     }
 
     private void addJobTasks(Object proxy) {
@@ -165,7 +189,7 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
     public void declareJobs() {
         methods.values().stream().flatMap(ofType -> ofType.values().stream()).forEach(method -> {
             try {
-                method.declare(client::getObject);
+                method.locked().ifPresent(job -> job.declare(client::getObject));
             } catch (RuntimeException failed) {
                 // The job's call will fail in the same way. That must not keep the application from starting.
                 LogFactory.getLog(Locked.class).warn("the check does not know a job: " + failed.getMessage());
@@ -188,28 +212,30 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         return Objects.requireNonNull(advisor);
     }
 
-    Pointcut pointcut(Predicate<LockedMethod> filter) {
+    Pointcut pointcut(Predicate<AdvisedMethod> filter) {
         return new LockedMethodPointcut(filter);
     }
 
-    /** Returns the locked methods of a class that are not run-once jobs. */
+    /** Returns the locked methods of a class that are neither run-once jobs nor idempotent. */
     List<Method> plainMethods(Class<?> type) {
         return methodsOf(type).entrySet().stream()
-                .filter(entry -> !entry.getValue().isJob())
+                .filter(entry -> !entry.getValue().storesResult())
                 .map(Map.Entry::getKey)
                 .toList();
     }
 
     /** Returns whether a class has a locked method without {@code @Scheduled}. */
     boolean hasUnscheduledMethod(Class<?> type) {
-        return !methodsOf(type).keySet().stream().allMatch(MethodCronSchedule::isScheduled);
+        return methodsOf(type).entrySet().stream()
+                .anyMatch(entry ->
+                        entry.getValue().locked().isPresent() && !MethodCronSchedule.isScheduled(entry.getKey()));
     }
 
     /** Returns whether a bean has a run-once method with {@code @Scheduled}, or may have one when it is created. */
     public boolean hasScheduledJobs() {
         return methods.values().stream()
                         .flatMap(ofType -> ofType.values().stream())
-                        .anyMatch(LockedMethod::isScheduledJob)
+                        .anyMatch(AdvisedMethod::isScheduledJob)
                 || Stream.of(beans.getBeanNamesForType(Object.class, true, false))
                         .filter(name -> !beans.containsSingleton(name))
                         .anyMatch(name -> hasLockedSchedule(beans.getType(name, false)));
@@ -222,29 +248,42 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
                                 && MethodCronSchedule.isScheduled(method));
     }
 
-    private Map<Method, LockedMethod> methodsOf(Class<?> type) {
+    private Map<Method, AdvisedMethod> methodsOf(Class<?> type) {
         return methods.computeIfAbsent(ClassUtils.getUserClass(type), this::find);
     }
 
-    private Map<Method, LockedMethod> find(Class<?> type) {
-        if (AnnotatedElementUtils.hasAnnotation(type, Locked.class)) {
-            throw new InvalidSettingException(
-                    "The class " + ClassUtils.getShortName(type)
-                            + " has an annotation that contains @Locked, which locks nothing there.",
-                    "Put that annotation on the methods.");
+    private Map<Method, AdvisedMethod> find(Class<?> type) {
+        for (Class<? extends Annotation> annotation : List.of(Locked.class, Idempotent.class)) {
+            if (AnnotatedElementUtils.hasAnnotation(type, annotation)) {
+                throw new InvalidSettingException(
+                        "The class " + ClassUtils.getShortName(type) + " has an annotation that contains @"
+                                + annotation.getSimpleName() + ", which locks nothing there.",
+                        "Put that annotation on the methods.");
+            }
         }
-        return MethodIntrospector.selectMethods(type, (Method method) -> {
-            Locked settings = AnnotatedElementUtils.findMergedAnnotation(method, Locked.class);
-            if (settings == null) {
-                return null;
-            }
-            checkSingle(method);
-            LockedMethod locked = new LockedMethod(method, settings, this::resolvePlaceholders, beans);
-            if (locked.kind() != ReturnTypeKind.DIRECT) {
-                ReactorTrackingHooks.install();
-            }
-            return locked;
-        });
+        return MethodIntrospector.selectMethods(type, (Method method) -> read(method, type));
+    }
+
+    private @Nullable AdvisedMethod read(Method method, Class<?> type) {
+        Optional<LockedMethod> locked = Optional.ofNullable(
+                        AnnotatedElementUtils.findMergedAnnotation(method, Locked.class))
+                .map(settings -> {
+                    checkSingle(method);
+                    return new LockedMethod(method, settings, this::resolvePlaceholders, beans);
+                });
+        Optional<IdempotentMethod> idempotent = Optional.ofNullable(
+                        AnnotatedElementUtils.findMergedAnnotation(method, Idempotent.class))
+                .map(settings -> new IdempotentMethod(method, type, settings, this::resolvePlaceholders, beans, json));
+        AdvisedMethod advised = new AdvisedMethod(locked, idempotent);
+        if (advised.isJob() && idempotent.isPresent()) {
+            throw new InvalidSettingException(
+                    LockedMethod.location(method) + " has two keys that decide whether it runs.",
+                    "Remove 'once' and 'oncePer', or remove @Idempotent.");
+        }
+        if (advised.kind() != ReturnTypeKind.DIRECT) {
+            ReactorTrackingHooks.install();
+        }
+        return locked.isPresent() || idempotent.isPresent() ? advised : null;
     }
 
     /** Spring would use the nearest annotation, and the other lock would be missing. */
@@ -261,30 +300,33 @@ public final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingP
         return String.valueOf(beans.resolveEmbeddedValue(text));
     }
 
-    private LockedMethod methodOf(MethodInvocation call) {
+    private AdvisedMethod methodOf(MethodInvocation call) {
         Object target = call.getThis();
         // An interface whose methods Spring implements, such as an HTTP client, has no target.
         Class<?> type = target == null ? call.getMethod().getDeclaringClass() : AopUtils.getTargetClass(target);
-        return Objects.requireNonNull(find(call.getMethod(), type));
+        AdvisedMethod found = find(call.getMethod(), type);
+        // A repository of Spring Data is a proxy whose own target does not implement the annotated interface.
+        return Objects.requireNonNull(
+                found == null && target != null ? find(call.getMethod(), target.getClass()) : found);
     }
 
-    private @Nullable LockedMethod find(Method method, Class<?> type) {
-        Map<Method, LockedMethod> locked = methodsOf(type);
-        LockedMethod specific = locked.get(AopUtils.getMostSpecificMethod(method, ClassUtils.getUserClass(type)));
+    private @Nullable AdvisedMethod find(Method method, Class<?> type) {
+        Map<Method, AdvisedMethod> locked = methodsOf(type);
+        AdvisedMethod specific = locked.get(AopUtils.getMostSpecificMethod(method, ClassUtils.getUserClass(type)));
         // The locked methods of a JDK proxy are those of its interfaces.
         return specific == null ? locked.get(method) : specific;
     }
 
     private final class LockedMethodPointcut extends StaticMethodMatcherPointcut {
-        private final Predicate<LockedMethod> filter;
+        private final Predicate<AdvisedMethod> filter;
 
-        LockedMethodPointcut(Predicate<LockedMethod> filter) {
+        LockedMethodPointcut(Predicate<AdvisedMethod> filter) {
             this.filter = filter;
         }
 
         @Override
         public boolean matches(Method method, Class<?> type) {
-            LockedMethod locked = find(method, type);
+            AdvisedMethod locked = find(method, type);
             return locked != null && filter.test(locked);
         }
     }

@@ -1,17 +1,15 @@
 package io.claviger.spring.internal.advice;
 
-import io.claviger.AttemptsExhaustedException;
-import io.claviger.ClavigerException;
 import io.claviger.Lease;
-import io.claviger.backend.UserCallbacks;
+import io.claviger.LeaseLostException;
+import io.claviger.fence.internal.ReceiptTable;
 import io.claviger.fence.internal.ReceiptTable.Receipt;
 import io.claviger.fence.internal.RunReceipt;
-import io.claviger.spring.internal.method.RunOnceJobCall;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -27,54 +25,69 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * One call of a method with a receipt. {@link #run} surrounds its transaction, and {@link #invoke} runs inside it.
  *
- * <p>The receipt alone decides whether the job has succeeded. Spring reports a rollback after a commit whose reply was
+ * <p>The receipt alone decides whether the call has succeeded. Spring reports a rollback after a commit whose reply was
  * lost, and a fallback can hide a failure.
  */
 final class ReceiptAttempt implements MethodInterceptor {
     private final ReceiptDatabase database;
-    private final RunOnceJobCall job;
-    private final Lease lease;
     private final RunReceipt receipt;
+    private final Lease lease;
+    private final Function<@Nullable Object, Optional<String>> textOf;
+    private final Function<Optional<String>, @Nullable Object> resultOf;
     private volatile boolean hasBegun;
     private volatile Optional<Receipt> committed = Optional.empty();
 
-    ReceiptAttempt(ReceiptDatabase database, RunOnceJobCall job, Lease lease) {
+    /** What the method has returned in the transaction whose commit was confirmed. */
+    private volatile @Nullable Object ownResult;
+
+    /**
+     * @param textOf returns the text that the receipt keeps of a result
+     * @param resultOf returns the result for such a text
+     */
+    ReceiptAttempt(
+            ReceiptDatabase database,
+            RunReceipt receipt,
+            Lease lease,
+            Function<@Nullable Object, Optional<String>> textOf,
+            Function<Optional<String>, @Nullable Object> resultOf) {
         this.database = database;
-        this.job = job;
+        this.receipt = receipt;
         this.lease = lease;
-        this.receipt = new RunReceipt(database.table(), lease.name(), job.key());
+        this.textOf = textOf;
+        this.resultOf = resultOf;
     }
 
-    /** Turns a call without an attempt into a success if the last attempt has committed, and throws otherwise. */
-    void recover(AttemptsExhaustedException exhausted) {
-        Receipt last = receipt.settle(exhausted).orElseThrow(() -> exhausted);
-        await(job.succeededEarlier(lease, last.result()));
+    boolean hasBegun() {
+        return hasBegun;
     }
 
-    /** Runs the work unless it has committed before, and reports the end of the attempt. */
+    /** Returns the receipt, if this or another call is known to have committed it. */
+    Optional<Receipt> committed() {
+        return committed;
+    }
+
+    /** Runs the work, unless the caller has found an earlier receipt. */
     @Nullable
-    Object run(ProxyMethodInvocation call, Callable<@Nullable Object> work) throws Exception {
-        JobTransactionInterceptor.replaceWith(this, call);
-        try {
-            committed = receipt.find(job.attemptNumber());
-            return committed.isPresent() ? storedResult() : commit(work);
-        } finally {
-            if (committed.isPresent()) {
-                await(job.succeeded(storedResult()));
-            } else {
-                UserCallbacks.join(hasBegun ? job.failed() : job.notStarted());
-            }
+    Object run(ProxyMethodInvocation call, Optional<Receipt> earlier, Callable<@Nullable Object> work)
+            throws Exception {
+        committed = earlier;
+        if (earlier.isPresent()) {
+            return storedResult();
         }
-    }
-
-    private @Nullable Object commit(Callable<@Nullable Object> work) throws Exception {
+        JobTransactionInterceptor.replaceWith(this, call);
         Object result;
         try {
             result = work.call();
         } catch (Exception failure) {
             if (committed.isPresent()) {
+                // A loss of a lock that is noticed after the commit has no effect on the work.
+                if (receipt.isRequest() && !(failure instanceof LeaseLostException)) {
+                    throw failure;
+                }
                 receipt.warnOverruled(failure);
-            } else if (!settles(failure)) {
+                return ownResult;
+            }
+            if (!settles(failure)) {
                 throw failure;
             }
             return storedResult();
@@ -91,23 +104,14 @@ final class ReceiptAttempt implements MethodInterceptor {
     }
 
     private @Nullable Object storedResult() {
-        return job.resultOf(committed.flatMap(Receipt::result));
-    }
-
-    private void await(CompletableFuture<Void> success) {
-        try {
-            UserCallbacks.join(success);
-        } catch (ClavigerException | IllegalArgumentException unrecorded) {
-            receipt.warnUnrecorded(unrecorded);
-        }
+        return resultOf.apply(committed.flatMap(Receipt::result));
     }
 
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
         TransactionStatus transaction = TransactionAspectSupport.currentTransactionStatus();
         if (!transaction.isNewTransaction()) {
-            throw new IllegalStateException(database.location() + " has a receipt, so it cannot join its caller's"
-                    + " transaction. Call it outside of one, or write @Transactional(propagation = REQUIRES_NEW)");
+            throw database.joinedTransaction();
         }
         if (!TransactionSynchronizationManager.hasResource(database.source())) {
             throw new IllegalStateException(
@@ -116,17 +120,23 @@ final class ReceiptAttempt implements MethodInterceptor {
         }
         // A retry under the lock gets here again.
         if (committed.isPresent()) {
-            return storedResult();
+            return ownResult;
         }
         if (transaction.isRollbackOnly()) {
             throw new IllegalStateException(database.location() + " has a receipt, so it cannot be retried inside its"
                     + " transaction. Put the retry into the caller of the method");
         }
+        // A job may choose its database only in its method, which a statement at this point would prevent.
+        if (receipt.isRequest() || !database.connectsLazily()) {
+            inTransaction(connection -> {
+                receipt.markStart(connection);
+                return true;
+            });
+        }
         hasBegun = true;
         try {
             Object result = call.proceed();
-            TransactionSynchronizationManager.registerSynchronization(
-                    new ReceiptWriter(transaction, job.textOf(result)));
+            TransactionSynchronizationManager.registerSynchronization(new ReceiptWriter(transaction, result));
             return result;
         } catch (Throwable failure) {
             // Spring would commit after a checked exception, and that work would have no receipt.
@@ -135,13 +145,25 @@ final class ReceiptAttempt implements MethodInterceptor {
         }
     }
 
+    private <T> T inTransaction(ReceiptTable.Statements<T> statements) {
+        DataSource source = database.source();
+        Connection connection = DataSourceUtils.getConnection(source);
+        try {
+            return statements.run(connection);
+        } catch (SQLException failed) {
+            throw new UncategorizedSQLException("writing the receipt of " + receipt, null, failed);
+        } finally {
+            DataSourceUtils.releaseConnection(connection, source);
+        }
+    }
+
     /** Writes the receipt after the application's own listeners have done their work in the transaction. */
     private final class ReceiptWriter implements TransactionSynchronization {
         private final TransactionStatus transaction;
-        private final Optional<String> result;
+        private final @Nullable Object result;
         private Optional<Receipt> written = Optional.empty();
 
-        ReceiptWriter(TransactionStatus transaction, Optional<String> result) {
+        ReceiptWriter(TransactionStatus transaction, @Nullable Object result) {
             this.transaction = transaction;
             this.result = result;
         }
@@ -151,21 +173,16 @@ final class ReceiptAttempt implements MethodInterceptor {
             // After a swallowed error, PostgreSQL turns the commit into a silent rollback. The last statement notices
             // that.
             transaction.flush();
-            DataSource source = database.source();
-            Connection connection = DataSourceUtils.getConnection(source);
-            try {
-                written = Optional.of(receipt.write(connection, result, lease));
-            } catch (SQLException failed) {
-                throw new UncategorizedSQLException("writing the receipt of " + receipt, null, failed);
-            } finally {
-                DataSourceUtils.releaseConnection(connection, source);
-            }
+            // The flush may have set generated values and versions in the result.
+            Optional<String> text = textOf.apply(result);
+            written = Optional.of(inTransaction(connection -> receipt.write(connection, text, lease)));
         }
 
         @Override
         public void afterCompletion(int status) {
             if (status == STATUS_COMMITTED) {
                 committed = written;
+                ownResult = result;
             }
         }
     }

@@ -12,7 +12,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.util.ClassUtils;
 
-/** Warns of methods that count as one job, so that the run of one suppresses the other. Thread-safe. */
+/** Warns of methods that count as one job, or that share their idempotency keys, so that the run of one suppresses the other. Thread-safe. */
 final class SharedJobWarnings {
     private static final Log LOG = LogFactory.getLog(Locked.class);
 
@@ -24,6 +24,8 @@ final class SharedJobWarnings {
     }
 
     private final Map<JobIdentity, BeanMethod> first = new HashMap<>();
+
+    private final Map<String, BeanMethod> firstIdempotent = new HashMap<>();
 
     /** Has no names of beans, of which an application can make any number. */
     private final Set<List<Object>> reported = new HashSet<>();
@@ -39,6 +41,17 @@ final class SharedJobWarnings {
                             : "For equal keys, only one of them runs. Give each job its own name, or its own text in"
                                     + " the key")
                     + ". Jobs with different names can run at the same time");
+        }
+    }
+
+    synchronized void addIdempotent(String outline, String bean, Class<?> type, Method method) {
+        BeanMethod added = new BeanMethod(bean, type, method);
+        BeanMethod earlier = firstIdempotent.putIfAbsent(outline, added);
+        if (earlier != null && !earlier.equals(added) && reported.add(List.of(type, method))) {
+            LOG.warn(
+                    earlier + " and " + added + " share their idempotency keys, because both have the template '"
+                            + outline
+                            + "'. For equal keys, only one of them runs, and the other gets its result. Give each its own text in the template");
         }
     }
 }

@@ -17,6 +17,7 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.Aware;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.InitializingBean;
@@ -73,7 +74,7 @@ final class UnlockedCallWarnings {
             } else if (!isVisibleTo(type, method)) {
                 circumstance = "in the bean '" + name + "', which inherits this package-private method from another"
                         + " package. Make the method public";
-            } else if (method.getReturnType() == void.class && isAsyncInTarget(bean, method, type)) {
+            } else if (method.getReturnType() == void.class && isAsyncInTarget(bean, method, type, beans)) {
                 circumstance = "in the bean '" + name + "', because @Async has a proxy of its own behind the lock."
                         + " Remove the order from @EnableAsync";
             } else {
@@ -98,7 +99,7 @@ final class UnlockedCallWarnings {
     }
 
     /** With the highest order, {@code @Async} makes its proxy before Spring's other advice does, and cannot be moved. */
-    private boolean isAsyncInTarget(Object bean, Method method, Class<?> type) {
+    static boolean isAsyncInTarget(Object bean, Method method, Class<?> type, BeanFactory beans) {
         return AopUtils.isAopProxy(bean)
                 && AopProxyUtils.getSingletonTarget(bean) instanceof Advised target
                 && Stream.of(target.getAdvisors())

@@ -21,15 +21,17 @@ import org.springframework.core.annotation.RepeatableContainers;
  * annotation may be older than these members, and mean something else. So never read them from a merged {@code Locked},
  * and never call its {@code equals}, {@code hashCode} or {@code toString}, which read them too.
  */
-public record ExplicitMembers(boolean receipt, int limit) {
+public record ExplicitMembers(boolean receipt, int limit, String limitString) {
     private static final String RECEIPT = "receipt";
     private static final String LIMIT = "limit";
+    private static final String LIMIT_STRING = "limitString";
 
     static ExplicitMembers of(Method method) {
         MergedAnnotation<Locked> locked = MergedAnnotations.from(
                         method, SearchStrategy.TYPE_HIERARCHY, RepeatableContainers.none())
                 .get(Locked.class, null, MergedAnnotationSelectors.firstDirectlyDeclared());
-        return new ExplicitMembers((Boolean) value(locked, RECEIPT), (Integer) value(locked, LIMIT));
+        return new ExplicitMembers(
+                (Boolean) value(locked, RECEIPT), (Integer) value(locked, LIMIT), (String) value(locked, LIMIT_STRING));
     }
 
     /** Returns how many different locks the annotations of a method describe. */
@@ -46,7 +48,7 @@ public record ExplicitMembers(boolean receipt, int limit) {
             String name = member.getName();
             values.put(
                     name,
-                    Set.of(RECEIPT, LIMIT).contains(name)
+                    Set.of(RECEIPT, LIMIT, LIMIT_STRING).contains(name)
                             ? value(locked, name)
                             : locked.getValue(name).orElse(""));
         }

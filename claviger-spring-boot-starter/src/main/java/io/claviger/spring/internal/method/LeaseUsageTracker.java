@@ -33,4 +33,8 @@ public final class LeaseUsageTracker {
         transaction = endOfTransaction.get();
         return transaction;
     }
+
+    public boolean isKeptByTransaction() {
+        return !transaction.isDone();
+    }
 }

@@ -1,11 +1,16 @@
 package io.claviger.spring.internal.method;
 
+import io.claviger.spring.Idempotent;
 import io.claviger.spring.Locked;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -91,18 +96,29 @@ public final class LockNameTemplate {
     }
 
     /** Returns whether the name has no expression. */
-    boolean isConstant() {
+    public boolean isConstant() {
         return parts.stream().noneMatch(SpelExpression.class::isInstance);
     }
 
     /** Returns the name with its expressions. */
-    String template() {
+    public String template() {
         return joined(expression -> expression);
     }
 
     /** Like {@link #template}, but equal for names that differ only in the parameters that they use. */
     String pattern() {
         return joined(expression -> expression.strip().matches("#[\\w.]+") ? "#" : expression);
+    }
+
+    /** Returns the name with {@code {}} in the place of each expression. */
+    public String outline() {
+        return joined(expression -> "");
+    }
+
+    /** Returns whether an expression joins values with a plus sign. */
+    public boolean concatenates() {
+        return parts.stream()
+                .anyMatch(part -> part instanceof SpelExpression expression && expression.getAST() instanceof OpPlus);
     }
 
     private String joined(UnaryOperator<String> expressions) {
@@ -142,8 +158,10 @@ public final class LockNameTemplate {
     private boolean mayBeVariable(String reference, boolean beginsWord) {
         boolean namesAreUnknown = method.getParameterCount() > 0 && PARAMETERS.getParameterNames(method) == null;
         // The annotation may be on a method of an interface, with other names for the parameters.
-        Object annotated = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
-                .get(Locked.class)
+        MergedAnnotations annotations = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
+        Object annotated = (annotations.isPresent(Locked.class)
+                        ? annotations.get(Locked.class)
+                        : annotations.get(Idempotent.class))
                 .getSource();
         return isParameter(reference)
                 || (annotated instanceof Method inherited
@@ -225,14 +243,49 @@ public final class LockNameTemplate {
      * @throws IllegalArgumentException if an expression fails, or if its value is null or has no text of its own
      */
     public String evaluate(@Nullable Object[] arguments) {
-        MethodBasedEvaluationContext context = new MethodBasedEvaluationContext(null, method, arguments, PARAMETERS);
-        context.setBeanResolver(new BeanFactoryResolver(beans));
-        context.setTypeConverter(CONVERTER);
+        EvaluationContext context = context(arguments);
         StringBuilder name = new StringBuilder();
         for (Expression part : parts) {
             name.append(text(part, context));
         }
         return name.toString();
+    }
+
+    /**
+     * Evaluates each expression for a call, and converts its value.
+     *
+     * @param convert gets the expression in braces, and its value
+     * @throws IllegalArgumentException if an expression fails
+     */
+    public List<String> values(@Nullable Object[] arguments, BiFunction<String, Optional<Object>, String> convert) {
+        EvaluationContext context = context(arguments);
+        List<String> values = new ArrayList<>();
+        for (Expression part : parts) {
+            if (part instanceof SpelExpression) {
+                String location = "{" + part.getExpressionString() + "}";
+                try {
+                    values.add(convert.apply(location, Optional.ofNullable(part.getValue(context))));
+                } catch (EvaluationException failed) {
+                    throw new IllegalArgumentException(location + " failed: " + failed.getMessage(), failed);
+                }
+            }
+        }
+        return values;
+    }
+
+    /** Returns the name with texts in the places of its expressions. */
+    public String fill(List<String> values) {
+        Iterator<String> next = values.iterator();
+        return parts.stream()
+                .map(part -> part instanceof SpelExpression ? next.next() : part.getExpressionString())
+                .collect(Collectors.joining());
+    }
+
+    private EvaluationContext context(@Nullable Object[] arguments) {
+        MethodBasedEvaluationContext context = new MethodBasedEvaluationContext(null, method, arguments, PARAMETERS);
+        context.setBeanResolver(new BeanFactoryResolver(beans));
+        context.setTypeConverter(CONVERTER);
+        return context;
     }
 
     private String text(Expression part, EvaluationContext context) {

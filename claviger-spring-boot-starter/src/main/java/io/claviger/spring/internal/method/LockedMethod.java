@@ -9,10 +9,10 @@ import io.claviger.internal.LimitShares;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.holds.LockTarget;
 import io.claviger.internal.holds.LockTargets;
+import io.claviger.spring.Idempotent;
 import io.claviger.spring.LockBusyException;
 import io.claviger.spring.Locked;
 import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 
 /** A method with {@link Locked}, checked when the application starts. */
@@ -40,6 +39,10 @@ public final class LockedMethod {
     private final UnaryOperator<String> placeholders;
     private final LockNameTemplate name;
     private final LockOptions options;
+
+    /** 0 if there is none. */
+    private final int limit;
+
     private final Optional<Duration> maxWait;
     private final Optional<RunOnceJobSettings> job;
 
@@ -61,22 +64,23 @@ public final class LockedMethod {
         this.placeholders = placeholders;
         checkMethod();
         try {
+            this.limit = readLimit();
             checkLimit();
             checkPermits();
             this.name = new LockNameTemplate(placeholders.apply(settings.value()), "lock", method, beans);
             this.options = options();
-            Optional<Duration> limit = duration(settings.maxWait());
-            this.maxWait = settings.skip() && limit.isEmpty() ? Optional.of(Duration.ZERO) : limit;
+            Optional<Duration> timeout = duration(settings.maxWait());
+            this.maxWait = settings.skip() && timeout.isEmpty() ? Optional.of(Duration.ZERO) : timeout;
             this.job = RunOnceJobSettings.of(
                     method,
                     settings,
-                    limit.isPresent(),
+                    timeout.isPresent(),
                     duration(settings.tolerance()),
-                    text(settings.keep()).map(Durations::parseRetention),
+                    text(settings.keep(), placeholders).map(Durations::parseRetention),
                     placeholders,
                     beans);
             this.outlastsPause =
-                    settings.skip() && limit.isEmpty() && job.isEmpty() && MethodCronSchedule.isScheduled(method);
+                    settings.skip() && timeout.isEmpty() && job.isEmpty() && MethodCronSchedule.isScheduled(method);
         } catch (IllegalArgumentException invalid) {
             throw new InvalidSettingException(location() + ": " + invalid.getMessage(), "Correct the annotation.");
         }
@@ -90,27 +94,30 @@ public final class LockedMethod {
             throw new InvalidSettingException(
                     location() + " has a receipt, but is no run-once job.", "Add 'once' or 'oncePer'.");
         }
-        if (kind != ReturnTypeKind.DIRECT
-                || CompletionStage.class.isAssignableFrom(method.getReturnType())
-                || AnnotatedElementUtils.hasAnnotation(method, Async.class)
-                || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class)) {
-            throw new InvalidSettingException(
-                    location() + " has a receipt, but is asynchronous.",
-                    "Move the transaction into a blocking method of another bean, and call that from this one.");
+        MethodChecks.requireFitForReceipt(method);
+    }
+
+    private int readLimit() {
+        if (explicit.limitString().isEmpty()) {
+            return explicit.limit();
         }
-        if (!OptionalLibraries.isPresent("io.claviger.fence.Receipts")
-                || !OptionalLibraries.isPresent("org.springframework.jdbc.datasource.DataSourceUtils")) {
-            throw new InvalidSettingException(
-                    location() + " has a receipt, which needs two more libraries.",
-                    "Add io.claviger:claviger-fence and spring-boot-starter-jdbc to the dependencies of the application.");
+        if (explicit.limit() != 0) {
+            throw new IllegalArgumentException("'limit' excludes 'limitString'");
         }
+        // An empty value or 0 would turn the limit into an exclusive lock.
+        String number = StrayCharacters.remove(placeholders.apply(explicit.limitString()));
+        if (!number.matches("0*[1-9][0-9]{0,8}")) {
+            throw new IllegalArgumentException("'limitString' must give a whole number above 0, but "
+                    + explicit.limitString() + " gives " + StrayCharacters.quoted(number));
+        }
+        return Integer.parseInt(number);
     }
 
     private void checkLimit() {
-        if (explicit.limit() == 0) {
+        if (limit == 0) {
             return;
         }
-        LimitShares.permits(explicit.limit());
+        LimitShares.permits(limit);
         if (settings.capacity() != 1 || settings.permits() != 1 || settings.mode() != Locked.Mode.EXCLUSIVE) {
             throw new IllegalArgumentException("'limit' excludes 'capacity', 'permits' and 'mode'");
         }
@@ -120,13 +127,7 @@ public final class LockedMethod {
     }
 
     private void checkMethod() {
-        int modifiers = method.getModifiers() | (method.getDeclaringClass().getModifiers() & Modifier.FINAL);
-        if (Modifier.isPrivate(modifiers) || Modifier.isFinal(modifiers) || Modifier.isStatic(modifiers)) {
-            throw new InvalidSettingException(
-                    location() + " would not be locked: Spring cannot intercept a private, final or static method,"
-                            + " or a final class.",
-                    "Make the method public and not final (in Kotlin: open), or call LockClient.runLocked in it.");
-        }
+        MethodChecks.requireInterceptable(method);
         Class<?> result = method.getReturnType();
         if (Future.class.isAssignableFrom(result) && !CompletionStage.class.isAssignableFrom(result)) {
             throw new InvalidSettingException(
@@ -193,22 +194,29 @@ public final class LockedMethod {
     }
 
     private Optional<Duration> duration(String text) {
-        // A number without a unit counts milliseconds, as everywhere in Spring.
-        return text(text).map(value -> Durations.parseAnyLength(value, ChronoUnit.MILLIS));
+        return duration(text, placeholders);
     }
 
-    private Optional<String> text(String setting) {
+    /** Reads a member of an annotation; empty if it is not set. A number without a unit counts milliseconds, as everywhere in Spring. */
+    public static Optional<Duration> duration(String setting, UnaryOperator<String> placeholders) {
+        return text(setting, placeholders).map(value -> Durations.parseAnyLength(value, ChronoUnit.MILLIS));
+    }
+
+    private static Optional<String> text(String setting, UnaryOperator<String> placeholders) {
         return Optional.of(placeholders.apply(setting))
                 .filter(value -> !StrayCharacters.remove(value).isEmpty());
     }
 
-    private String location() {
+    public String location() {
         return location(method);
     }
 
     /** Returns a method for messages, such as {@code @Locked on Orders.pay}. */
     public static String location(Method method) {
-        return "@Locked on " + ClassUtils.getShortName(method.getDeclaringClass()) + "." + method.getName();
+        boolean isIdempotent = AnnotatedElementUtils.hasAnnotation(method, Idempotent.class);
+        boolean hasBoth = isIdempotent && AnnotatedElementUtils.hasAnnotation(method, Locked.class);
+        return (hasBoth ? "@Idempotent with @Locked" : isIdempotent ? "@Idempotent" : "@Locked") + " on "
+                + ClassUtils.getShortName(method.getDeclaringClass()) + "." + method.getName();
     }
 
     public ReturnTypeKind kind() {
@@ -232,6 +240,16 @@ public final class LockedMethod {
                             .newJob()
                             .ifPresent(call -> call.start().declare()));
         }
+    }
+
+    /** Returns whether the lock has a limit or a capacity. */
+    public boolean isCounted() {
+        return limit != 0 || settings.capacity() > 1;
+    }
+
+    /** Returns how many calls of this method the lock admits at a time. */
+    public int maxCalls() {
+        return limit != 0 ? limit : capacity() / permits();
     }
 
     public boolean isJob() {
@@ -293,22 +311,22 @@ public final class LockedMethod {
     }
 
     private int capacity() {
-        if (explicit.limit() != 0) {
+        if (limit != 0) {
             return LimitShares.CAPACITY;
         }
         return settings.mode() == Locked.Mode.EXCLUSIVE ? settings.capacity() : EngineLimits.READ_WRITE_CAPACITY;
     }
 
     private int permits() {
-        if (explicit.limit() != 0) {
-            return LimitShares.permits(explicit.limit());
+        if (limit != 0) {
+            return LimitShares.permits(limit);
         }
         return settings.mode() == Locked.Mode.WRITE ? capacity() : settings.permits();
     }
 
     private DistributedLock lock(LockClient client, String lockName) {
-        if (explicit.limit() != 0) {
-            return client.limit(lockName, explicit.limit(), options);
+        if (limit != 0) {
+            return client.limit(lockName, limit, options);
         }
         return switch (settings.mode()) {
             case READ -> client.readWriteLock(lockName, options).readLock();

@@ -8,6 +8,9 @@ public final class OptionalLibraries {
             isPresent("org.springframework.transaction.ConfigurableTransactionManager");
     public static final boolean HAS_REACTOR = isPresent("reactor.core.publisher.Flux");
 
+    public static final boolean HAS_JACKSON_2 = isPresent("com.fasterxml.jackson.databind.ObjectMapper");
+    public static final boolean HAS_JACKSON_3 = isPresent("tools.jackson.databind.ObjectMapper");
+
     private OptionalLibraries() {}
 
     public static boolean isPresent(String type) {

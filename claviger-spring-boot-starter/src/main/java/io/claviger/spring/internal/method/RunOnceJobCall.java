@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -61,6 +62,8 @@ public final class RunOnceJobCall {
 
     private volatile @Nullable RunningAttempt running;
     private volatile Optional<Value> storedResult = Optional.empty();
+
+    private volatile BooleanSupplier hasMethodFailed = () -> false;
 
     /** Guarded by this, like the field below. */
     private WorkState work = WorkState.OPEN;
@@ -208,6 +211,11 @@ public final class RunOnceJobCall {
                 .thenCompose(extra -> storedResult.map(extra::succeeded).orElseGet(extra::succeeded));
     }
 
+    /** Notes how to tell whether the latest invocation of the method itself has failed, whatever its advice makes of that. */
+    public void invoked(BooleanSupplier hasFailed) {
+        hasMethodFailed = hasFailed;
+    }
+
     /** Makes the success depend on a transaction, instead of the previous one. */
     public synchronized TransactionEndListener join() {
         CompletableFuture<Boolean> joined = new CompletableFuture<>();
@@ -308,6 +316,12 @@ public final class RunOnceJobCall {
     }
 
     private CompletableFuture<Void> recordOutcome(boolean success) {
+        if (success && hasMethodFailed.getAsBoolean()) {
+            LOG.warn("the job " + toString().replaceAll("\\p{Cc}", "?")
+                    + " counts as a success and will not run again, although"
+                    + " its method has failed: a fallback or an aspect has swallowed the exception. Rethrow it, or catch"
+                    + " it inside the method if the fallback does the work");
+        }
         // The next caller treats an unrecorded failure like a recorded one.
         return success
                 ? record(attempt -> storedResult

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  * inner call uses now. A request for such a lease would wait forever. Inner calls can run in parallel, so they use such
  * a lease one at a time. Thread-safe.
  */
-final class NestedCallLeaseQueue {
+public final class NestedCallLeaseQueue {
     private record Waiter(
             LockTarget target, CompletableFuture<Optional<SharedLease>> result, CompletableFuture<Void> withdrawn) {}
 
@@ -33,7 +33,7 @@ final class NestedCallLeaseQueue {
      *
      * @param retries tells whether to repeat a request that has failed
      */
-    CompletableFuture<Optional<SharedLease>> take(
+    public CompletableFuture<Optional<SharedLease>> take(
             LockTarget target, DistributedLock lock, Optional<Duration> maxWait, Predicate<Throwable> retries) {
         CompletableFuture<Optional<SharedLease>> result = new CompletableFuture<>();
         Waiter waiter = new Waiter(target, result, new CompletableFuture<>());
@@ -91,7 +91,7 @@ final class NestedCallLeaseQueue {
     }
 
     /** Offers a lease to the next call, for as long as it has a share. */
-    void offer(SharedLease shared) {
+    public void offer(SharedLease shared) {
         idle.add(shared);
         if (!waiters.isEmpty()) {
             // In this thread, a long queue of calls would fill the stack.

@@ -1,0 +1,79 @@
+package io.claviger.spring.internal.advice;
+
+import io.claviger.DistributedLock;
+import io.claviger.LockClient;
+import io.claviger.LockOptions;
+import io.claviger.backend.UserCallbacks;
+import io.claviger.fence.internal.RunReceipt;
+import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.LockTargets;
+import io.claviger.internal.holds.SharedLease;
+import io.claviger.internal.holds.ThreadHold;
+import io.claviger.spring.LockBusyException;
+import io.claviger.spring.internal.idempotent.IdempotentCall;
+import io.claviger.spring.internal.idempotent.IdempotentMethod;
+import io.claviger.spring.internal.method.CustomClientNamespace;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+
+/** Runs one call of a method with {@code @Idempotent} under the lock of its key. Used only if claviger-fence is on the class path. */
+final class IdempotentRunner {
+    private IdempotentRunner() {}
+
+    /** @param work the rest of the call, which includes {@code @Locked} and the transaction */
+    static @Nullable Object run(
+            IdempotentMethod method,
+            ReceiptDatabase database,
+            LockClient client,
+            ProxyMethodInvocation call,
+            Callable<@Nullable Object> work)
+            throws Exception {
+        IdempotentCall request = method.call(call.getArguments());
+        database.refuseJoining();
+        RunReceipt receipt = RunReceipt.ofRequest(
+                database.table(), request.key().outline(), request.key().parts());
+        DistributedLock lock = client.lock(request.key().lockName(), LockOptions.DEFAULT);
+        LockTarget target = LockTargets.of(lock)
+                .orElseGet(() ->
+                        new LockTarget(new CustomClientNamespace(client), lock.name(), 1, 1, LockOptions.DEFAULT));
+        Optional<SharedLease> held = LockedMethodHold.share(target)
+                .or(() -> LockedInterceptor.acquire(lock, method.maxWait(), failure -> false)
+                        .map(lease -> new SharedLease(lease, target)));
+        if (held.isEmpty()) {
+            // The holder may be another repetition, or may have crashed after its commit.
+            return request.resultOf(receipt.find()
+                    .orElseThrow(() -> new LockBusyException(
+                            "a call with the idempotency key '" + lock.name() + "' is still running. Try again later"))
+                    .result());
+        }
+        SharedLease shared = held.get();
+        ThreadHold hold = new KeyHold(shared);
+        hold.add();
+        try {
+            return new ReceiptAttempt(
+                            database,
+                            receipt,
+                            shared.lease(),
+                            result -> Optional.of(request.textOf(result)),
+                            request::resultOf)
+                    .run(call, receipt.find(), work);
+        } finally {
+            hold.remove();
+            UserCallbacks.runHere(shared::close);
+        }
+    }
+
+    /** Lets nested calls share the lock, but is no fence: the receipt is one, and each key would leave a row in the fence's table. */
+    private static final class KeyHold extends ThreadHold {
+        KeyHold(SharedLease shared) {
+            super(shared);
+        }
+
+        @Override
+        public boolean isCurrent() {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package io.claviger.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.test.TestLocks;
+import java.util.concurrent.CompletableFuture;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.framework.Advised;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import reactor.core.publisher.Mono;
+
+/** Tests the warning about advice that turns a failed job into a success. */
+@ExtendWith(OutputCaptureExtension.class)
+class FallbackTest {
+    static class Reports {
+        private int tries;
+
+        @Locked(value = "blocking/{#failures}", once = "v1")
+        public void blocking(int failures) {
+            if (tries++ < failures) {
+                throw new ArithmeticException();
+            }
+        }
+
+        @Locked(value = "future", once = "v1")
+        public CompletableFuture<String> future(CompletableFuture<String> work) {
+            return work;
+        }
+
+        @Locked(value = "mono", once = "v1")
+        public Mono<String> mono() {
+            return Mono.error(new ArithmeticException());
+        }
+    }
+
+    private static @Nullable Object retryAndRecover(MethodInvocation call) throws Throwable {
+        for (int tries = 0; tries < 2; tries++) {
+            try {
+                Object result = ((ProxyMethodInvocation) call).invocableClone().proceed();
+                if (result instanceof CompletableFuture<?> future) {
+                    return future.exceptionally(failure -> null);
+                }
+                return result instanceof Mono<?> mono ? mono.onErrorComplete() : result;
+            } catch (ArithmeticException swallowed) {
+                // As a fallback that only logs.
+            }
+        }
+        return null;
+    }
+
+    @Test
+    void onlyAFailureOfTheLastTryCausesIt(CapturedOutput log) {
+        try (var context = LockedBeans.start(new TestLocks().client(), Reports.class)) {
+            Reports reports = context.getBean(Reports.class);
+            Advised proxy = (Advised) reports;
+            proxy.addAdvice(proxy.getAdvisorCount() - 1, (MethodInterceptor) FallbackTest::retryAndRecover);
+            reports.blocking(1);
+            reports.blocking(9);
+            CompletableFuture<String> work = new CompletableFuture<>();
+            CompletableFuture<String> result = reports.future(work);
+            work.completeExceptionally(new ArithmeticException());
+            result.join();
+            reports.mono().block();
+        }
+        assertThat(log.getAll()
+                        .lines()
+                        .filter(line -> line.contains("counts as a success"))
+                        .map(line -> line.split("'", -1)[1]))
+                .containsExactly("blocking/9", "future", "mono");
+    }
+}
