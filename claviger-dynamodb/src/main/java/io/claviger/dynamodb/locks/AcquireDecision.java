@@ -158,8 +158,14 @@ final class AcquireDecision {
                         !releases.has(grant) && expired.stream().noneMatch(grantRef -> grantRef.matches(grant)));
     }
 
-    /** Returns how long the request still leaves the lock to other clients. It keeps half of its timeout to ask for it. */
+    /**
+     * Returns how long the request still leaves the lock to other clients. It keeps half of its timeout to ask for it,
+     * unless it has waited behind a holder of this client. A busy client always has such a request, and would never yield.
+     */
     long yieldLeftNanos() {
+        if (polls.hasReleasedSince(head.sinceNanos)) {
+            return polls.yieldLeftNanos(now);
+        }
         long spare = head.waitLimitNanos().orElse(Long.MAX_VALUE) / 2 - (now - head.sinceNanos);
         return Math.min(polls.yieldLeftNanos(now), spare);
     }

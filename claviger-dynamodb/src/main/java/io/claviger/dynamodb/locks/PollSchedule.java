@@ -60,6 +60,11 @@ final class PollSchedule {
         rateLimiter.countRequest(nowNanos);
     }
 
+    /** Returns whether this client has released the lock after a time. */
+    boolean hasReleasedSince(long nanos) {
+        return releasedNanos - nanos > 0;
+    }
+
     void succeeded(long nowNanos) {
         failures = 0;
         notBeforeNanos = nowNanos;

@@ -59,4 +59,20 @@ class ShortWaitsTest extends VirtualTimeFixture {
                 .hasMessageContaining("no response");
         tableOfA.arrive();
     }
+
+    @Test
+    void aBusyClientYieldsAlthoughItsWaitersHaveUsedHalfOfTheirTimeouts() {
+        Lease lease = take(a, "x");
+        CompletableFuture<Lease> other = b.lock("x").acquireAsync();
+        for (int second = 0; second < 20 && !other.isDone(); second++) {
+            CompletableFuture<Optional<Lease>> next = a.lock("x").acquireAsync(Duration.ofMillis(1_900));
+            passSeconds(1);
+            lease.release();
+            passSeconds(0.8);
+            if (!other.isDone()) {
+                lease = done(next).orElseThrow();
+            }
+        }
+        assertThat(other).isCompleted();
+    }
 }
