@@ -26,9 +26,11 @@ final class ConnectorJUrlTranslator {
     private static final Set<String> MODE_OPTIONS =
             Set.of("sslmode", "usessl", "requiressl", "verifyservercertificate");
 
+    private static final String TRUST_STORE = "trustcertificatekeystoreurl";
+
     /** The options that only have another name, in lower case. */
     private static final Map<String, String> RENAMED = Map.ofEntries(
-            Map.entry("trustcertificatekeystoreurl", "trustStore"),
+            Map.entry(TRUST_STORE, "trustStore"),
             Map.entry("trustcertificatekeystorepassword", "trustStorePassword"),
             Map.entry("trustcertificatekeystoretype", "trustStoreType"),
             Map.entry("clientcertificatekeystoreurl", "keyStore"),
@@ -76,10 +78,7 @@ final class ConnectorJUrlTranslator {
         RENAMED.forEach((name, renamed) ->
                 Optional.ofNullable(options.get(name)).ifPresent(value -> properties.put(renamed, value)));
         SslMode mode = sslMode(options);
-        if (properties.containsKey("trustStore") && (mode == SslMode.PREFERRED || mode == SslMode.REQUIRED)) {
-            throw refused("trustCertificateKeyStoreUrl has no effect unless the server is verified. Add"
-                    + " sslMode=VERIFY_IDENTITY or sslMode=VERIFY_CA");
-        }
+        refuseWeaker(mode, options);
         String host = location.group(3).isEmpty() ? "localhost" : location.group(3);
         Server server = new Server(MySqlUrl.address(host), MySqlUrl.decode(database), mode, Optional.empty());
         return new MySqlUrl(new Translated(jdbc, server, Map.copyOf(properties)), Map.copyOf(login), own);
@@ -110,7 +109,7 @@ final class ConnectorJUrlTranslator {
         return options;
     }
 
-    /** Follows Connector/J, except that a URL which asks for TLS never falls back to a plain connection. */
+    /** Follows Connector/J, except that a URL which asks for TLS never falls back to a plain connection, and that a trust store is used. */
     private static SslMode sslMode(Map<String, String> options) {
         String named = options.get("sslmode");
         if (named != null) {
@@ -119,12 +118,32 @@ final class ConnectorJUrlTranslator {
         Optional<Boolean> usesTls = flag(options, "useSSL");
         if (!usesTls.orElse(true)) {
             return SslMode.DISABLED;
-        } else if (flag(options, "verifyServerCertificate").orElse(false)) {
+        } else if (flag(options, "verifyServerCertificate").orElse(options.containsKey(TRUST_STORE))) {
             return SslMode.VERIFY_CA;
         }
         boolean asksForTls = flag(options, "requireSSL")
                 .orElse(usesTls.isPresent() || options.containsKey("clientcertificatekeystoreurl"));
         return asksForTls ? SslMode.REQUIRED : SslMode.PREFERRED;
+    }
+
+    /** Connector/J lets one option overrule another in silence. */
+    private static void refuseWeaker(SslMode mode, Map<String, String> options) {
+        boolean verifies = mode.compareTo(SslMode.VERIFY_CA) >= 0;
+        String overruled = "";
+        if (!verifies && flag(options, "verifyServerCertificate").orElse(false)) {
+            overruled = "verifyServerCertificate";
+        } else if (!verifies && options.containsKey(TRUST_STORE)) {
+            overruled = "trustCertificateKeyStoreUrl";
+        } else if (mode.compareTo(SslMode.REQUIRED) < 0
+                && flag(options, "requireSSL").orElse(false)) {
+            overruled = "requireSSL";
+        } else if (mode == SslMode.DISABLED && flag(options, "useSSL").orElse(false)) {
+            overruled = "useSSL";
+        }
+        if (!overruled.isEmpty()) {
+            throw refused(overruled + " has no effect, because other options select sslMode=" + mode
+                    + ". Remove it, or set sslMode=VERIFY_IDENTITY");
+        }
     }
 
     private static Optional<Boolean> flag(Map<String, String> options, String name) {

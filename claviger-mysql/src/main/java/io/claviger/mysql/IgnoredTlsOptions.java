@@ -16,10 +16,11 @@ final class IgnoredTlsOptions {
     private static final String TLS_WORD = "(ssl|tls|cert|keystore|truststore|keymanager|trustmanager|fips)";
     private static final Pattern ABOUT_TLS = Pattern.compile("(?is).*" + TLS_WORD + ".*");
     private static final Pattern INSIDE_VALUE = Pattern.compile("(?i)[;?,\\s]\\w{0,20}" + TLS_WORD + "\\w{0,30}=");
+    private static final Pattern UNVERIFIED = Pattern.compile("(?i)trust|required");
     private static final Pattern OFF = Pattern.compile("(?i)false|no|0|disabled?");
 
     /** The options that have their effect whenever TLS is on. */
-    private static final Pattern WITH_TLS = Pattern.compile("(?i)sslMode|useSsl|requireSsl|trustServerCertificate"
+    private static final Pattern WITH_TLS = Pattern.compile("(?i)useSsl|requireSsl|trustServerCertificate"
             + "|disableSslHostnameVerification|tlsSocketType|enabledSsl(Cipher|Protocol)Suites|fallbackToSystem\\w+"
             + "|keyStore(Password|Type)?|clientCertificateKeyStore(Url|Password|Type)");
 
@@ -62,11 +63,15 @@ final class IgnoredTlsOptions {
         }
         String mode = mode(jdbc, options);
         if (OFF.matcher(mode).matches()) {
-            return List.of();
+            // Files and versions may stay in the URL while TLS is turned off, but a demand contradicts that.
+            options.keySet().removeIf(name -> !name.matches("(?i)requireSsl|verifyServerCertificate"));
         }
-        boolean verifies = !mode.isEmpty() && !mode.matches("(?i)trust|required");
-        Predicate<String> hasEffect =
-                name -> (!mode.isEmpty() && WITH_TLS.matcher(name).matches())
+        boolean isOn = !mode.isEmpty() && !OFF.matcher(mode).matches();
+        boolean verifies = isOn && !UNVERIFIED.matcher(mode).matches();
+        // The driver's older options overrule sslMode.
+        Predicate<String> hasEffect = name -> name.equalsIgnoreCase("sslMode")
+                ? verifies || UNVERIFIED.matcher(options.getOrDefault(name, "")).matches()
+                : (isOn && WITH_TLS.matcher(name).matches())
                         || (verifies && WITH_VERIFICATION.matcher(name).matches());
         return options.entrySet().stream()
                 .filter(option -> hidesOne(option.getKey(), option.getValue())

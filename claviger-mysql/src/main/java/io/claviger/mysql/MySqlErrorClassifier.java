@@ -120,6 +120,9 @@ final class MySqlErrorClassifier {
                 && (known.reason == ConnectFailure.PASSWORD || known.reason == ConnectFailure.RIGHTS)) {
             message += ". The URL names no user: add the option user=NAME";
         }
+        if (source.toString().startsWith("jdbc:")) {
+            message = message.replace("ssl-mode=", "sslMode=");
+        }
         boolean isWrongPassword = known.reason == ConnectFailure.PASSWORD && !says(failed, "using password: NO");
         return known.reason.attachTo(
                 isFinal ? new RejectedException(message) : new UnavailableException(message),

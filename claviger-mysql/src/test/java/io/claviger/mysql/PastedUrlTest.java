@@ -25,6 +25,7 @@ class PastedUrlTest {
             useSSL=true&verifyServerCertificate=true                         | VERIFY_CA
             useSSL=false&sslMode=verify_identity&enabledTLSProtocols=TLSv1.2 | VERIFY_IDENTITY
             sslmode=REQUIRED                                                 | REQUIRED
+            requireSSL=true&trustCertificateKeyStoreUrl=file:a               | VERIFY_CA
             """)
     void tlsIsNoWeakerThanWithConnectorJ(String query, MySqlUrl.SslMode mode) {
         MySqlUrl.Translated target =
@@ -51,7 +52,9 @@ class PastedUrlTest {
             //db/shop?sslMode=s3cret                             | VERIFY_IDENTITY
             //db/shop?sslContextProvider=s3cret                  | sslContextProvider cannot be translated
             //db/shop?socketFactory=s3cret                       | socketFactory cannot be translated
-            //db/shop?trustCertificateKeyStoreUrl=file:s3cret    | has no effect
+            //db/shop?useSSL=no&trustCertificateKeyStoreUrl=s3cret | has no effect
+            //db/shop?sslMode=PREFERRED&requireSSL=true          | has no effect
+            //db/a?sslMode=REQUIRED&verifyServerCertificate=true | has no effect
             """)
     void aUrlThatCannotBeTranslatedIsRefused(String rest, String message) {
         assertThatThrownBy(() -> translate("jdbc:mysql:" + rest))
@@ -69,6 +72,8 @@ class PastedUrlTest {
             sslMode=disable&serverSslCert=ca.pem           | ''
             requireSSL=true                                | requireSSL
             useSSL=TRUE                                    | useSSL
+            useSSL=false&requireSSL=true                   | requireSSL
+            sslMode=true&useSSL&trustServerCertificate     | sslMode
             serverSslCert=ca.pem                           | serverSslCert
             user=app&amp;sslMode=verify-full               | amp;sslMode
             useUnicode=true?sslMode=verify-full            | useUnicode
