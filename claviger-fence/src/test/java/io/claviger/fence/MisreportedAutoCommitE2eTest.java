@@ -76,15 +76,18 @@ class MisreportedAutoCommitE2eTest {
     }
 
     @Test
-    void O31_aFailedAttemptLeavesNoReceipt() throws Exception {
+    void O31_aFailedAttemptLeavesNothing() throws Exception {
         TestMySql server = TestMySql.shared();
         String database = server.newDatabase(TABLES);
         try (HikariDataSource pool = pool(server.jdbcUrl("mysql", database) + "&useLocalSessionState=true")) {
             pool.setAutoCommit(false);
             pool.setConnectionInitSql("SET autocommit = 1");
-            assertThatThrownBy(() -> run(pool, (attempt, connection) -> execute(connection, "SELECT nothing")))
+            assertThatThrownBy(() -> run(pool, (attempt, connection) -> {
+                        execute(connection, "INSERT INTO charge VALUES (1)");
+                        execute(connection, "SELECT nothing");
+                    }))
                     .hasMessageContaining("nothing");
-            assertThat(server.sql(database, "SELECT COUNT(*) FROM claviger_receipt"))
+            assertThat(server.sql(database, "SELECT (SELECT COUNT(*) FROM charge) + COUNT(*) FROM claviger_receipt"))
                     .isEqualTo("0");
         }
     }

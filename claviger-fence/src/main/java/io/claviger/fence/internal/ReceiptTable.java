@@ -54,6 +54,9 @@ public final class ReceiptTable {
     /** Whether the latest lookup has reached MariaDB or MySQL. */
     private volatile boolean isOnMySql;
 
+    /** Whether a server has committed a lookup for which the driver had reported a transaction. */
+    private volatile boolean hasSeenHiddenAutoCommit;
+
     public ReceiptTable(ConnectionSource connections) {
         this.connections = connections;
     }
@@ -65,6 +68,13 @@ public final class ReceiptTable {
                 return statements.run(pool.getConnection());
             }
         });
+    }
+
+    /** Makes sure that the server has the transaction that the driver reports. */
+    void ensureTransaction(Connection connection) throws SQLException {
+        if (hasSeenHiddenAutoCommit && isMySql(connection)) {
+            execute(connection, "SET autocommit = 0");
+        }
     }
 
     boolean isOnMySql() {
@@ -127,9 +137,13 @@ public final class ReceiptTable {
         return lookup.receipt();
     }
 
-    private static Optional<Receipt> findAndRollBack(Connection connection, String id) throws SQLException {
+    private Optional<Receipt> findAndRollBack(Connection connection, String id) throws SQLException {
         try {
-            return read(connection, id).receipt();
+            Lookup lookup = read(connection, id);
+            if (lookup.commitsItself()) {
+                hasSeenHiddenAutoCommit = true;
+            }
+            return lookup.receipt();
         } finally {
             connection.rollback();
         }

@@ -90,6 +90,7 @@ public final class RunReceipt {
      * transaction, which lacks this savepoint.
      */
     public void markStart(Connection connection) throws SQLException {
+        table.ensureTransaction(connection);
         start = null;
         try {
             start = table.isOnMySql() ? connection.setSavepoint("claviger_receipt") : null;
