@@ -13,6 +13,8 @@ import java.lang.annotation.Target;
  * @Idempotent(value = "booking/{#user}/{#key}", request = "#booking")
  * @Transactional
  * public VisitDto book(String user, String key, Booking booking) {
+ *     return VisitDto.of(visits.save(booking.toVisit()));
+ * }
  * }</pre>
  *
  * <p>A call takes a lock for its key, and commits a <i>receipt</i> together with its work. That needs the artifact

@@ -52,8 +52,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Tests methods with {@link Idempotent} on H2. */
 @ExtendWith(OutputCaptureExtension.class)
 class IdempotentTest extends WithReceipts {
-    private static final Runnable NOTHING = () -> {};
-
     private final ApplicationContextRunner shop = bare.withBean(Shop.class, () -> new Shop(faulty));
 
     record Booking(String pet) {}
@@ -124,8 +122,8 @@ class IdempotentTest extends WithReceipts {
                         }))
                         .isInstanceOf(ArithmeticException.class);
             }
-            assertThat(book(context, "leo", NOTHING)).isEqualTo(new Visit(6, "leo"));
-            assertThat(book(context, "leo", NOTHING)).isEqualTo(new Visit(6, "leo"));
+            assertThat(book(context, "leo", () -> {})).isEqualTo(new Visit(6, "leo"));
+            assertThat(book(context, "leo", () -> {})).isEqualTo(new Visit(6, "leo"));
             assertThatThrownBy(() -> book(context, "rex", () -> fail("it ran")))
                     .isInstanceOf(IdempotencyKeyReusedException.class);
             assertThat(charges()).isOne();
@@ -172,14 +170,14 @@ class IdempotentTest extends WithReceipts {
                 {"a/b", "c"}, {"a", "b/c"}, {"a%2Fb", "c"}, {"A/b", "c"}, {"a", "€".repeat(255)}, {"a", "€".repeat(254)}
             };
             for (String[] key : keys) {
-                bean.book(key[0], key[1], leo, NOTHING);
+                bean.book(key[0], key[1], leo, () -> {});
             }
             for (Object key : Arrays.asList(null, " ", Optional.empty(), new Booking(""), "k".repeat(256), "\uD800")) {
-                assertThatThrownBy(() -> bean.book("a", key, leo, NOTHING))
+                assertThatThrownBy(() -> bean.book("a", key, leo, () -> {}))
                         .isInstanceOf(InvalidIdempotencyKeyException.class)
                         .hasMessageContaining("{#key}");
             }
-            assertThatThrownBy(() -> bean.book("a", List.of("b, c"), leo, NOTHING))
+            assertThatThrownBy(() -> bean.book("a", List.of("b, c"), leo, () -> {}))
                     .hasMessageContaining("ambiguous");
             assertThat(charges()).isEqualTo(keys.length);
         });
@@ -201,7 +199,7 @@ class IdempotentTest extends WithReceipts {
             assertThat(bean.charge(3, List::of)).isEqualTo(own);
             assertThatThrownBy(() -> book(context, "leo", WithReceipts::failAfterCommit))
                     .hasMessage("no mail");
-            assertThat(book(context, "leo", NOTHING)).isEqualTo(new Visit(5, "leo"));
+            assertThat(book(context, "leo", () -> {})).isEqualTo(new Visit(5, "leo"));
             assertThat(charges()).isEqualTo(5);
         });
     }
@@ -211,7 +209,7 @@ class IdempotentTest extends WithReceipts {
         pool.setMaximumPoolSize(2);
         shop.run(context -> assertThatThrownBy(() -> book(context, "leo", () -> {
                     locks.lose("booking/ann/k", LossReason.EXPIRED);
-                    CompletableFuture.runAsync(() -> book(context, "rex", NOTHING))
+                    CompletableFuture.runAsync(() -> book(context, "rex", () -> {}))
                             .join();
                 }))
                 .isInstanceOf(IdempotencyKeyReusedException.class));
@@ -243,7 +241,7 @@ class IdempotentTest extends WithReceipts {
     void theFixtureOfTheStoredFormIsRead_andWritten() {
         shop.run(context -> {
             String rows = "SELECT CONCAT_WS('|', id, job, run_key, UTF8TOSTRING(result)) FROM claviger_receipt";
-            Callable<Visit> call = () -> context.getBean(Shop.class).book("a/b", "k 1", new Booking("leo"), NOTHING);
+            Callable<Visit> call = () -> context.getBean(Shop.class).book("a/b", "k 1", new Booking("leo"), () -> {});
             call.call();
             List<?> written = direct.queryForList(rows);
             direct.update("DELETE FROM claviger_receipt");
@@ -278,7 +276,7 @@ class IdempotentTest extends WithReceipts {
     void aCallersTransactionIsRefusedWithoutASecondConnection() {
         shop.run(context -> new TransactionTemplate(transactions)
                 .executeWithoutResult(caller ->
-                        assertThatThrownBy(() -> book(context, "leo", NOTHING)).hasMessageContaining("REQUIRES_NEW")));
+                        assertThatThrownBy(() -> book(context, "leo", () -> {})).hasMessageContaining("REQUIRES_NEW")));
     }
 
     @EnableAsync
