@@ -27,9 +27,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 @SpringBootTest(properties = {
     "claviger.url=local:",
     "spring.datasource.hikari.maximum-pool-size=1",
-    "spring.datasource.hikari.connection-init-sql=CREATE TABLE IF NOT EXISTS claviger_receipt (id char(64) PRIMARY KEY,"
-            + " job text NOT NULL, run_key text NOT NULL, result bytea,"
-            + " created timestamp with time zone NOT NULL DEFAULT CURRENT_TIMESTAMP)"
+    "spring.datasource.hikari.connection-init-sql=" + Shop.RECEIPTS
 })
 @Import(ReceiptsTest.Invoices.class)
 class ReceiptsTest {
