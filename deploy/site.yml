@@ -31,6 +31,7 @@ nav:
       - Other languages: languages.md
       - Fencing: fencing.md
       - Receipts: receipts.md
+      - Idempotent requests: idempotency.md
       - Records: records.md
       - Watches: watches.md
       - PostgreSQL: postgresql.md

@@ -83,15 +83,17 @@ public final class ReceiptTable {
 
     /** Returns the statements that create the table. On MariaDB and MySQL, a text column may refuse some characters. */
     public static List<String> definition(Connection connection) throws SQLException {
-
+        String start = "CREATE TABLE IF NOT EXISTS claviger_receipt (id char(64) PRIMARY KEY, ";
+        if (isMySql(connection)) {
+            // MySQL has no CREATE INDEX IF NOT EXISTS.
+            return List.of(start + "job blob NOT NULL, run_key blob NOT NULL, result mediumblob,"
+                    + " created timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP,"
+                    + " INDEX claviger_receipt_created (created)) ENGINE = InnoDB");
+        }
         return List.of(
-                "CREATE TABLE claviger_receipt (id char(64) PRIMARY KEY, "
-                        + (isMySql(connection)
-                                ? "job blob NOT NULL, run_key blob NOT NULL, result mediumblob,"
-                                        + " created timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP) ENGINE = InnoDB"
-                                : "job text NOT NULL, run_key text NOT NULL, result bytea,"
-                                        + " created timestamp with time zone NOT NULL DEFAULT CURRENT_TIMESTAMP)"),
-                "CREATE INDEX claviger_receipt_created ON claviger_receipt (created)");
+                start + "job text NOT NULL, run_key text NOT NULL, result bytea,"
+                        + " created timestamp with time zone NOT NULL DEFAULT CURRENT_TIMESTAMP)",
+                "CREATE INDEX IF NOT EXISTS claviger_receipt_created ON claviger_receipt (created)");
     }
 
     private static boolean isMySql(Connection connection) throws SQLException {

@@ -1,8 +1,9 @@
 package io.claviger.examples.shop;
 
 import org.springframework.boot.ApplicationRunner;
-import org.springframework.boot.SpringApplication;
+import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
@@ -11,7 +12,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 @EnableScheduling
 public class Shop {
     public static void main(String[] args) {
-        SpringApplication.run(Shop.class, args);
+        new SpringApplicationBuilder(Shop.class).web(WebApplicationType.NONE).run(args);
     }
 
     @Bean

@@ -25,7 +25,9 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
 /** The examples with ShedLock in {@code docs/migration/shedlock.md}. */
-@SpringBootTest(classes = {ShedLockTest.Jobs.class, ShedLockTest.Nightly.class, ShedLockTest.Locks.class})
+@SpringBootTest(
+        webEnvironment = SpringBootTest.WebEnvironment.NONE,
+        classes = {ShedLockTest.Jobs.class, ShedLockTest.Nightly.class, ShedLockTest.Locks.class})
 class ShedLockTest {
     @RegisterExtension
     static final TestLocks LOCKS = new TestLocks();

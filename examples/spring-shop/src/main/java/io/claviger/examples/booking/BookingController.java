@@ -1,0 +1,69 @@
+package io.claviger.examples.booking;
+
+import io.claviger.IndeterminateException;
+import io.claviger.LeaseLostException;
+import io.claviger.UnavailableException;
+import io.claviger.spring.IdempotencyKeyReusedException;
+import io.claviger.spring.InvalidIdempotencyKeyException;
+import io.claviger.spring.LockBusyException;
+import java.security.Principal;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.dao.TransientDataAccessException;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.HttpStatusCode;
+import org.springframework.http.ProblemDetail;
+import org.springframework.transaction.TransactionException;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestHeader;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.bind.annotation.RestController;
+
+/** A POST that clients can safely repeat. */
+@RestController
+public class BookingController {
+    private final Bookings bookings;
+
+    BookingController(Bookings bookings) {
+        this.bookings = bookings;
+    }
+
+    @PostMapping("/bookings")
+    @ResponseStatus(HttpStatus.CREATED)
+    Bookings.Confirmation book(
+            Principal user, @RequestHeader("Idempotency-Key") String key, @RequestBody Bookings.Booking booking) {
+        return bookings.book(user.getName(), key, booking);
+    }
+
+    @ExceptionHandler(InvalidIdempotencyKeyException.class)
+    ProblemDetail invalidKey() {
+        return problem(400, "Send an Idempotency-Key of 1 to 255 characters.");
+    }
+
+    @ExceptionHandler(LockBusyException.class)
+    ProblemDetail stillRunning() {
+        return problem(409, "This request is still running. Retry it with the same key.");
+    }
+
+    @ExceptionHandler(IdempotencyKeyReusedException.class)
+    ProblemDetail reusedKey() {
+        return problem(422, "This key was used for another request.");
+    }
+
+    @ExceptionHandler({
+        IndeterminateException.class,
+        UnavailableException.class,
+        LeaseLostException.class,
+        TransactionException.class,
+        DataAccessResourceFailureException.class,
+        TransientDataAccessException.class
+    })
+    ProblemDetail outage() {
+        return problem(503, "The booking is not confirmed. Retry it with the same key.");
+    }
+
+    private static ProblemDetail problem(int status, String detail) {
+        return ProblemDetail.forStatusAndDetail(HttpStatusCode.valueOf(status), detail);
+    }
+}

@@ -1,0 +1,5 @@
+/** The shop's web service for bookings, which is the example of {@code docs/idempotency.md}. */
+@NullMarked
+package io.claviger.examples.booking;
+
+import org.jspecify.annotations.NullMarked;
