@@ -32,11 +32,13 @@ import java.lang.annotation.Target;
  * <p><b>Result.</b> The application's Jackson writes the result after JPA's flush, and reads it as the declared return
  * type. If it exceeds 64 KiB, or does not give the same JSON after that, the call rolls back with an
  * {@link IllegalStateException}. A repeated call throws that exception if a later version of the class cannot read the
- * stored result, or seems to have renamed a property. It never repeats the work.
+ * stored result, or seems to have renamed a property. It never repeats the work. The elements of a set can come back
+ * in another order.
  *
  * <p><b>Failures.</b> If the reply to the commit is lost, the call asks the database, and returns the stored result. If
  * the database cannot tell, it throws an {@link io.claviger.IndeterminateException}. The exception of a step after the
- * commit, such as Kafka's own commit, reaches the caller although the work has committed. Repeating the call is always safe.
+ * commit, such as Kafka's own commit, reaches the caller although the work has committed. Repeating the call is safe,
+ * unless the work commits by itself, as DDL does on MariaDB and MySQL.
  *
  * <p><b>Order.</b> Authorization, validation and {@linkplain Locked#ORDER early aspects} come first, even with
  * {@code claviger.lock-first=true}. The method can also have a {@link Locked} without {@code once} and {@code oncePer}, whose
@@ -61,8 +63,9 @@ public @interface Idempotent {
      * nothing is compared.
      *
      * <p>The receipt keeps only a hash, which is taken before the method runs. It covers the names and the values of all
-     * fields, including those of write-only properties. It leaves out the order of sets and maps, and the fields that are null,
-     * transient, or that Jackson is told never to read.
+     * fields, including those of write-only properties, the content of a {@code MultipartFile}, and the name of a class that has
+     * a supertype of your own. It leaves out the order of sets and maps, the fields that are null or an empty {@code Optional}, and
+     * those that Jackson is told never to set.
      */
     String request() default "";
 

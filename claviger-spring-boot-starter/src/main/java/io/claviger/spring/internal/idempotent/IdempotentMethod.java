@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
 
 /** A method with {@link Idempotent}, checked when the application starts. Thread-safe. */
 public final class IdempotentMethod {
@@ -25,6 +26,7 @@ public final class IdempotentMethod {
     private final Optional<Duration> maxWait;
     private final Optional<Type> resultType;
     private final Supplier<Json> json;
+    private final SingletonSupplier<RequestHasher> hashers;
 
     /**
      * Reads the settings of a method.
@@ -42,6 +44,7 @@ public final class IdempotentMethod {
             Supplier<Json> json) {
         this.location = LockedMethod.location(method);
         this.json = json;
+        this.hashers = SingletonSupplier.of(() -> new RequestHasher(json.get()));
         MethodChecks.requireInterceptable(method);
         MethodChecks.requireFitForReceipt(method);
         try {
@@ -108,7 +111,7 @@ public final class IdempotentMethod {
     }
 
     private String hash(LockNameTemplate expression, IdempotencyKey evaluated, @Nullable Object[] arguments) {
-        RequestHasher hasher = new RequestHasher(json.get());
+        RequestHasher hasher = hashers.obtain();
         try {
             return expression
                     .values(arguments, (name, value) -> hasher.hash(evaluated, value))

@@ -1,9 +1,11 @@
 package io.claviger.spring.internal.idempotent;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.lang.reflect.Type;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +19,8 @@ import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.AnnotationIntrospectorPair;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.introspect.ClassIntrospector;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 import tools.jackson.databind.module.SimpleModule;
@@ -45,6 +49,7 @@ final class Jackson3Json implements Json {
                 .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
                 .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
                 .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
+                .disable(MapperFeature.USE_GETTERS_AS_SETTERS)
                 .build();
     }
 
@@ -59,14 +64,36 @@ final class Jackson3Json implements Json {
 
     @Override
     public String write(@Nullable Object value, Type declared) {
-        JavaType type = writer.constructType(declared);
-        return (type.isContainerType() || type.isReferenceType() ? writer.writerFor(type) : writer.writer())
+        return write(writer, value, declared);
+    }
+
+    @Override
+    public String writeAll(@Nullable Object value, Type declared) {
+        return write(reader, value, declared);
+    }
+
+    private static String write(JsonMapper mapper, @Nullable Object value, Type declared) {
+        JavaType type = mapper.constructType(declared);
+        return (type.isContainerType() || type.isReferenceType() ? mapper.writerFor(type) : mapper.writer())
                 .writeValueAsString(value);
     }
 
     @Override
     public @Nullable Object read(String json, Type declared) {
         return reader.readValue(json, reader.constructType(declared));
+    }
+
+    @Override
+    public List<List<String>> settableNames(Class<?> type) {
+        JavaType bean = writer.constructType(type);
+        ClassIntrospector classes = writer.deserializationConfig().classIntrospectorInstance();
+        return classes
+                .introspectForDeserialization(bean, classes.introspectClassAnnotations(bean))
+                .findProperties()
+                .stream()
+                .filter(BeanPropertyDefinition::couldDeserialize)
+                .map(property -> List.of(property.getInternalName(), property.getName()))
+                .toList();
     }
 
     @Override
@@ -86,6 +113,11 @@ final class Jackson3Json implements Json {
         @Override
         public JsonProperty.Access findPropertyAccess(MapperConfig<?> config, Annotated member) {
             return JsonProperty.Access.AUTO;
+        }
+
+        @Override
+        public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated member) {
+            return JsonInclude.Value.construct(JsonInclude.Include.ALWAYS, JsonInclude.Include.USE_DEFAULTS);
         }
 
         @Override

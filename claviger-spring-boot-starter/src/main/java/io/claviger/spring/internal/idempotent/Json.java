@@ -2,6 +2,7 @@ package io.claviger.spring.internal.idempotent;
 
 import io.claviger.spring.internal.method.OptionalLibraries;
 import java.lang.reflect.Type;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -16,6 +17,12 @@ public interface Json {
 
     @Nullable
     Object read(String json, Type declared);
+
+    /** Like {@link #write}, but also writes the properties that the application leaves out if they are null or empty. */
+    String writeAll(@Nullable Object value, Type declared);
+
+    /** Returns the two names, in Java and in JSON, of each property that Jackson can set in a bean. */
+    List<List<String>> settableNames(Class<?> type);
 
     /** Returns whether Jackson writes a class property by property, and not with a serializer of its own. */
     boolean isBean(Class<?> type);

@@ -1,16 +1,12 @@
 package io.claviger.spring.internal.idempotent;
 
-import com.fasterxml.jackson.annotation.JsonAnySetter;
-import com.fasterxml.jackson.annotation.JsonBackReference;
-import com.fasterxml.jackson.annotation.JsonIgnore;
-import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.annotation.JsonSetter;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
+import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.temporal.TemporalAccessor;
@@ -26,11 +22,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.annotation.AnnotationUtils;
-import org.springframework.util.ConcurrentReferenceHashMap;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.core.io.InputStreamSource;
+import org.springframework.core.io.Resource;
 import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -43,9 +40,12 @@ import org.springframework.util.ReflectionUtils;
 final class RequestHasher {
     private static final int MAX_DEPTH = 100;
     private static final String NULL = "null";
-    private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentReferenceHashMap<>();
+
+    /** The wrapper of OpenAPI's generator, which tells a missing property from one that a PATCH sets to null. */
+    private static final String JSON_NULLABLE = "org.openapitools.jackson.nullable.JsonNullable";
 
     private final Json json;
+    private final Map<Class<?>, Optional<List<Field>>> fields = new ConcurrentHashMap<>();
 
     RequestHasher(Json json) {
         this.json = json;
@@ -60,8 +60,21 @@ final class RequestHasher {
     static String sha256(String text) {
         ByteBuffer bytes = ByteBuffer.allocate(Character.BYTES * text.length());
         bytes.asCharBuffer().put(text);
+        return HexFormat.of().formatHex(newDigest().digest(bytes.array()));
+    }
+
+    private static String contentOf(InputStreamSource upload) {
+        try (DigestInputStream content = new DigestInputStream(upload.getInputStream(), newDigest())) {
+            content.transferTo(OutputStream.nullOutputStream());
+            return quoted(HexFormat.of().formatHex(content.getMessageDigest().digest()));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private static MessageDigest newDigest() {
         try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes.array()));
+            return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException everyJvmHasIt) {
             throw new AssertionError(everyJvmHasIt);
         }
@@ -79,6 +92,14 @@ final class RequestHasher {
             return NULL;
         } else if (value instanceof Optional<?> optional) {
             return text(optional.orElse(null), depth + 1);
+        } else if (value.getClass().getName().equals(JSON_NULLABLE)) {
+            DirectFieldAccessor wrapper = new DirectFieldAccessor(value);
+            return Boolean.TRUE.equals(wrapper.getPropertyValue("isPresent"))
+                    ? "[" + text(wrapper.getPropertyValue("value"), depth + 1) + "]"
+                    : NULL;
+        } else if (value instanceof InputStreamSource upload
+                && !(value instanceof Resource resource && resource.isOpen())) {
+            return contentOf(upload);
         }
         return scalar(value).orElseGet(() -> composite(value, depth + 1));
     }
@@ -116,20 +137,23 @@ final class RequestHasher {
         }
         List<String> properties = new ArrayList<>();
         if (value instanceof Map<?, ?> map) {
-            map.forEach((key, content) -> add(properties, key, content, depth));
-        } else if (json.isBean(type)) {
-            for (Field field : FIELDS.computeIfAbsent(type, RequestHasher::fieldsOf)) {
+            // Here the client has sent the null.
+            map.forEach((key, content) -> properties.add(text(key, depth) + "=" + text(content, depth)));
+        } else {
+            Optional<List<Field>> ofBean = fields.computeIfAbsent(type, absent -> HashedFields.of(type, json));
+            if (ofBean.isEmpty()) {
+                return text(json.tree(json.write(value, type)), depth);
+            }
+            for (Field field : ofBean.get()) {
                 add(properties, field.getName(), ReflectionUtils.getField(field, value), depth);
             }
             add(properties, "@type", isVariant(type) ? type.getSimpleName() : null, depth);
-        } else {
-            return text(json.tree(json.write(value, type)), depth);
         }
         Collections.sort(properties);
         return "{" + String.join(",", properties) + "}";
     }
 
-    private void add(List<String> properties, @Nullable Object name, @Nullable Object value, int depth) {
+    private void add(List<String> properties, String name, @Nullable Object value, int depth) {
         String text = text(value, depth);
         if (!text.equals(NULL)) {
             properties.add(text(name, depth) + "=" + text);
@@ -138,42 +162,7 @@ final class RequestHasher {
 
     /** A deposit and a withdrawal can differ only in their classes. */
     private static boolean isVariant(Class<?> type) {
-        Class<?> parent = type.getSuperclass();
-        return AnnotationUtils.findAnnotation(type, JsonTypeInfo.class) != null
-                || (parent != null && parent.isSealed())
-                || Stream.of(type.getInterfaces()).anyMatch(Class::isSealed);
-    }
-
-    private static List<Field> fieldsOf(Class<?> type) {
-        List<Field> fields = new ArrayList<>();
-        ReflectionUtils.doWithFields(
-                type,
-                fields::add,
-                field -> !field.isSynthetic()
-                        && (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
-                        && !isNeverRead(type, field));
-        for (Field field : fields) {
-            if (!field.trySetAccessible()) {
-                throw new IllegalArgumentException("the fields of " + type.getName() + " cannot be read");
-            }
-        }
-        return fields;
-    }
-
-    /** Returns whether the application, and not its client, sets a field. An annotated setter overrules {@code @JsonIgnore}. */
-    private static boolean isNeverRead(Class<?> type, Field field) {
-        JsonProperty property = field.getAnnotation(JsonProperty.class);
-        JsonIgnore ignored = field.getAnnotation(JsonIgnore.class);
-        Predicate<Method> setsIt = method -> method.isAnnotationPresent(JsonAnySetter.class)
-                ? Map.class.isAssignableFrom(field.getType())
-                : method.getName().equalsIgnoreCase("set" + field.getName())
-                        && (method.isAnnotationPresent(JsonProperty.class)
-                                || method.isAnnotationPresent(JsonSetter.class));
-        return field.isAnnotationPresent(JsonBackReference.class)
-                || (property != null && property.access() == JsonProperty.Access.READ_ONLY)
-                || (ignored != null
-                        && ignored.value()
-                        && Stream.of(ReflectionUtils.getAllDeclaredMethods(type))
-                                .noneMatch(setsIt));
+        return Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                .anyMatch(parent -> !parent.getName().startsWith("java."));
     }
 }

@@ -52,7 +52,7 @@ final class ResultCodec {
         Object result = json.read(text, type);
         String again = json.write(result, type);
         if (!isSame(text, again)) {
-            refuseRenaming(json.tree(text), json.tree(again));
+            refuseRenaming(json.tree(text), json.tree(json.writeAll(result, type)));
         }
         return result;
     }

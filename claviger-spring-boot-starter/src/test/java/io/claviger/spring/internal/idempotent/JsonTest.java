@@ -4,19 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.jsontype.impl.LaissezFaireSubTypeValidator;
+import java.io.ByteArrayInputStream;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
 import java.time.DayOfWeek;
 import java.time.LocalDate;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Currency;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +37,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.core.ResolvableType;
+import org.springframework.core.io.ByteArrayResource;
+import org.springframework.core.io.InputStreamResource;
+import org.springframework.core.io.InputStreamSource;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 
@@ -85,8 +96,8 @@ class JsonTest {
             this.pin = pin;
         }
 
-        public String getLabel() {
-            return "account " + id;
+        public List<String> getLabels() {
+            return List.of("account " + id);
         }
     }
 
@@ -148,6 +159,7 @@ class JsonTest {
         assertThat(typing.read("[\"java.util.Date\", 1]", Object.class)).isEqualTo(List.of("java.util.Date", 1));
     }
 
+    @JsonInclude(JsonInclude.Include.NON_NULL)
     record Pet(@JsonAlias("title") String name, int age) {}
 
     @Test
@@ -183,7 +195,7 @@ class JsonTest {
                 null);
         assertThat(hash(order))
                 .isEqualTo(RequestHasher.sha256("1:k{4:days=[6:FRIDAY,6:MONDAY],7:options={1:a=10:2027-01-02,"
-                        + "1:b=[true,10.5,1E+2,4:AQ==],1:c=3:EUR,1:d={5:@type=7:Deposit,6:amount=1}}}"));
+                        + "1:b=[true,10.5,1E+2,4:AQ==],1:c=3:EUR,1:d={5:@type=7:Deposit,6:amount=1},1:e=null}}"));
     }
 
     @Test
@@ -205,5 +217,77 @@ class JsonTest {
         List<Object> cycle = new ArrayList<>();
         cycle.add(List.of(cycle));
         assertThatThrownBy(() -> hash(cycle)).hasMessageContaining("contains itself");
+    }
+
+    @JsonIgnoreProperties("session")
+    public static class Login {
+        public UUID session = UUID.randomUUID();
+        private final UUID trace = UUID.randomUUID();
+        transient String password = "";
+
+        @JsonIgnore
+        @JsonAnySetter
+        final Map<String, String> others = new HashMap<>();
+
+        @JsonIgnore
+        public UUID getTrace() {
+            return trace;
+        }
+
+        public void setPassword(String password) {
+            this.password = password;
+        }
+    }
+
+    record Card(String number) {
+        @JsonValue
+        String masked() {
+            return "****";
+        }
+    }
+
+    public static class Token {
+        @JsonIgnore
+        final String value;
+
+        @JsonCreator
+        public Token(@JsonProperty("secret") String secret) {
+            value = secret;
+        }
+    }
+
+    interface Command {}
+
+    record Open(int id) implements Command {}
+
+    record Close(int id) implements Command {}
+
+    @Test
+    void O34_requestsThatLookAlikeHaveDifferentHashes() {
+        assertThat(hash(new Login())).isEqualTo(hash(new Login()));
+        Login withPassword = new Login();
+        withPassword.setPassword("a");
+        Login withOther = new Login();
+        withOther.others.put("a", "b");
+        InputStreamSource upload = () -> new ByteArrayInputStream(new byte[] {1});
+        assertThat(hash(upload)).isEqualTo(hash(new ByteArrayResource(new byte[] {1})));
+        assertThat(Stream.of(
+                                new Login(),
+                                withPassword,
+                                withOther,
+                                new Card("1"),
+                                new Card("2"),
+                                new Token("1"),
+                                new Token("2"),
+                                new Open(1),
+                                new Close(1),
+                                Collections.singletonMap("phone", null),
+                                Collections.singletonMap("mail", null),
+                                upload,
+                                new ByteArrayResource(new byte[] {2}))
+                        .map(this::hash))
+                .doesNotHaveDuplicates();
+        assertThatThrownBy(() -> hash(new InputStreamResource(upload.getInputStream())))
+                .hasMessageContaining("in advance");
     }
 }
