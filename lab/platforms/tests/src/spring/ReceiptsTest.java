@@ -3,9 +3,13 @@ package spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.CurrentLeases;
+import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.once.JobRuns;
+import io.claviger.spring.Idempotent;
+import io.claviger.spring.LockBusyException;
 import io.claviger.spring.Locked;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
@@ -25,7 +29,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /** Receipts with JPA and a pool of one connection, and composed annotations whose members have Claviger's names. */
 @SpringBootTest(properties = {
-    "claviger.url=local:",
+    "claviger.url=local:receipts",
     "spring.datasource.hikari.maximum-pool-size=1",
     "spring.datasource.hikari.connection-init-sql=" + Shop.RECEIPTS
 })
@@ -69,6 +73,11 @@ class ReceiptsTest {
             entities.persist(charge);
             return rest.call();
         }
+
+        @Idempotent("refund/{#id}")
+        @Locked(value = "account", maxWait = "0s")
+        @Transactional
+        public void refund(long id) {}
 
         @Mail
         public String mail() {
@@ -118,6 +127,21 @@ class ReceiptsTest {
             }
         }
         assertCommitted(2);
+    }
+
+    @Test
+    void aRequestWaitsForItsLockWithoutAConnection(@Autowired HikariDataSource pool) throws Exception {
+        try (EntityManager ofRequest = factory.createEntityManager();
+                LockClient other = LockClient.connect("local:receipts");
+                Lease account = other.lock("account").tryAcquire().orElseThrow()) {
+            TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(ofRequest));
+            try {
+                assertThatThrownBy(() -> invoices.refund(1)).isInstanceOf(LockBusyException.class).hasMessageContaining(account.name());
+                assertThat(pool.getHikariPoolMXBean().getActiveConnections()).isZero();
+            } finally {
+                TransactionSynchronizationManager.unbindResource(factory);
+            }
+        }
     }
 
     @Test

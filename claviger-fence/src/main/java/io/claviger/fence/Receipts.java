@@ -12,8 +12,11 @@ import io.claviger.once.Once;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientException;
+import java.sql.Savepoint;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -145,7 +148,8 @@ public final class Receipts {
     }
 
     /** Returns a connection whose transaction the work cannot end. Closing it does nothing, because libraries do that. */
-    private static Connection lent(Connection connection) {
+    private static Connection lent(Connection connection, RunReceipt receipt) {
+        AtomicBoolean hasBegun = new AtomicBoolean();
         return JdbcProxyFactory.proxy(Connection.class, (self, method, arguments) -> {
             boolean endsTransaction = switch (method.getName()) {
                 case "commit", "rollback" -> arguments == null;
@@ -155,6 +159,12 @@ public final class Receipts {
             if (endsTransaction) {
                 throw new SQLNonTransientException("refused: work with a receipt must not call " + method.getName()
                         + ". Return to commit, or throw an exception to roll back");
+            }
+            // Not earlier: behind a lazy proxy, the work can choose its database until its first statement.
+            boolean beginsWork = Statement.class.isAssignableFrom(method.getReturnType())
+                    || method.getReturnType() == Savepoint.class;
+            if (beginsWork && !hasBegun.getAndSet(true)) {
+                receipt.markStart(connection);
             }
             return method.getName().equals("close") ? null : JdbcProxyFactory.call(connection, method, arguments);
         });
@@ -198,8 +208,9 @@ public final class Receipts {
                 throw failure;
             }
             try (transaction) {
-                receipt.markStart(transaction.connection());
-                Optional<String> result = Optional.ofNullable(work.call(attempt, lent(transaction.connection())));
+
+                Optional<String> result =
+                        Optional.ofNullable(work.call(attempt, lent(transaction.connection(), receipt)));
                 Receipt written = receipt.write(transaction.connection(), result, attempt.lease());
                 transaction.commit();
                 committed = new Receipt(result);

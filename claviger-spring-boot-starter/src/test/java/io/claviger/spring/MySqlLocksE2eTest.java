@@ -9,10 +9,12 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.UnavailableException;
+import io.claviger.fence.Receipts;
 import io.claviger.fence.StaleTokenException;
 import io.claviger.fixtures.TestMySql;
 import io.claviger.mysql.MySqlSchema;
 import io.claviger.shedlock.ClavigerLockProvider;
+import io.claviger.test.TestLocks;
 import io.claviger.testkit.FaultProxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -51,6 +53,8 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -255,6 +259,20 @@ class MySqlLocksE2eTest {
                     assertThat(warnings).singleElement().asString().contains("the key '3'", "has ended early");
                     assertThat(sql("SELECT SUM(paid) FROM account")).isEqualTo("3");
                 });
+    }
+
+    @Test
+    void workWithAReceiptCanChooseItsDatabaseBehindALazyProxy() throws Exception {
+        String tenant = server.newDatabase(TABLES);
+        DriverManagerDataSource router = new DriverManagerDataSource(server.jdbcUrl("mariadb", database));
+        try (LockClient client = new TestLocks().client()) {
+            Receipts.in(new LazyConnectionDataSourceProxy(router))
+                    .run(client.once("lazy", "1"), (attempt, connection) -> {
+                        router.setUrl(server.jdbcUrl("mariadb", tenant));
+                        connection.createStatement().execute("INSERT INTO charge VALUES (1)");
+                    });
+        }
+        assertThat(server.sql(tenant, "SELECT id FROM charge")).isEqualTo("1");
     }
 
     @Test

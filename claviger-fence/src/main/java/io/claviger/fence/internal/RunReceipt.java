@@ -117,7 +117,7 @@ public final class RunReceipt {
             String problem =
                     "a receipt cannot cover all work of " + this + ", because its transaction has ended early, as"
                             + " after a swallowed deadlock, DDL or a commit. Let every SQL error leave the work, and use DELETE"
-                            + " instead of TRUNCATE";
+                            + " instead of TRUNCATE, which commits the earlier statements";
             if (isRequest) {
                 throw new IllegalStateException(problem, failed);
             }

@@ -10,6 +10,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.springframework.beans.BeansException;
+import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.jdbc.datasource.ConnectionHandle;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
@@ -66,6 +68,16 @@ final class ReceiptConnections implements ReceiptTable.ConnectionSource {
                             .anyMatch(name -> name.matches("hibernate\\.(multi_)?tenant.*"));
         }
 
+        /** Asks Hibernate, which is no dependency. */
+        private static boolean mayBeConnected(EntityManager entities) {
+            try {
+                return !Boolean.FALSE.equals(PropertyAccessorFactory.forBeanPropertyAccess(entities.getDelegate())
+                        .getPropertyValue("jdbcCoordinator.logicalConnection.physicallyConnected"));
+            } catch (BeansException otherProvider) {
+                return true;
+            }
+        }
+
         private static EntityManagerFactory factory(JpaTransactionManager jpa) {
             return Objects.requireNonNull(jpa.getEntityManagerFactory());
         }
@@ -77,10 +89,13 @@ final class ReceiptConnections implements ReceiptTable.ConnectionSource {
                 return Optional.empty();
             }
             // With open-in-view, a web request keeps its connection between transactions. If it asked the pool for
-            // another one, busy requests would wait for each other.
+            // another one, busy requests would wait for each other. A request without one must not get it here,
+            // or it would keep it while it waits for a lock. With tenants, only its entity manager is sure to have the
+            // right one.
             if (TransactionSynchronizationManager.getResource(jpa.getResourceFactory())
                             instanceof EntityManagerHolder holder
-                    && !holder.isSynchronizedWithTransaction()) {
+                    && !holder.isSynchronizedWithTransaction()
+                    && (mayBeConnected(holder.getEntityManager()) || hasTenants(jpa))) {
                 Optional<T> result = lend(jpa, holder.getEntityManager(), statements);
                 if (result.isPresent()) {
                     return result;
