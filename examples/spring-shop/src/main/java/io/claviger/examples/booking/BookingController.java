@@ -32,7 +32,9 @@ public class BookingController {
     @PostMapping("/bookings")
     @ResponseStatus(HttpStatus.CREATED)
     Bookings.Confirmation book(
-            Principal user, @RequestHeader("Idempotency-Key") String key, @RequestBody Bookings.Booking booking) {
+            Principal user,
+            @RequestHeader(name = "Idempotency-Key", defaultValue = "") String key,
+            @RequestBody Bookings.Booking booking) {
         return bookings.book(user.getName(), key, booking);
     }
 
