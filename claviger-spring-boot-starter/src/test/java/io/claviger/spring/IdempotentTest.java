@@ -43,6 +43,8 @@ import org.springframework.security.access.prepost.PreAuthorize;
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
 import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.transaction.TransactionTimedOutException;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -214,6 +216,29 @@ class IdempotentTest extends WithReceipts {
                 }))
                 .isInstanceOf(IdempotencyKeyReusedException.class));
         assertThat(charges()).isOne();
+    }
+
+    @Test
+    void O33_workDoesNotCommitIfAListenerThrowsAnExceptionOfSpringsTransactions() {
+        shop.run(context -> {
+            for (RuntimeException failure :
+                    List.of(new TransactionTimedOutException("late"), new UnexpectedRollbackException("inner"))) {
+                TransactionSynchronization listener = new TransactionSynchronization() {
+                    @Override
+                    public void beforeCommit(boolean readOnly) {
+                        throw failure;
+                    }
+                };
+                assertThatThrownBy(() -> book(
+                                context,
+                                "leo",
+                                () -> TransactionSynchronizationManager.registerSynchronization(listener)))
+                        .isSameAs(failure);
+                assertThat(charges()).isZero();
+            }
+            book(context, "leo", () -> {});
+            assertThat(charges()).isOne();
+        });
     }
 
     @Test

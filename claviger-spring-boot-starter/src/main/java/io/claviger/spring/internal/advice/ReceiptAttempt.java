@@ -162,6 +162,7 @@ final class ReceiptAttempt implements MethodInterceptor {
         private final TransactionStatus transaction;
         private final @Nullable Object result;
         private Optional<Receipt> written = Optional.empty();
+        private boolean isEndedBySpring;
 
         ReceiptWriter(TransactionStatus transaction, @Nullable Object result) {
             this.transaction = transaction;
@@ -179,10 +180,24 @@ final class ReceiptAttempt implements MethodInterceptor {
         }
 
         @Override
+        public void beforeCompletion() {
+            isEndedBySpring = true;
+        }
+
+        @Override
         public void afterCompletion(int status) {
             if (status == STATUS_COMMITTED) {
                 committed = written;
                 ownResult = result;
+            } else if (!isEndedBySpring) {
+                // If a listener throws a TransactionException before the commit, Spring may skip the rollback.
+                // Restoring auto-commit would then commit the work without its receipt.
+                inTransaction(connection -> {
+                    if (!connection.isClosed() && !connection.getAutoCommit()) {
+                        connection.rollback();
+                    }
+                    return true;
+                });
             }
         }
     }
