@@ -65,7 +65,8 @@ public @interface Idempotent {
      * <p>The receipt keeps only a hash, which is taken before the method runs. It covers the names and the values of all
      * fields, including those of write-only properties, the content of a {@code MultipartFile}, and the name of a class that has
      * a supertype of your own. It leaves out the order of sets and maps, the fields that are null or an empty {@code Optional}, and
-     * those that Jackson is told never to set.
+     * those that Jackson is told never to set. If a setter or a constructor has a property without a field of that name, its
+     * value could be in any field. In such a class, exclude a field with {@code @JsonIgnoreProperties}, not {@code @JsonIgnore}.
      */
     String request() default "";
 

@@ -22,6 +22,7 @@ import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.io.InputStreamSource;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.StringUtils;
 
 /**
  * Selects the fields of a class that make up a request. In doubt a field counts, because a repetition that is refused is
@@ -48,8 +49,8 @@ final class HashedFields {
         }
         List<List<String>> settable = json.settableNames(type);
         // A constructor or a setter without a field of its name can put its value into any field.
-        boolean hasUntracedInput = settable.stream()
-                .anyMatch(names -> names.stream().allMatch(name -> ReflectionUtils.findField(type, name) == null));
+        boolean hasUntracedInput =
+                settable.stream().anyMatch(names -> names.stream().noneMatch(name -> hasField(type, name)));
         Predicate<String> isSettable =
                 name -> hasUntracedInput || settable.stream().anyMatch(names -> names.contains(name));
         List<Field> fields = new ArrayList<>();
@@ -58,6 +59,11 @@ final class HashedFields {
             throw new IllegalArgumentException("the fields of " + type.getName() + " cannot be read");
         }
         return Optional.of(fields);
+    }
+
+    private static boolean hasField(Class<?> type, String property) {
+        return ReflectionUtils.findField(type, property) != null
+                || ReflectionUtils.findField(type, "is" + StringUtils.capitalize(property)) != null;
     }
 
     private static boolean counts(Class<?> type, Field field, Predicate<String> isSettable) {

@@ -224,6 +224,7 @@ class JsonTest {
         public UUID session = UUID.randomUUID();
         private final UUID trace = UUID.randomUUID();
         transient String password = "";
+        boolean isKept;
 
         @JsonIgnore
         @JsonAnySetter
@@ -232,6 +233,10 @@ class JsonTest {
         @JsonIgnore
         public UUID getTrace() {
             return trace;
+        }
+
+        public void setKept(boolean kept) {
+            isKept = kept;
         }
 
         public void setPassword(String password) {
