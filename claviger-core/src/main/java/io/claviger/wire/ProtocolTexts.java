@@ -22,6 +22,9 @@ public final class ProtocolTexts {
     /** Ends an error of the HTTP API that had no effect. The packages for Python and Node then do not retry it. */
     public static final String NOTHING_CHANGED = "Nothing was changed";
 
+    /** In an error of the HTTP API, it tells the packages for Python and Node that their connection was refused. */
+    public static final String CONNECTION_LIMIT = "too many connections";
+
     /** Replaces the names in a deadlock that the caller may not see. */
     public static final String HIDDEN_NAME = "(hidden)";
 

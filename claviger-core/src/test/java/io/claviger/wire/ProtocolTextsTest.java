@@ -54,6 +54,7 @@ class ProtocolTextsTest {
             Map.entry("LDLM client ADDRESS", ProtocolTexts.ldlmLabel("ADDRESS")),
             Map.entry("LDLM REST client at ADDRESS", ProtocolTexts.ldlmRestLabel("ADDRESS")),
             Map.entry("HTTP client at ADDRESS", ProtocolTexts.httpLabel("ADDRESS")),
+            Map.entry("too many connections", ProtocolTexts.CONNECTION_LIMIT),
             Map.entry("Nothing was changed", ProtocolTexts.NOTHING_CHANGED));
 
     @Test

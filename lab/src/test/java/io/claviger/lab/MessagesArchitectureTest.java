@@ -29,7 +29,7 @@ class MessagesArchitectureTest {
     private static final Path ROOT = Path.of(System.getProperty("claviger.root"));
 
     /** The readers of the fixed texts in {@code docs/protocol.md}: one for each language. */
-    private static final Set<String> PROTOCOL = Set.of("ProtocolTexts.java", "text.js", "_response.py");
+    private static final Set<String> PROTOCOL = Set.of("ProtocolTexts.java", "text.js", "_response.py", "response.ts");
 
     /** The classifiers for the texts of other programs that have no code. */
     private static final Set<String> THIRD_PARTY = Set.of(

@@ -13,12 +13,12 @@ public final class RefusedConnectionLimiter {
     public static final String LINE = ProtocolTexts.TOO_MANY_CONNECTIONS;
 
     /** The error for the clients of gRPC and HTTP. */
-    public static final String MESSAGE =
-            "the server has too many connections, in all, from this host or of this identity. Nothing was done. Close some, or try again later";
+    public static final String MESSAGE = "the server has " + ProtocolTexts.CONNECTION_LIMIT
+            + ", in all, from this host or of this identity. Nothing was done. Close some, or try again later";
 
     /** The error for an identity that has too many connections (A6). */
-    public static final String IDENTITY_MESSAGE =
-            "this identity has too many connections. Nothing was done. Close some, or try again later";
+    public static final String IDENTITY_MESSAGE = "this identity has " + ProtocolTexts.CONNECTION_LIMIT
+            + ". Nothing was done. Close some, or try again later";
 
     /** How long a refused client of gRPC or HTTP has for its handshake and its request. */
     public static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
