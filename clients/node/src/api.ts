@@ -11,10 +11,7 @@ export interface ConnectOptions {
   tlsKey?: string;
   /** How others see this client. The default names the user, the host, the process and the program. */
   label?: string;
-  /**
-   * How long calls are retried until a server has responded for the first time. Default: 5 s. If you set neither of the
-   * two timeouts, a server that has too many connections gets 45 s.
-   */
+  /** How long calls are retried until a server has responded for the first time. Default: 5 s. */
   connectTimeoutMs?: number;
   /** How long they are retried after that, for example during a restart. Default: 45 s. */
   reconnectTimeoutMs?: number;

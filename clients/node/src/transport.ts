@@ -53,7 +53,6 @@ export class Transport {
   readonly connections: ConnectionPool;
   #credentials: Credentials;
   #throttledUntil = -Infinity;
-  #wasRefused = false;
 
   constructor(readonly settings: Settings) {
     this.#credentials = settings.readCredentials();
@@ -67,9 +66,7 @@ export class Transport {
   }
 
   get limitMs(): number {
-    // A refusal proves that the URL is right, so the short default for the first contact has served its purpose.
-    const isReached = this.health.hasResponded || (this.#wasRefused && this.settings.reconnectTimeoutMs === undefined);
-    return this.ownLimitMs ?? (isReached ? RECONNECT_MS : CONNECT_MS);
+    return this.ownLimitMs ?? (this.health.hasResponded ? RECONNECT_MS : CONNECT_MS);
   }
 
   get #isThrottled(): boolean {
@@ -145,7 +142,6 @@ export class Transport {
       return result;
     }
     const failure = result instanceof Response ? failureOf(result) : result;
-    this.#wasRefused ||= result instanceof Response && result.refusesConnection;
     if (failure.maybeOverLimit) this.#throttledUntil = steady() + THROTTLE_MS;
     this.health.failed(server, failure, began);
     return failure;

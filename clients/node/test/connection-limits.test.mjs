@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import net from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { CONNECT_MS } from '../dist/times.js';
 import { LIMIT, run, serveThrough, server, test, until } from './servers.mjs';
 
 const times = (count, call) => Promise.all(Array.from({ length: count }, (_, index) => call(index)));
@@ -21,13 +19,13 @@ test('a call that a full server refuses has no effect, and is retried within its
     await once(socket, 'data');
     return socket;
   });
-  const client = open(full.url, { connectTimeoutMs: undefined });
+  const client = open(full.url, { connectTimeoutMs: LIMIT });
   const calls = Promise.all([client.withLock(name, () => 'held', { timeoutMs: LIMIT }), client.records.put(name, 'a')]);
   const refused = { name: 'UnavailableError', message: /too many connections/, maybeApplied: false };
   await Promise.all([
     assert.rejects(client.tryAcquire(name), refused),
     assert.rejects(open(full.url, { connectTimeoutMs: 100 }).records.put(name, 'b'), refused),
-    sleep(CONNECT_MS + 1000),
+    assert.rejects(open(full.url, { connectTimeoutMs: undefined }).records.put(name, 'c'), refused),
   ]);
   others.pop().destroy();
   assert.equal((await calls)[0], 'held');

@@ -5,11 +5,9 @@ import contextlib
 import http.client
 import http.server
 import threading
-import time
 
 import claviger
 import pytest
-from claviger._settings import CONNECT_TIMEOUT
 from servers import LIMIT, Server, until
 
 REFUSALS = {
@@ -75,13 +73,14 @@ def test_a_call_that_a_full_server_refuses_has_no_effect_and_is_retried_within_i
             other = stack.enter_context(contextlib.closing(http.client.HTTPConnection("127.0.0.1", full.port, LIMIT)))
             other.request("GET", "/api/v1/server")
             other.getresponse().read()
-        client, impatient = stack.enter_context(full.connect()), stack.enter_context(full.connect(connect_timeout=0.1))
+        client = stack.enter_context(full.connect(connect_timeout=LIMIT))
+        impatient = stack.enter_context(full.connect(connect_timeout=0.1))
         calls = [
             threads.submit(client.lock(name, timeout=LIMIT).acquire),
             threads.submit(asyncio.run, client.records.put_async(name, "a")),
         ]
         refused = [threads.submit(client.lock(name).try_acquire), threads.submit(impatient.records.put, name, "b")]
-        time.sleep(CONNECT_TIMEOUT + 1)
+        refused.append(threads.submit(stack.enter_context(full.connect()).records.put, name, "c"))
         failures = [each.exception(LIMIT) for each in refused]
         other.close()
         lease, _ = (each.result(LIMIT) for each in calls)

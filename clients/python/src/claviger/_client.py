@@ -55,7 +55,6 @@ def connect(
     tls: True trusts the CAs of the system. `tls_ca` names other CAs, and `tls_cert` and `tls_key` a client certificate.
     label: how others see this client. The default names the user, the host, the process and the program.
     connect_timeout: how long calls are retried until a server has responded for the first time. The default is 5 s.
-        If you set neither of the two timeouts, a server that has too many connections gets 45 s.
     reconnect_timeout: how long they are retried after that, for example during a restart.
     lazy: read the settings and their files at the first call. A build can then import the module without them.
     """

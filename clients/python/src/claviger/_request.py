@@ -174,7 +174,7 @@ class LockRequest(Claim):
 
         within = min(transport.retry_timeout(self._responded_at), self._left())
         response = transport.send(
-            self._failed, put, within, at_most=self._left(), since=self._responded_at, needed=lambda: not self.is_ending
+            self._failed, put, within, since=self._responded_at, needed=lambda: not self.is_ending
         )
         self._responded_at = steady()
         is_queued = response.status == 429 and response.text("state") in ("queued", "ready")

@@ -128,9 +128,7 @@ class RecordStore:
             limit -= steady() - since
         try:
             within = min(transport.retry_timeout(since), limit)
-            return transport.send(
-                failed, lambda: call, within, at_most=limit, since=since, needed=lambda: self.is_needed
-            )
+            return transport.send(failed, lambda: call, within, since=since, needed=lambda: self.is_needed)
         finally:
             self._since = steady()
 

@@ -67,7 +67,6 @@ class Transport:
         self._settings = settings
         self._current = 0
         self._lacked_files_at = self._throttled_at = -math.inf
-        self._was_refused = False
 
     @property
     def is_throttled(self) -> bool:
@@ -88,13 +87,9 @@ class Transport:
 
         The time that the call has spent in this process, from `since`, counts only during an outage.
         """
-        limit, outage = self._retry_limit(), self.outage
+        settings, outage = self._settings, self.outage
+        limit = settings.connect_timeout if self.responded_at == -math.inf else settings.reconnect_timeout
         return limit if outage is None else limit - (steady() - max(since, outage.began))
-
-    def _retry_limit(self) -> float:
-        # A refusal proves that the URL is right, so the short default for the first contact has served its purpose.
-        is_reached = self.responded_at > -math.inf or (self._was_refused and not self._settings.has_timeouts)
-        return self._settings.reconnect_timeout if is_reached else self._settings.connect_timeout
 
     def has_failed_since(self, since: float) -> bool:
         outage = self.outage
@@ -113,7 +108,6 @@ class Transport:
         make_call: Callable[[], Call],
         within: float,
         *,
-        at_most: float = 0,
         since: float = math.inf,
         response_timeout: float = RESPONSE_TIMEOUT,
         needed: Callable[[], bool] = lambda: True,
@@ -123,13 +117,12 @@ class Transport:
 
         The call is retried for `within` seconds, and only while it is `needed`. Without any time left, it is sent
         once, unless other calls have failed since the time `since`. The failure of a connection that had been idle
-        is no proof of an outage, so another round always follows it. If a refused connection raises the
-        `retry_timeout`, then `within` grows with it, up to `at_most`.
+        is no proof of an outage, so another round always follows it.
         """
         if within <= 0 and self.has_failed_since(since):
             raise self.unavailable(failed)
         servers, began = self._settings.servers, steady()
-        deadline, first_limit = began + within, self._retry_limit()
+        deadline = began + within
         failures: dict[Server, _CallFailure] = {}
         permanent: set[Server] = set()
         refusing: set[Server] = set()
@@ -162,8 +155,6 @@ class Transport:
                     now, outage = steady(), self.outage
                     first_failure = now if outage is None else outage.began
                     self.outage = Outage(first_failure, now, _cause(failures), refusing == set(servers))
-            if self._was_refused and self._retry_limit() > first_limit:
-                deadline = max(deadline, began + min(at_most, within + self._retry_limit() - first_limit))
             if timed_out:
                 response_timeout *= 2  # The servers may only be slow (L10).
             if is_in_doubt and needed():
@@ -183,8 +174,6 @@ class Transport:
                 self._throttled_at = steady()
             result = self._call_failure(server, broken.cause, broken.sent)
             return result._replace(is_tls=_is_about_tls(broken.cause), was_idle=broken.was_idle)
-        if response.refuses_connection:
-            self._was_refused = True
         if response.refuses_connection or (response.status == 503 and not response.code):
             self._throttled_at = steady()
         if response.status in _RETRYABLE_STATUSES and not (
