@@ -37,7 +37,7 @@ final class ReceiptAttempt implements MethodInterceptor {
     private volatile boolean hasBegun;
     private volatile Optional<Receipt> committed = Optional.empty();
 
-    /** What the method has returned in the transaction whose commit was confirmed. */
+    /** The result of the method in the transaction whose commit was confirmed. */
     private volatile @Nullable Object ownResult;
 
     /**

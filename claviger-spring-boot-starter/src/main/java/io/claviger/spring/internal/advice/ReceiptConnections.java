@@ -68,7 +68,7 @@ final class ReceiptConnections implements ReceiptTable.ConnectionSource {
                             .anyMatch(name -> name.matches("hibernate\\.(multi_)?tenant.*"));
         }
 
-        /** Asks Hibernate, which is no dependency. */
+        /** Uses reflection, because the starter does not depend on Hibernate. */
         private static boolean mayBeConnected(EntityManager entities) {
             try {
                 return !Boolean.FALSE.equals(PropertyAccessorFactory.forBeanPropertyAccess(entities.getDelegate())

@@ -101,7 +101,7 @@ public final class LockNameTemplate {
     }
 
     /** Returns the name with its expressions. */
-    public String template() {
+    String template() {
         return joined(expression -> expression);
     }
 
