@@ -58,6 +58,9 @@ final class JobSummaryWriter {
     }
 
     private CompletableFuture<List<Entry>> earlierRuns() {
+        if (client.backend().keyValues().listsByScanning()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
         return guarded.listAsync(JobAndPoolNames.onceRecord(name, ""))
                 .thenApply(page -> page.entries().stream()
                         .filter(record -> !record.key().equals(first.run().recordKey()))

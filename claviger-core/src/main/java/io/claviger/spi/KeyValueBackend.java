@@ -50,4 +50,12 @@ public interface KeyValueBackend {
      * limit, but repeated calls always reach the last record.
      */
     CompletableFuture<Page> list(String prefix, ListOptions options);
+
+    /**
+     * Returns whether each listing reads all stored data, whatever its prefix. Claviger then lists records only at the
+     * user's request. For example, the first start of a job does not search for runs of releases without summaries.
+     */
+    default boolean listsByScanning() {
+        return false;
+    }
 }
