@@ -82,7 +82,9 @@ tests:
           - exp_labels: {severity: warning, instance: lock-1}
             exp_annotations:
               summary: Clients of lock-1 have waited for locks for 30 minutes
-              description: The console shows which locks block them. `claviger why NAME` explains one lock.
+              description: >-
+                The console shows which locks block them. `claviger why NAME` explains one lock.
+                A busy limit also raises this alert, which is harmless as long as its queue moves.
 
   - interval: 1m
     input_series:
@@ -201,7 +203,9 @@ tests:
           - exp_labels: {severity: warning, instance: blocked-too}
             exp_annotations:
               summary: Clients of blocked-too have waited for locks for 30 minutes
-              description: The console shows which locks block them. `claviger why NAME` explains one lock.
+              description: >-
+                The console shows which locks block them. `claviger why NAME` explains one lock.
+                A busy limit also raises this alert, which is harmless as long as its queue moves.
   - interval: 1m
     input_series:
       # A job for each quarter of an hour, whose second run fails too.

@@ -162,7 +162,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Clients of {{ $labels.instance }} have waited for locks for 30 minutes"
-          description: The console shows which locks block them. `claviger why NAME` explains one lock.
+          description: >-
+            The console shows which locks block them. `claviger why NAME` explains one lock.
+            A busy limit also raises this alert, which is harmless as long as its queue moves.
 
       - alert: ClavigerWrongPasswords
         expr: increase(claviger_passwords_wrong_total[10m]) > 20

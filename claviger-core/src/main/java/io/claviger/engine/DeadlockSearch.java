@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * result does not depend on the order of hashes, because every replica must get the same result.
  */
 final class DeadlockSearch {
+    private static final long NANOS_PER_SECOND = 1_000_000_000L;
+
     /** Determines the party to which a claim belongs, and the other claims of that party. */
     private interface PartyResolver {
         /** Returns the party of a claim; null if it is unknown. An unknown party is assumed to go on. */
@@ -37,6 +39,16 @@ final class DeadlockSearch {
         Iterable<Claim> claimsOf(Claim member);
 
         String nameOf(Claim claim);
+
+        /** Returns whether a holder seems to go on although its party has these waiting claims. */
+        default boolean isIndependent(Claim holder, List<Claim> waiting) {
+            return false;
+        }
+
+        /** Chooses the claim that a cycle shows for a stuck holder, from the waiting claims of its party. */
+        default Claim blockerOf(Claim holder, List<Claim> waiting) {
+            return waiting.get(0);
+        }
     }
 
     private final PartyResolver parties;
@@ -63,7 +75,7 @@ final class DeadlockSearch {
      * suspected.
      */
     static DeadlockSearch amongSessions(MachineState state) {
-        return new DeadlockSearch(new SessionPartyResolver(state.actors));
+        return new DeadlockSearch(new SessionPartyResolver(state.actors, state.queryNanos / NANOS_PER_SECOND));
     }
 
     /**
@@ -158,7 +170,9 @@ final class DeadlockSearch {
         }
         Object party = parties.of(holder);
         List<Claim> waiting = party == null ? List.of() : waitsOf.getOrDefault(party, List.of());
-        return !waiting.isEmpty() && waiting.stream().allMatch(this::isStuck);
+        return !waiting.isEmpty()
+                && waiting.stream().allMatch(this::isStuck)
+                && !parties.isIndependent(holder, waiting);
     }
 
     /** Follows the stuck claims until one of them occurs again, and returns the cycle. */
@@ -183,7 +197,7 @@ final class DeadlockSearch {
         Claim holder = wait.lock.holders;
         for (Claim next = holder; next != null; next = next.lockNext == holder ? null : next.lockNext) {
             if (isStuckHolder(next)) {
-                return Objects.requireNonNull(waitsOf.get(parties.of(next))).get(0);
+                return parties.blockerOf(next, Objects.requireNonNull(waitsOf.get(parties.of(next))));
             }
         }
         throw new IllegalStateException("stuck, but no holder is: " + wait.lock.name);
@@ -211,7 +225,39 @@ final class DeadlockSearch {
         }
     }
 
-    private record SessionPartyResolver(ActorClaimIndex actors) implements PartyResolver {
+    private record SessionPartyResolver(ActorClaimIndex actors, long nowSeconds) implements PartyResolver {
+        /** A queue counts as moving for at least this long after a grant. */
+        private static final long MIN_STANDSTILL_SECONDS = 60;
+
+        /**
+         * The threads of a program share its session, so it usually holds a busy lock and waits for it at the same time.
+         * Such a holder is suspected only when the queue has stopped.
+         */
+        @Override
+        public boolean isIndependent(Claim holder, List<Claim> waiting) {
+            return !holder.hasActor()
+                    && waiting.stream().anyMatch(wait -> wait.lock == holder.lock)
+                    && isMoving(holder.lock);
+        }
+
+        /** Prefers a wait for another lock, because more threads usually queue behind those of a deadlock. */
+        @Override
+        public Claim blockerOf(Claim holder, List<Claim> waiting) {
+            return waiting.stream()
+                    .filter(wait -> wait.lock != holder.lock)
+                    .findFirst()
+                    .orElse(waiting.get(0));
+        }
+
+        /** A slow queue may pause for as long as its first waiter had already waited at the last grant. */
+        private boolean isMoving(LockState lock) {
+            Claim newestHolder = Objects.requireNonNull(lock.holders).lockPrevious;
+            long grantSeconds = Objects.requireNonNull(newestHolder).sinceSeconds();
+            long waitedSeconds =
+                    grantSeconds - Objects.requireNonNull(lock.queue).head.sinceSeconds();
+            return nowSeconds - grantSeconds <= Math.max(MIN_STANDSTILL_SECONDS, waitedSeconds);
+        }
+
         @Override
         public Object of(Claim claim) {
             return claim.hasActor() ? actors.of(claim) : claim.session;

@@ -345,6 +345,50 @@ class DeadlockTest {
     }
 
     @Test
+    void busyLocksOfProgramsWithThreadsAreNotSuspected_untilTheirQueuesStop() {
+        for (int capacity = 1; capacity <= 3; capacity++) {
+            for (int thread = 0; thread < 8; thread++) {
+                bench.apply(asked(1 + thread % 2, NOBODY, "busy" + capacity, 1, capacity));
+            }
+        }
+        List<String> names = List.of("busy1", "busy2", "busy3");
+        pass(Duration.ofSeconds(60));
+        assertThat(names).allMatch(name -> bench.machine().suspectedCycle(name).isEmpty());
+        pass(Duration.ofSeconds(1));
+        assertThat(names).noneMatch(name -> bench.machine().suspectedCycle(name).isEmpty());
+    }
+
+    @Test
+    void aSlowQueueMayPauseForLonger() {
+        for (int key = 10; key < 15; key++) {
+            bench.acquire(1, "s", key, 1, 2, Duration.ZERO, Waiting.QUEUE);
+        }
+        pass(Duration.ofMinutes(10));
+        bench.release(1, 10);
+        pass(Duration.ofMinutes(9));
+        assertThat(bench.machine().suspectedCycle("s")).isEmpty();
+        pass(Duration.ofMinutes(2));
+        assertThat(bench.machine().suspectedCycle("s")).isEqualTo(waits("client 1", "s"));
+    }
+
+    @Test
+    void aDeadlockIsSuspectedAlthoughMoreThreadsQueueBehindIt() {
+        bench.acquire(1, "x", 10);
+        bench.acquire(2, "y", 20);
+        bench.acquire(1, "y", 11);
+        bench.acquire(2, "x", 21);
+        pass(Duration.ofMinutes(2));
+        bench.acquire(1, "x", 12);
+        bench.acquire(2, "y", 22);
+        assertThat(bench.machine().suspectedCycle("x")).isEqualTo(waits("client 1", "y", "client 2", "x"));
+    }
+
+    private void pass(Duration time) {
+        bench.advance(time);
+        bench.tick();
+    }
+
+    @Test
     void suspicionLooksAtAllWhoWait() {
         bench.acquire(2, "s", 20, 1, 2, Duration.ZERO, Waiting.QUEUE);
         assertGranted(ask("free", "s", 1, 2));

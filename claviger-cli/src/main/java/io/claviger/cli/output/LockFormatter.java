@@ -3,6 +3,7 @@ package io.claviger.cli.output;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
+import io.claviger.client.RemoteAdmin.Wait;
 import io.claviger.internal.LimitShares;
 import io.claviger.wire.DetachedSessionMarker;
 import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
@@ -186,6 +187,13 @@ public final class LockFormatter {
     public static Optional<String> deadlock(Report report) {
         if (report.suspectedCycle().isEmpty()) {
             return Optional.empty();
+        }
+        Wait first = report.suspectedCycle().get(0);
+        if (report.suspectedCycle().size() == 1
+                && first.name().equals(report.lock().name())) {
+            return Optional.of(process(first.who()) + " holds " + quoted(first.name())
+                    + " and also waits for it. That is normal for a program with several threads,"
+                    + " but a deadlock if one thread does both.");
         }
         return Optional.of("This looks like a deadlock: "
                 + report.suspectedCycle().stream()
