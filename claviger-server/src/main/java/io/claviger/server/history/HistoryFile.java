@@ -2,6 +2,7 @@ package io.claviger.server.history;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.claviger.server.log.PrivateFiles;
 import io.claviger.wire.HistoryEvent;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
@@ -11,7 +12,6 @@ import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.function.Consumer;
@@ -89,12 +89,14 @@ final class HistoryFile {
     /** Appends events. If the file cannot be written, logs that once, and the events stay in memory only. */
     void append(List<HistoryEvent> events) {
         try {
+            PrivateFiles.createIfMissing(file);
             endLastLine();
-            write(file, events, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            write(file, events, StandardOpenOption.APPEND);
             if (Files.size(file) > maxBytes) {
                 Path next = file.resolveSibling(file.getFileName() + ".new");
-                write(next, kept.get(), StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING);
-                Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+                PrivateFiles.createIfMissing(next);
+                write(next, kept.get(), StandardOpenOption.TRUNCATE_EXISTING);
+                PrivateFiles.rename(next, file);
                 maxBytes = Files.size(file) + MAX_GROWTH_BYTES;
             }
             failed = false;
@@ -103,9 +105,8 @@ final class HistoryFile {
         }
     }
 
-    private void write(Path to, List<HistoryEvent> events, StandardOpenOption how, StandardOpenOption where)
-            throws IOException {
-        try (BufferedWriter out = Files.newBufferedWriter(to, UTF_8, StandardOpenOption.WRITE, how, where)) {
+    private void write(Path to, List<HistoryEvent> events, StandardOpenOption where) throws IOException {
+        try (BufferedWriter out = Files.newBufferedWriter(to, UTF_8, StandardOpenOption.WRITE, where)) {
             for (HistoryEvent event : events) {
                 out.write(HistoryJsonCodec.write(event));
             }

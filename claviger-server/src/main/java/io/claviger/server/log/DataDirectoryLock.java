@@ -53,10 +53,11 @@ final class DataDirectoryLock implements Closeable {
     }
 
     private static FileChannel lock(Path directory, String pid) throws IOException {
-        FileChannel file = FileChannel.open(
+        FileChannel file = PrivateFiles.open(
                 directory.resolve("lock"),
-                Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE),
-                LocalDisk.PRIVATE_FILE);
+                StandardOpenOption.CREATE,
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE);
         try {
             if (file.tryLock() == null) {
                 ByteBuffer holder = ByteBuffer.allocate(MAX_PID_DIGITS);

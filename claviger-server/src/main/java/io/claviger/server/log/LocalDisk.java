@@ -9,25 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /** The file system of this machine. Only the server's user can read the files, because the log contains secrets. */
 class LocalDisk implements Disk {
-    static final FileAttribute<Set<PosixFilePermission>> PRIVATE_FILE = permissions("rw-------");
-    private static final FileAttribute<Set<PosixFilePermission>> PRIVATE_DIRECTORY = permissions("rwx------");
-
-    private static FileAttribute<Set<PosixFilePermission>> permissions(String text) {
-        return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(text));
-    }
-
     /** Returns a disk for the reader of another process's directory, which must not delete files. */
     static Disk withoutDeleting() {
         return new LocalDisk() {
@@ -47,7 +35,7 @@ class LocalDisk implements Disk {
         if (parent != null) {
             createDirectory(parent);
         }
-        Files.createDirectory(directory, PRIVATE_DIRECTORY);
+        Files.createDirectory(directory, PrivateFiles.DIRECTORY);
         if (parent != null) {
             syncDirectory(parent);
         }
@@ -82,7 +70,7 @@ class LocalDisk implements Disk {
 
     @Override
     public SeekableByteChannel open(Path file, OpenOption... options) throws IOException {
-        return FileChannel.open(file, Set.of(options), PRIVATE_FILE);
+        return PrivateFiles.open(file, options);
     }
 
     /** Maps the file, because a snapshot can be larger than the free memory. */
@@ -100,7 +88,7 @@ class LocalDisk implements Disk {
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        PrivateFiles.rename(from, to);
     }
 
     @Override

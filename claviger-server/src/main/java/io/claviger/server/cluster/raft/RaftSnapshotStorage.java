@@ -11,13 +11,12 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.Utils;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.limits.LogRateLimiter;
+import io.claviger.server.log.PrivateFiles;
 import io.claviger.server.log.UserFacingIOException;
 import io.claviger.server.log.WriteAheadLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -109,6 +108,7 @@ final class RaftSnapshotStorage extends LocalSnapshotStorage {
     }
 
     private void prepare() throws IOException {
+        PrivateFiles.createDirectories(directory);
         try {
             if (!super.init(null)) {
                 throw new IOException(directory + " cannot be written");
@@ -261,11 +261,12 @@ final class RaftSnapshotStorage extends LocalSnapshotStorage {
         SnapshotDraft draft = new SnapshotDraft(directory.resolve(REPAIR), this, steps);
         try {
             draft.write(damaged.meta(), state);
-            Path target = Files.createDirectories(damaged.directory());
+            Path target = damaged.directory();
+            PrivateFiles.createDirectories(target);
             for (String name :
                     List.of(RaftStateMachine.STATE_FILE, VerifiedSnapshot.LABEL, Snapshot.JRAFT_SNAPSHOT_META_FILE)) {
                 steps.before(SnapshotStep.REPLACE);
-                Files.move(draft.directory().resolve(name), target.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+                PrivateFiles.rename(draft.directory().resolve(name), target.resolve(name));
             }
             Utils.fsync(target.toFile());
             Utils.fsync(directory.toFile());

@@ -7,6 +7,7 @@ import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotWriter;
 import com.alipay.sofa.jraft.util.Utils;
 import com.google.protobuf.Message;
+import io.claviger.server.log.PrivateFiles;
 import io.claviger.server.log.WriteAheadLog;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -75,12 +76,13 @@ final class SnapshotDraft extends LocalSnapshotWriter {
     private void begin() throws IOException {
         List.copyOf(listFiles()).forEach(this::removeFile);
         delete(directory);
-        Files.createDirectories(directory);
+        PrivateFiles.createDirectories(directory);
     }
 
     private void add(String name, @Nullable Message sent) throws IOException {
         Path file = directory.resolve(name);
-        // JRaft's copier does that too, but ignores a failure.
+        PrivateFiles.restrict(file);
+        // JRaft's copier syncs the file too, but ignores a failure.
         Utils.fsync(file.toFile());
         String checksum = sent instanceof LocalFileMeta meta && meta.hasChecksum()
                 ? meta.getChecksum()
@@ -117,7 +119,9 @@ final class SnapshotDraft extends LocalSnapshotWriter {
     @Override
     public boolean sync() throws IOException {
         try {
-            return super.sync();
+            boolean isWritten = super.sync();
+            PrivateFiles.restrict(directory.resolve(JRAFT_SNAPSHOT_META_FILE));
+            return isWritten;
         } catch (IOException failed) {
             failure = failed;
             throw failed;

@@ -28,8 +28,10 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -112,6 +114,19 @@ class RaftSnapshotStorageTest {
         store(follower, 9, "next");
         follower.deleteFormer();
         assertThat(folder.resolve("follower").toFile().list()).containsExactly("snapshot_9");
+    }
+
+    @Test
+    void writtenAndReceivedSnapshotsArePrivate() throws Exception {
+        assertThat(copy(withSnapshot("leader", 9), open("follower", 1)).isOk()).isTrue();
+
+        try (Stream<Path> walk = Files.walk(folder)) {
+            assertThat(walk.skip(1))
+                    .hasSize(10)
+                    .allSatisfy(file -> assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                            .as("%s", file)
+                            .endsWith("------"));
+        }
     }
 
     @Test
