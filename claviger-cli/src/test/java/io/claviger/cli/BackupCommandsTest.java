@@ -6,12 +6,17 @@ import io.claviger.fixtures.server.TestServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Gives {@code backup} and {@code restore} the wrong files. */
+/** Gives {@code backup} and {@code restore} the wrong files, and the configuration of a server. */
 class BackupCommandsTest {
     @TempDir
     private static Path shared;
@@ -67,6 +72,83 @@ class BackupCommandsTest {
             assertRefused(claviger("restore", "--now", "--data-dir", folder.resolve("new"), file), file + " is ");
         }
         assertThat(folder.resolve("new")).doesNotExist();
+    }
+
+    private Path serverFile(String content) throws Exception {
+        return Files.writeString(
+                Files.createDirectories(folder.resolve(".config/claviger")).resolve("server.yaml"), content);
+    }
+
+    /** Runs a command with the test's folder as its home, checks its status, and returns all its output. */
+    private String atHome(int status, Map<String, String> variables, Object... words) throws Exception {
+        Map<String, String> environment = new HashMap<>(variables);
+        environment.put("HOME", folder.toString());
+        environment.put("XDG_STATE_HOME", folder.resolve("state").toString());
+        InProcessCli run = InProcessCli.start(
+                connection -> {
+                    throw new AssertionError("needs no server");
+                },
+                environment,
+                Stream.of(words).map(String::valueOf).toArray(String[]::new));
+        assertThat(run.status()).as(run::err).isEqualTo(status);
+        return run.err() + run.out();
+    }
+
+    @Test
+    void theConfigurationNamesTheDirectory_unlessAnOptionOrAVariableDoes() throws Exception {
+        Path config = serverFile("text-port: 7000\ndata-dir: ~/production");
+        Path file = folder.resolve("file");
+        String other = shared.resolve("data").toString();
+
+        assertThat(atHome(0, Map.of(), "restore", "--now", "--config", config, backup()))
+                .startsWith("restored")
+                .contains("claviger serve --config " + config + "\n");
+        assertThat(atHome(0, Map.of(), "backup", "--config", config, file))
+                .startsWith("wrote")
+                .contains(folder + "/production");
+        assertThat(atHome(0, Map.of(), "backup", "--config", config, "--data-dir", other, file))
+                .contains(other);
+        assertThat(atHome(0, Map.of("CLAVIGER_DATA_DIR", other), "backup", "--config", config, file))
+                .contains(other);
+    }
+
+    @Test
+    void anotherConfiguredDirectoryCausesAWarning_andIsNotUsed() throws Exception {
+        Path config = serverFile("data-dir: ~/production");
+        Path file = folder.resolve("file");
+        Path usual = folder.resolve("state/claviger");
+        String warning = "WARNING: using " + usual + ", but ";
+
+        assertThat(atHome(0, Map.of(), "restore", "--now", backup())).contains(warning, "add --config " + config);
+        assertThat(atHome(0, Map.of(), "backup", file)).contains(warning, folder + "/production");
+        Path moved = Files.move(config, folder.resolve("moved.yaml"));
+        Map<String, String> variable = Map.of("CLAVIGER_CONFIG", moved.toString());
+        assertThat(atHome(0, variable, "backup", file)).contains(warning + moved);
+        assertThat(atHome(0, variable, "backup", "--data-dir", usual, file)).startsWith("wrote");
+        assertThat(folder.resolve("production")).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"", "text-port: 7000", "data-dir: ~/state/claviger/", "data-dir: ~/link/claviger", "[broken"})
+    void aConfigurationWithoutAnotherDirectoryCausesNoWarning(String content) throws Exception {
+        serverFile(content);
+        Files.createSymbolicLink(folder.resolve("link"), Files.createDirectory(folder.resolve("state")));
+
+        assertThat(atHome(0, Map.of(), "restore", "--now", backup())).startsWith("restored");
+        assertThat(atHome(0, Map.of(), "backup", folder.resolve("file"))).startsWith("wrote");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "data-dri: /srv, Did you mean data-dir?",
+        "volatile: true, has no data directory",
+        "url: lock1, unknown key"
+    })
+    void aWrongConfigurationIsRefused(String content, String problem) throws Exception {
+        assertThat(atHome(2, Map.of(), "restore", "--now", "--config", serverFile(content), backup()))
+                .contains("server.yaml, line 1", problem);
+        assertThat(folder.resolve("state")).doesNotExist();
     }
 
     @Test

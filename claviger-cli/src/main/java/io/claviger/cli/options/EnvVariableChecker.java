@@ -64,7 +64,9 @@ public final class EnvVariableChecker {
             if (OptionSources.isCommandLineOnly(option)
                     && option.originalStringValues().isEmpty()) {
                 String variable = OptionSources.variable(option);
+                // A backup warns of the server's variable only if its file names another directory.
                 if (!OTHERS.contains(variable)
+                        && !variable.equals(OptionSources.CONFIG_VARIABLE)
                         && !environment.getOrDefault(variable, "").isEmpty()) {
                     warnings.add("ignoring " + variable + ". Write " + option.longestName()
                             + " on the command line: a forgotten variable could do harm");

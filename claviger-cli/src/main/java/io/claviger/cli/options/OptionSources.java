@@ -39,6 +39,9 @@ import picocli.CommandLine.Model.OptionSpec;
 public final class OptionSources implements IDefaultValueProvider {
     public static final String PREFIX = "CLAVIGER_";
 
+    /** The variable of a server's {@code --config}. */
+    public static final String CONFIG_VARIABLE = PREFIX + "CONFIG";
+
     private static final String CONFIG = "--config";
     private static final String PASSWORD = "--password";
     private static final String URL = "--url";
@@ -217,7 +220,7 @@ public final class OptionSources implements IDefaultValueProvider {
 
     private @Nullable SourcedValue ofFile(OptionSpec option) {
         OptionSpec config = option.command().findOption(CONFIG);
-        return config == null
+        return config == null || isCommandLineOnly(config)
                 ? clientFiles.find(option, this::given)
                 // ConfigFileReader loads the YAML library, so it is used only if there is a file.
                 : given(config)

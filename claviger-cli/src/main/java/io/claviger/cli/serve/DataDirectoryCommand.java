@@ -4,6 +4,7 @@ import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.TerminalText;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -16,8 +17,11 @@ import java.util.Optional;
  * ends with status 1.
  */
 abstract class DataDirectoryCommand extends CliCommand {
-    @Option(name = "--data-dir", label = "DIR", description = "the data directory (default: as claviger serve)")
+    @Option(name = "--data-dir", label = "DIR", description = "the data directory (default: ~/.local/state/claviger)")
     Optional<Path> dataDir = Optional.empty();
+
+    @OptionGroup
+    final ServerFileOption config = new ServerFileOption();
 
     @Argument(label = "FILE")
     @SuppressWarnings("NullAway.Init") // CommandSpecFactory sets this field.
@@ -33,11 +37,25 @@ abstract class DataDirectoryCommand extends CliCommand {
     @Override
     protected final int run() throws InterruptedException {
         try {
-            return run(file, DataDirectoryResolver.of(spec, context.environment()));
+            return run(file, directory());
         } catch (IOException failed) {
             printError(TerminalText.of(describe(failed)));
             return NOTHING;
         }
+    }
+
+    /** As for a server, {@code --data-dir} and its variable come before the configuration. */
+    private Path directory() {
+        Optional<Path> configured = config.file.flatMap(path -> ServerFileOption.directoryIn(path, context));
+        if (dataDir.isEmpty() && configured.isPresent()) {
+            return configured.get();
+        }
+        Path directory = DataDirectoryResolver.of(spec, context.environment());
+        if (dataDir.isEmpty() && config.file.isEmpty()) {
+            ServerFileOption.warnings(directory, context)
+                    .forEach(warning -> printError("WARNING: " + TerminalText.of(warning)));
+        }
+        return directory;
     }
 
     private static String describe(IOException failed) {

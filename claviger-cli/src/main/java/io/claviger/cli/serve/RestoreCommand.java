@@ -49,9 +49,12 @@ public final class RestoreCommand extends DataDirectoryCommand {
             Thread.sleep(wait.toMillis());
         }
         backup.restore(directory);
-        String option = dataDir.isPresent() ? " --data-dir " + ShellWords.word(directory.toString()) : "";
+        String options = config.file
+                        .map(path -> " --config " + ShellWords.word(path.toString()))
+                        .orElse("")
+                + (dataDir.isPresent() ? " --data-dir " + ShellWords.word(directory.toString()) : "");
         out().println("restored " + LockFormatter.counted(backup.records(), "record") + " of " + backup.createdAt()
-                + " to " + TerminalText.of(directory.toString()) + ". Start the server with: claviger serve" + option);
+                + " to " + TerminalText.of(directory.toString()) + ". Start the server with: claviger serve" + options);
         out().println("For a cluster, add --node and --cluster, and start the other nodes with empty data directories");
         return 0;
     }
