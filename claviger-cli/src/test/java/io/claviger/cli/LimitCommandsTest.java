@@ -7,10 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.process.Signals;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.client.RemoteConfig;
+import io.claviger.fixtures.Await;
 import io.claviger.fixtures.Program.Result;
 import io.claviger.fixtures.server.TestServer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -80,6 +85,33 @@ class LimitCommandsTest {
         assertThat(run("why deploy").out()).contains(rollout, " with limit 10, ", " with limit 20, ");
         assertThat(run("show deploy").out()).contains(rollout).doesNotContain("permit");
         assertThat(run("show --json deploy").out()).contains("\"capacity\":2147483646", "\"permits\":214748364");
+    }
+
+    @Test
+    void aBusyLimitIsNoDeadlock_andItsJsonHasTheLimits() throws Exception {
+        take(2, 2);
+        CompletableFuture<Lease> waiter = client.limit(LOCK, 3).acquireAsync();
+        Await.await().until(() -> server.lock(LOCK).orElseThrow().waiting() == 1);
+
+        assertThat(run("why deploy").out()).contains("1 client waits").doesNotContain("deadlock");
+        assertThat(run("why --json deploy").out())
+                .contains("\"suspected_cycle\":[]", "\"permits\":715827882,\"limit\":3");
+        assertThat(run("ls --json").out())
+                .contains("\"permits\":1073741823,\"limit\":2", "\"unlisted_permits\":0,\"limit\":2");
+        assertThat(waiter).isNotDone();
+    }
+
+    @Test
+    void aClientThatWaitsForItsOwnLockMayHaveSeveralThreads() {
+        take(1, 1);
+        try (RemoteAdmin admin = RemoteConfig.parse(server.url()).connectAdmin()) {
+            RemoteAdmin.Report stopped = new RemoteAdmin.Report(
+                    admin.lock(LOCK).orElseThrow().lock(), List.of(new RemoteAdmin.Wait("shop", LOCK)));
+
+            assertThat(LockFormatter.deadlock(stopped).orElseThrow())
+                    .startsWith("shop holds 'deploy' and also waits for it.")
+                    .endsWith("a deadlock if one thread does both.");
+        }
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.claviger.cli.admin;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LimitUsage;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
@@ -10,6 +11,7 @@ import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.client.RemoteAdmin.Session;
 import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.LimitShares;
 import io.claviger.internal.SessionIdFormat;
 import java.util.List;
 import java.util.Optional;
@@ -32,9 +34,10 @@ final class AdminJson {
         json.addProperty("available", lock.available());
         json.addProperty("waiting", lock.waiting());
         JsonArray holders = new JsonArray();
-        lock.holders().forEach(holder -> holders.add(holder(holder)));
+        lock.holders().forEach(holder -> holders.add(holder(lock, holder)));
         json.add("holders", holders);
         json.addProperty("unlisted_permits", lock.unlistedPermits());
+        LimitUsage.of(lock).ifPresent(usage -> json.addProperty("limit", usage.greatest()));
         JobAndPoolNames.ofItemLock(lock.name()).ifPresent(parts -> {
             json.addProperty("pool", parts.name());
             json.addProperty("item", parts.part());
@@ -51,7 +54,7 @@ final class AdminJson {
         for (int i = 0; i < claims.size(); i++) {
             JsonObject waiter = new JsonObject();
             waiter.addProperty("position", i + 1);
-            addClaim(waiter, claims.get(i));
+            addClaim(waiter, report.lock(), claims.get(i));
             waiter.addProperty(
                     "waiting_seconds", JsonPrinter.seconds(claims.get(i).age()));
             waiters.add(waiter);
@@ -81,7 +84,7 @@ final class AdminJson {
         if (!items.isEmpty()) {
             JsonArray list = new JsonArray();
             items.forEach(taken -> {
-                JsonObject item = holder(taken.holder());
+                JsonObject item = holder(taken.lock(), taken.holder());
                 item.addProperty("item", taken.item());
                 list.add(item);
             });
@@ -162,9 +165,9 @@ final class AdminJson {
         return session.connectionBound() ? "connection" : "native";
     }
 
-    private static JsonObject holder(Claim holder) {
+    private static JsonObject holder(Lock lock, Claim holder) {
         JsonObject json = new JsonObject();
-        addClaim(json, holder);
+        addClaim(json, lock, holder);
         json.addProperty("token", holder.token().orElse(0));
         json.addProperty("held_seconds", JsonPrinter.seconds(holder.age()));
         json.addProperty(
@@ -175,10 +178,11 @@ final class AdminJson {
         return json;
     }
 
-    private static void addClaim(JsonObject json, Claim claim) {
+    private static void addClaim(JsonObject json, Lock lock, Claim claim) {
         json.addProperty("label", claim.label());
         json.addProperty("session", claim.parked() || claim.kept() ? null : SessionIdFormat.format(claim.session()));
         json.addProperty("actor", claim.actor().orElse(null));
         json.addProperty("permits", claim.permits());
+        LimitShares.limit(claim.permits(), lock.capacity()).ifPresent(limit -> json.addProperty("limit", limit));
     }
 }

@@ -32,15 +32,19 @@ public final class LimitUsage {
         return LimitShares.limit(claim.permits(), LimitShares.CAPACITY).orElse(0);
     }
 
+    /** Returns the greatest limit of the holders. Their limits differ only during a rollout. */
+    public int greatest() {
+        return lock.holders().stream().mapToInt(LimitUsage::limit).max().orElseThrow();
+    }
+
     /** Returns {@code 3 of 10 holders}, or during a rollout {@code 12 of 20 holders, limits 10 and 20}. */
     public String describe() {
-        int greatest = lock.holders().stream().mapToInt(LimitUsage::limit).max().orElseThrow();
         // The holders that the server has cut from its list probably have the limit of the newest one in it.
         int share = lock.holders().get(lock.holders().size() - 1).permits();
         int unlisted = lock.unlistedPermits();
         long holders = lock.holders().size() + Math.round((double) unlisted / share);
         return (unlisted % share == 0 ? "" : "about ") + LockFormatter.number(holders) + " of "
-                + LockFormatter.counted(greatest, "holder") + differentLimits();
+                + LockFormatter.counted(greatest(), "holder") + differentLimits();
     }
 
     private String differentLimits() {
