@@ -7,6 +7,7 @@ import static io.javalin.http.HandlerType.POST;
 import static io.javalin.http.HandlerType.PUT;
 
 import io.claviger.engine.EngineLimits;
+import io.claviger.internal.LimitShares;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.http.route.InvalidRequestException;
 import io.claviger.server.http.route.Route;
@@ -34,7 +35,16 @@ final class LockApi {
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9_-]{16,128}");
     private static final Pattern PUNCTUATION = Pattern.compile("[^A-Za-z0-9]");
     private static final List<String> FIELDS = List.of(
-            "name", "ttl_seconds", "wait_seconds", "capacity", "permits", "mode", "at_least_seconds", "label", "actor");
+            "name",
+            "ttl_seconds",
+            "wait_seconds",
+            "capacity",
+            "permits",
+            "mode",
+            "at_least_seconds",
+            "label",
+            "actor",
+            "limit");
 
     private static final long DEFAULT_TTL_SECONDS = 30;
 
@@ -165,6 +175,14 @@ final class LockApi {
             }
             capacity = EngineLimits.READ_WRITE_CAPACITY;
             permits = mode.get().equals("read") ? 1 : capacity;
+        }
+        if (fields.has("limit")) {
+            if (capacity != 1) {
+                throw ApiErrorCode.INVALID_VALUE.fieldException(
+                        "limit", "limit cannot be combined with capacity, permits or mode. Omit one");
+            }
+            capacity = LimitShares.CAPACITY;
+            permits = LimitShares.permits(fields.count("limit", LimitShares.MAX_LIMIT));
         }
         return new LockRequestParameters(
                 name,

@@ -8,6 +8,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.LockView;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.Rejection;
+import io.claviger.internal.LimitShares;
 import io.claviger.server.http.route.ApiResponse;
 import io.claviger.server.requests.ApiCallOutcome;
 import io.claviger.wire.ProtocolTexts;
@@ -83,6 +84,8 @@ final class OutcomeResponseWriter {
             holder.addProperty("token", claim.token());
             holder.addProperty("permits", claim.permits());
             holder.addProperty("held_seconds", claim.seconds());
+            LimitShares.limit(claim.permits(), busy.lock().orElseThrow().capacity())
+                    .ifPresent(limit -> holder.addProperty("limit", limit));
             holders.add(holder);
         }
         body.add("holders", holders);
