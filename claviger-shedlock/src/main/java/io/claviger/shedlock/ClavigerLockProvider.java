@@ -121,7 +121,7 @@ public final class ClavigerLockProvider implements ExtensibleLockProvider {
         }
     }
 
-    private SimpleLock hold(Lease lease, LockConfiguration config) {
+    private HeldShedLock hold(Lease lease, LockConfiguration config) {
         LockedJobMonitor job = new LockedJobMonitor(config.getName());
         LockHoldStrategy hold = parks
                 ? new HandOffHoldStrategy(client, lease, config.getLockAtMostFor(), job)

@@ -6,12 +6,12 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 
 /** Claviger's lock of a job, together with the lock of another provider. */
 final class DualProviderLock implements SimpleLock {
-    private final SimpleLock own;
+    private final HeldShedLock own;
 
     /** Empty after a failed extension, because ShedLock's locks then refuse all calls. */
     private volatile Optional<SimpleLock> other;
 
-    DualProviderLock(SimpleLock own, SimpleLock other) {
+    DualProviderLock(HeldShedLock own, SimpleLock other) {
         this.own = own;
         this.other = Optional.of(other);
     }
@@ -29,8 +29,11 @@ final class DualProviderLock implements SimpleLock {
     @Override
     public Optional<SimpleLock> extend(Duration atMost, Duration atLeast) {
         Optional<SimpleLock> second = other.flatMap(lock -> lock.extend(atMost, atLeast));
-        Optional<SimpleLock> both =
-                second.flatMap(lock -> own.extend(atMost, atLeast).map(first -> new DualProviderLock(first, lock)));
+        if (second.isEmpty()) {
+            own.releaseIfOverdue();
+        }
+        Optional<SimpleLock> both = second.flatMap(
+                lock -> own.extend(atMost, atLeast).map(first -> new DualProviderLock((HeldShedLock) first, lock)));
         if (both.isEmpty()) {
             other = second;
         }

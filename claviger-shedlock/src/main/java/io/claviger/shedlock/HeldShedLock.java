@@ -77,10 +77,22 @@ final class HeldShedLock implements SimpleLock {
         return Optional.of(new HeldShedLock(hold, job, backend, longer, lockAtLeastFor));
     }
 
+    /** Does the work of a late timer. */
+    void releaseIfOverdue() {
+        if (usable && isOverdue()) {
+            stopTimer();
+            hold.release(Duration.ZERO);
+        }
+    }
+
+    private boolean isOverdue() {
+        return elapsed().compareTo(config.getLockAtMostFor()) >= 0;
+    }
+
     /** Returns whether {@code lockAtMostFor} has not passed. The timer may be late, so the clock decides. */
     private boolean stopTimer() {
         expiryTimer.cancel();
-        boolean inTime = elapsed().compareTo(config.getLockAtMostFor()) < 0;
+        boolean inTime = !isOverdue();
         if (!inTime) {
             job.overran(config.getLockAtMostFor());
         }
