@@ -66,9 +66,10 @@ final class Lanes {
             }
             lane = lanes.computeIfAbsent(name, Lane::new);
             lane.members.add(member);
+            lane.isWoken |= member.kind() != Kind.GRANT;
         }
         if (member.kind() != Kind.GRANT) {
-            lane.wake();
+            lane.startIfWoken();
         }
     }
 
@@ -110,7 +111,7 @@ final class Lanes {
         private final byte[] id;
         private boolean isRunning;
 
-        /** Whether the running step may have missed a change of the members. */
+        /** Whether a step is needed: no step has looked at the members since their last change. */
         private boolean isWoken;
 
         private TimeSource.@Nullable Timer timer;
@@ -137,10 +138,17 @@ final class Lanes {
         }
 
         void wake() {
+            synchronized (Lanes.this) {
+                isWoken = true;
+            }
+            startIfWoken();
+        }
+
+        /** Another thread may have started the step meanwhile. A second one would cost a read. */
+        void startIfWoken() {
             boolean isUrgent;
             synchronized (Lanes.this) {
-                isWoken = isRunning;
-                if (isRunning) {
+                if (isRunning || !isWoken) {
                     return;
                 }
                 if (timer != null) {
@@ -229,8 +237,9 @@ final class Lanes {
                     timer = time.schedule(this::wake, next);
                     return;
                 }
+                isWoken = true;
             }
-            wake();
+            startIfWoken();
         }
 
         /** The hosts that have started one job must ask together after a pause, or a short job would run on one after the other. */

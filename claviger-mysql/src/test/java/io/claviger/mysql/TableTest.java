@@ -216,7 +216,10 @@ class TableTest extends InVirtualDatabase {
         LockClient client = counting(reads);
         client.lock("x").tryAcquire().orElseThrow().release();
         reads.set(0);
-        client.lock("x").tryAcquire().orElseThrow().release();
+        // Each call races with the end of the previous step.
+        for (int cycle = 0; cycle < 200; cycle++) {
+            client.lock("x").tryAcquire().orElseThrow().release();
+        }
         assertThat(reads).hasValue(0);
         client.lock("x", LockOptions.lease(Duration.ofSeconds(5)))
                 .tryAcquire()
