@@ -88,6 +88,7 @@
     <!-- A time without a zone gives the same bytes everywhere. -->
     <jar destfile="${commands.jar}" modificationtime="2000-01-01T00:00:00">
       <zipfileset src="${project.build.directory}/${project.artifactId}-${project.version}.jar" excludes="META-INF/**"/>
+      <fileset dir="src/main/resources" includes="META-INF/services/io.claviger.*"/>
       <manifest>
         <attribute name="Class-Path" value="${commands.path}"/>
       </manifest>

@@ -115,9 +115,15 @@ class JobStartsOfRunTest {
                 "--once-per RARE --connect-timeout 1s",
                 "--once v1"
             })
-    void O21_otherStartsKeepTheirLimits(String options) throws Exception {
+    void O21_otherStartsKeepTheirLimits_unlessTheyAskToOutlastOutages(String options) throws Exception {
         failures.add(new UnavailableException("refused"));
-        assertThat(claviger(125, "run " + options + " job -- true")).contains("refused");
+        String error = claviger(125, "run " + options + " job -- true");
+        assertThat(error).contains("refused");
+        assertThat(error.contains("add --outlast-outages")).isEqualTo(options.contains("--once-per"));
+
+        failures.add(new UnavailableException("refused"));
+        assertThat(claviger(1, "run --outlast-outages " + options + " job -- false"))
+                .isEmpty();
     }
 
     @Test

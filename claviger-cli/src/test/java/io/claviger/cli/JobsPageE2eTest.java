@@ -16,6 +16,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -55,6 +57,34 @@ class JobsPageE2eTest {
         }
     }
 
+    @Test
+    void O36_aWrappedLineRunsOnOneHost_andAFailedJobSaysWhy(@TempDir Path home) throws Exception {
+        JobLauncher.assumeLinuxWith("bash", "gzip");
+        for (Map.Entry<String, String> script : Map.of(
+                        "dump", "echo rows", "upload", "gzip -dc $1 | wc -l", "export.sh", "LC_ALL=C seq 9 >/dev/full")
+                .entrySet()) {
+            Path file = Files.writeString(home.resolve(script.getKey()), "#!/bin/sh\n" + script.getValue());
+            assertThat(file.toFile().setExecutable(true)).isTrue();
+        }
+        // In this zone it is about noon, so the day does not change.
+        String start = "cd '" + home + "'; export TZ=NOON"
+                + (LocalTime.now(ZoneOffset.UTC).getHour() - 12) + "; ";
+        try (TestServer server = TestServer.start()) {
+            String backup = start + firstCommand("## Wrap a whole line");
+            assertThat(type(server, backup) + type(server, backup)).isEqualTo("1\n");
+            assertThat(type(server, start + firstCommand("## See why it failed") + "; ! claviger once check"))
+                    .contains("No space left on device");
+        }
+    }
+
+    private static String firstCommand(String heading) throws Exception {
+        return GuideHosts.part("jobs.md", heading, "\n## ")
+                .lines()
+                .filter(line -> line.startsWith("claviger "))
+                .findFirst()
+                .orElseThrow();
+    }
+
     /** Runs a line that must succeed, and returns its output. */
     private static String type(TestServer server, String line) {
         Map<String, String> environment = Map.of(
@@ -92,7 +122,8 @@ class JobsPageE2eTest {
                     "PATH",
                     home + ":" + JobLauncher.HOME.resolve("bin") + ":" + System.getenv("PATH"));
             new NotifiedHosts(new BackendClientFactory(), environment, home).job(127, "nightly", "./\"backup\".sh");
-            new NotifiedHosts(new BackendClientFactory(), environment, home).job(127, "~! <!channel> @all", "./none");
+            new NotifiedHosts(new BackendClientFactory(), environment, home)
+                    .job(127, "~! <!channel> @all [a](b)", "./none");
             String local = "http://127.0.0.1:" + web.getAddress().getPort();
             for (String line : Files.readAllLines(Path.of("../docs/jobs.md"))) {
                 if (line.startsWith("*/5 * * * *  claviger once check")) {
@@ -115,6 +146,6 @@ class JobsPageE2eTest {
                         .get("text")
                         .getAsString())
                 .containsPattern("nightly +failed .*\"backup\"")
-                .contains("< !channel> @ all");
+                .contains("< !channel> @ all [a] (b)");
     }
 }

@@ -2,13 +2,19 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.cli.command.ConnectionSettings;
+import io.claviger.once.Attempt;
+import io.claviger.once.CalendarPeriod;
+import io.claviger.once.Occurrence;
+import io.claviger.once.Once;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -128,5 +134,45 @@ class ScheduledJobsTest {
         int otherDay = LocalDate.now(ZoneOffset.UTC).plusDays(3).getDayOfWeek().getValue();
         assertThat(claviger(0, "run", "--once-per", "0 0 */2 * " + otherDay, "b", "--", "true"))
                 .contains("1-31/2");
+    }
+
+    @Test
+    void O23_anExtraRunThatUsesUpTheComingRunPrintsTheRightCommand() throws Exception {
+        for (String name : List.of("job", "made-up")) {
+            Once monday = others.oncePer(name, CalendarPeriod.DAY)
+                    .withClock(Clock.fixed(Instant.parse("2020-03-30T03:00:00Z"), ZoneOffset.UTC));
+            try (Lease lease = monday.lock().acquire()) {
+                ((Attempt) monday.begin(lease).join()).failed().join();
+            }
+        }
+        assertThat(claviger(0, "run --once-per day --tolerance=1h --again job -- test --once-per".split(" ")))
+                .contains("does not repeat the failed run '2020-03-30'", "claviger once forget job 2")
+                .endsWith("claviger run --once 2020-03-30 --again job -- test --once-per\n");
+        assertThat(claviger(0, "run --once-per day --again job -- true".split(" ")))
+                .isEmpty();
+        assertThat(claviger(0, "run --once 2020-03-30 --again made-up -- true".split(" ")))
+                .isEmpty();
+        assertThat(claviger(0, "run --once-per day --again made-up -- true".split(" ")))
+                .isEmpty();
+    }
+
+    @Test
+    void O11_afterARunWasMadeUpByItsKey_theScheduleDecidesWhenTheNextIsDue() throws Exception {
+        Instant start = Instant.parse("2020-03-25T02:00:00Z");
+        Instant next = start.plus(Duration.ofDays(1));
+        Occurrence wednesday = new Occurrence(
+                "2020-03-25T02:00Z",
+                "0 3 * * 1-5",
+                "Europe/Berlin",
+                start,
+                next,
+                next.plusSeconds(300),
+                Duration.ofDays(9));
+        Once.recurring(others, "job", clock -> wednesday)
+                .withClock(Clock.fixed(start, ZoneOffset.UTC))
+                .run(attempt -> {});
+        claviger(0, "run --once 2020-03-26T02:00Z job -- true".split(" "));
+        claviger(0, "run --once 2020-03-27T02:00Z job -- true".split(" "));
+        assertThat(claviger(1, "once", "check")).contains("it was due at 2020-03-30 01:00 UTC");
     }
 }

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.output.ProgramName;
 import io.claviger.fixtures.Program;
+import io.claviger.internal.CronScheduleReader;
 import io.claviger.testkit.internal.FreePorts;
 import java.util.List;
 import java.util.Map;
+import java.util.jar.JarFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -64,5 +66,13 @@ class ShortClassPathE2eTest {
 
         assertThat(result.err()).contains("CLAVIGER_DATA_DIRS", "/none").hasLineCount(2);
         assertThat(result.status()).isEqualTo(125);
+    }
+
+    @Test
+    void theCheckFindsTheParserOfSchedules() throws Exception {
+        try (JarFile jar = new JarFile(System.getProperty("claviger.distribution") + "/lib/claviger-commands.jar")) {
+            assertThat(jar.getEntry("META-INF/services/" + CronScheduleReader.class.getName()))
+                    .isNotNull();
+        }
     }
 }

@@ -4,6 +4,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.NotHoldingException;
 import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.FailureReason;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
@@ -13,7 +14,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -49,7 +49,7 @@ public final class Attempt implements Once.Turn {
             JobSummaryWriter summary,
             Runnable notStarted,
             Supplier<Duration> recordingTime,
-            Consumer<String> warn) {}
+            JobSettings settings) {}
 
     private final LockClient client;
     private final Lease lease;
@@ -111,6 +111,33 @@ public final class Attempt implements Once.Turn {
         return ended(JobRun.State.FAILED, OptionalInt.empty(), Optional.empty());
     }
 
+    /**
+     * Records that this attempt has failed with an exception. Its type becomes the {@linkplain JobStatus#reason reason}
+     * of the run, with its message if the job {@linkplain Once#recordingErrorMessages records messages}.
+     */
+    public CompletableFuture<Void> failedWith(Throwable failure) {
+        return ended(
+                JobRun.State.FAILED,
+                OptionalInt.empty(),
+                Optional.empty(),
+                context.map(own -> FailureReason.of(
+                        UserCallbacks.cause(failure), own.settings().recordsMessages())));
+    }
+
+    /**
+     * Like {@link #exited}, with a text that becomes the {@linkplain JobStatus#reason reason} of a failure. Keys and the
+     * passwords in URLs are masked, and the rest is cut to one line of 255 characters. A success has no reason.
+     */
+    public CompletableFuture<Void> exitedWith(int status, String reason) {
+        return status == 0
+                ? exited(0)
+                : ended(
+                        JobRun.State.FAILED,
+                        OptionalInt.of(status),
+                        Optional.empty(),
+                        Optional.of(FailureReason.ofText(reason)).filter(text -> !text.isEmpty()));
+    }
+
     /** Records the end of a command: a success for the status 0, and otherwise a failure. */
     public CompletableFuture<Void> exited(int status) {
         return ended(
@@ -134,9 +161,15 @@ public final class Attempt implements Once.Turn {
     }
 
     private CompletableFuture<Void> ended(JobRun.State state, OptionalInt status, Optional<Value> result) {
+        return ended(state, status, result, Optional.empty());
+    }
+
+    private CompletableFuture<Void> ended(
+            JobRun.State state, OptionalInt status, Optional<Value> result, Optional<String> reason) {
         long now = client.backend().time().nanoTime();
-        JobRunRecord ended =
-                record.endedAs(run.ended(state, Optional.of(Duration.ofNanos(now - startNanos)), status, result));
+        JobRunRecord ended = record.endedAs(
+                        run.ended(state, Optional.of(Duration.ofNanos(now - startNanos)), status, result))
+                .withReason(reason);
         return endOnce(context -> {
             // A failure needs no retry: the next caller treats a missing report in the same way.
             CompletableFuture<Optional<String>> written = state == JobRun.State.SUCCEEDED
@@ -145,10 +178,14 @@ public final class Attempt implements Once.Turn {
                                     lease,
                                     ended,
                                     context.recordingTime(),
-                                    context.warn(),
+                                    context.settings()::warn,
                                     (store, success) -> putEnd(context, store, success))
                             .start()
-                    : putEnd(context, context.guarded(), ended).thenApply(entry -> Optional.empty());
+                    : ReasonFallback.ifRefused(
+                                    putEnd(context, context.guarded(), ended),
+                                    reason.isPresent(),
+                                    () -> putEnd(context, context.guarded(), ended.withReason(Optional.empty())))
+                            .thenApply(done -> Optional.empty());
             return written.thenCompose(
                     refusal -> context.summary().end(ended).thenRun(() -> refusal.ifPresent(Attempt::throwTooLarge)));
         });
@@ -188,8 +225,9 @@ public final class Attempt implements Once.Turn {
     private CompletableFuture<Void> restore(RecordingContext context, Entry previous) {
         PutOptions expiry =
                 JobRunRecord.keepOf(previous).map(PutOptions::timeToLive).orElse(context.retention());
-        return context.guarded()
-                .putAsync(run.recordKey(), previous.value(), expiry)
-                .thenAccept(written -> {});
+        return ReasonFallback.ifRefused(
+                context.guarded().putAsync(run.recordKey(), previous.value(), expiry),
+                JobRunRecord.reasonOf(previous).isPresent(),
+                () -> context.guarded().putAsync(run.recordKey(), JobRunRecord.removeReason(previous.value()), expiry));
     }
 }

@@ -92,14 +92,16 @@ record AttemptRecorder(JobSettings settings, AtomicReference<@Nullable Unstarted
                                 summary,
                                 notStarted,
                                 recordingTime,
-                                settings::warn);
-                        return summary.begin().thenApply(summarized -> {
-                            summary.lostLock().ifPresent(notHolding -> {
-                                notStarted.run();
-                                throw notHolding;
-                            });
-                            return new Attempt(client, lease, record, Optional.of(records));
-                        });
+                                settings);
+                        return summary.begin()
+                                .thenCompose(begun -> summary.removeReasonOf(stored))
+                                .thenApply(summarized -> {
+                                    summary.lostLock().ifPresent(notHolding -> {
+                                        notStarted.run();
+                                        throw notHolding;
+                                    });
+                                    return new Attempt(client, lease, record, Optional.of(records));
+                                });
                     });
         });
     }

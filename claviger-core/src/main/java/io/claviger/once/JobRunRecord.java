@@ -1,9 +1,11 @@
 package io.claviger.once;
 
+import io.claviger.internal.FailureReason;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.Entry;
 import io.claviger.kv.PutOptions;
+import io.claviger.kv.Value;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -21,9 +23,15 @@ import java.util.Optional;
  * @param occurrence empty if the job is not periodic. Its retention is not stored
  * @param maxAttempts the number of attempts that the last host has allowed; 0 if that is unknown
  * @param deadline the end of the attempt's time limit
+ * @param reason the {@link FailureReason} of a failed attempt
  */
 public record JobRunRecord(
-        JobRun run, Optional<Occurrence> occurrence, int maxAttempts, Optional<Instant> deadline, boolean watched) {
+        JobRun run,
+        Optional<Occurrence> occurrence,
+        int maxAttempts,
+        Optional<Instant> deadline,
+        boolean watched,
+        Optional<String> reason) {
     /** A time that is further ahead comes from a wrong clock. */
     static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofHours(1);
 
@@ -34,6 +42,23 @@ public record JobRunRecord(
     private static final String PADDING = "_".repeat(70);
 
     private static final String KEEP = "keep_ms";
+    private static final String REASON = "reason";
+
+    /** Creates a record without a reason. */
+    public JobRunRecord(
+            JobRun run, Optional<Occurrence> occurrence, int maxAttempts, Optional<Instant> deadline, boolean watched) {
+        this(run, occurrence, maxAttempts, deadline, watched, Optional.empty());
+    }
+
+    /** Returns the reason in the record of a failed run. */
+    static Optional<String> reasonOf(Entry record) {
+        return of(record).flatMap(JobRunRecord::reason);
+    }
+
+    /** Returns a stored run without its reason. It keeps the fields that this version does not know. */
+    static Value removeReason(Value stored) {
+        return Value.text(new String(stored.asBytes(), StandardCharsets.UTF_8).replaceAll("&" + REASON + "=[^&]*", ""));
+    }
 
     /**
      * Returns whether a record is that of a run with a key of the caller, if it is that of a run at all. All other
@@ -77,7 +102,10 @@ public record JobRunRecord(
                                             .map(Integer::parseInt)
                                             .orElse(0),
                                     fields.optional("deadline_ms").map(JobRecordFields::time),
-                                    isKept || !fields.all("watched").contains("false"))
+                                    isKept || !fields.all("watched").contains("false"),
+                                    fields.optional(REASON)
+                                            .filter(text -> run.state() == JobRun.State.FAILED && !text.isBlank())
+                                            .map(present -> JobRecordFields.text(fields, REASON)))
                             .withoutResult())
                     .filter(read -> Occurrence.isPlausible(read.end()));
         } catch (IllegalArgumentException | ArithmeticException | DateTimeException unreadable) {
@@ -137,12 +165,16 @@ public record JobRunRecord(
     }
 
     JobRunRecord in(Optional<Occurrence> other) {
-        return new JobRunRecord(run, other, maxAttempts, deadline, watched);
+        return new JobRunRecord(run, other, maxAttempts, deadline, watched, reason);
+    }
+
+    JobRunRecord withReason(Optional<String> other) {
+        return new JobRunRecord(run, occurrence, maxAttempts, deadline, watched, other);
     }
 
     JobRunRecord withoutResult() {
         JobRun bare = run.ended(run.state(), run.duration(), run.exitStatus(), Optional.empty());
-        return new JobRunRecord(bare, occurrence, maxAttempts, deadline, watched);
+        return new JobRunRecord(bare, occurrence, maxAttempts, deadline, watched, reason);
     }
 
     String encoded() {
@@ -163,6 +195,7 @@ public record JobRunRecord(
         UrlEncodedFields fields = run.fields().add("max_attempts", maxAttempts);
         occurrence.ifPresent(own -> JobRecordFields.add(fields, own));
         deadline.ifPresent(end -> fields.add("deadline_ms", end.toEpochMilli()));
+        reason.ifPresent(text -> fields.add(REASON, text));
         return isWatched ? fields : fields.add("watched", false);
     }
 }

@@ -21,6 +21,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -31,10 +32,19 @@ import java.util.stream.StreamSupport;
  * {@link io.claviger.kv.KeyValueStore}. Thread-safe.
  */
 public final class JobRuns {
-    private static final Comparator<JobRun> OLDEST_FIRST =
-            Comparator.comparing(JobRun::started).thenComparing(JobRun::key);
+    private static final Comparator<StoredRun> OLDEST_FIRST = Comparator.comparing(
+            StoredRun::run, Comparator.comparing(JobRun::started).thenComparing(JobRun::key));
 
     private static final ListOptions PAGES = ListOptions.DEFAULT.withLimit(ListOptions.MAX_LIMIT);
+
+    private record StoredRun(JobRun run, Optional<String> reason) {
+        static Optional<StoredRun> of(Entry record) {
+            return JobRun.of(record)
+                    .map(run -> new StoredRun(
+                            run,
+                            run.state() == JobRun.State.FAILED ? JobRunRecord.reasonOf(record) : Optional.empty()));
+        }
+    }
 
     private final LockClient client;
 
@@ -49,7 +59,9 @@ public final class JobRuns {
 
     /** Returns the run of a job under a key; empty if there is none. */
     public Optional<JobRun> get(String name, String key) {
-        return read(JobAndPoolNames.onceRecord(name, key)).flatMap(this::checked);
+        return read(JobAndPoolNames.onceRecord(name, key))
+                .flatMap(this::checked)
+                .map(StoredRun::run);
     }
 
     /**
@@ -59,24 +71,37 @@ public final class JobRuns {
      * @param limit the maximum number of runs of each job, at least 1
      */
     public List<JobRun> last(String prefix, int limit) {
+        return last(prefix, limit, (run, reason) -> run);
+    }
+
+    /**
+     * Like {@link #last(String, int)}, for callers that also need the {@linkplain JobStatus#reason reasons} of failures.
+     *
+     * @param mapper gets each run with its reason, and returns its element of the list, which must not be null
+     */
+    public <T> List<T> last(String prefix, int limit, BiFunction<JobRun, Optional<String>, T> mapper) {
         if (limit < 1) {
             throw new IllegalArgumentException("a limit is at least 1, but this is " + limit);
         }
-        Map<String, Queue<JobRun>> jobs = new TreeMap<>();
+        Map<String, Queue<StoredRun>> jobs = new TreeMap<>();
         for (Entry record : client.keyValues().entries(JobAndPoolNames.ONCE_PREFIX + prefix, PAGES)) {
-            JobRun.of(record).filter(run -> run.name().startsWith(prefix)).ifPresent(run -> {
-                Queue<JobRun> runs = jobs.computeIfAbsent(run.name(), name -> new PriorityQueue<>(OLDEST_FIRST));
-                runs.add(run);
-                if (runs.size() > limit) {
-                    runs.remove();
-                }
-            });
+            StoredRun.of(record)
+                    .filter(stored -> stored.run().name().startsWith(prefix))
+                    .ifPresent(stored -> {
+                        Queue<StoredRun> runs =
+                                jobs.computeIfAbsent(stored.run().name(), name -> new PriorityQueue<>(OLDEST_FIRST));
+                        runs.add(stored);
+                        if (runs.size() > limit) {
+                            runs.remove();
+                        }
+                    });
         }
-        List<JobRun> last = new ArrayList<>();
-        for (Queue<JobRun> runs : jobs.values()) {
+        List<T> last = new ArrayList<>();
+        for (Queue<StoredRun> runs : jobs.values()) {
             runs.stream()
                     .sorted(OLDEST_FIRST.reversed())
-                    .forEach(run -> checked(run).ifPresent(last::add));
+                    .flatMap(stored -> checked(stored).stream())
+                    .forEach(stored -> last.add(mapper.apply(stored.run(), stored.reason())));
         }
         return List.copyOf(last);
     }
@@ -235,12 +260,14 @@ public final class JobRuns {
     }
 
     /** Distinguishes a running attempt from an abandoned one. */
-    private Optional<JobRun> checked(JobRun run) {
+    private Optional<StoredRun> checked(StoredRun stored) {
+        JobRun run = stored.run();
         if (run.state() != JobRun.State.RUNNING || isRunning(run)) {
-            return Optional.of(run);
+            return Optional.of(stored);
         }
         // The attempt may have reported its end and released the lock since the record was read.
-        return read(run.recordKey()).map(now -> now.equals(run) ? run.abandoned() : now);
+        return read(run.recordKey())
+                .map(now -> now.equals(stored) ? new StoredRun(run.abandoned(), Optional.empty()) : now);
     }
 
     private boolean isRunning(JobRun run) {
@@ -261,7 +288,7 @@ public final class JobRuns {
                 : holders.stream().anyMatch(holder -> holder.token().value() == run.token());
     }
 
-    private Optional<JobRun> read(String recordKey) {
-        return client.keyValues().get(recordKey).flatMap(JobRun::of);
+    private Optional<StoredRun> read(String recordKey) {
+        return client.keyValues().get(recordKey).flatMap(StoredRun::of);
     }
 }

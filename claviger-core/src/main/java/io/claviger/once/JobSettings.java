@@ -13,6 +13,7 @@ import java.util.function.BiConsumer;
  * @param extraRun whether the caller makes an attempt regardless of the record (SPEC O23)
  * @param retriesOutages whether a call keeps trying during an outage (O21)
  * @param keep how long a run with a key of the caller stays after its end (O29); empty for ever
+ * @param recordsMessages whether the reason of a failure includes the message of its exception (O36)
  * @param log gets warnings, and the reason why a call does nothing
  */
 record JobSettings(
@@ -22,6 +23,7 @@ record JobSettings(
         boolean extraRun,
         boolean retriesOutages,
         Optional<Duration> keep,
+        boolean recordsMessages,
         BiConsumer<System.Logger.Level, String> log) {
     static JobSettings defaults() {
         return new JobSettings(
@@ -31,35 +33,41 @@ record JobSettings(
                 false,
                 false,
                 Optional.empty(),
+                false,
                 (level, text) -> System.getLogger(Once.class.getName()).log(level, text));
     }
 
     JobSettings withAttempts(int limit) {
-        return new JobSettings(limit, clock, watched, extraRun, retriesOutages, keep, log);
+        return new JobSettings(limit, clock, watched, extraRun, retriesOutages, keep, recordsMessages, log);
     }
 
     JobSettings withClock(Clock other) {
-        return new JobSettings(attempts, other, watched, extraRun, retriesOutages, keep, log);
+        return new JobSettings(attempts, other, watched, extraRun, retriesOutages, keep, recordsMessages, log);
     }
 
     JobSettings withLog(BiConsumer<System.Logger.Level, String> other) {
-        return new JobSettings(attempts, clock, watched, extraRun, retriesOutages, keep, other);
+        return new JobSettings(attempts, clock, watched, extraRun, retriesOutages, keep, recordsMessages, other);
     }
 
     JobSettings unwatched() {
-        return new JobSettings(attempts, clock, false, extraRun, retriesOutages, keep, log);
+        return new JobSettings(attempts, clock, false, extraRun, retriesOutages, keep, recordsMessages, log);
     }
 
     JobSettings asExtraRun() {
-        return new JobSettings(attempts, clock, watched, true, retriesOutages, keep, log);
+        return new JobSettings(attempts, clock, watched, true, retriesOutages, keep, recordsMessages, log);
     }
 
     JobSettings retryingOutages() {
-        return new JobSettings(attempts, clock, watched, extraRun, true, keep, log);
+        return new JobSettings(attempts, clock, watched, extraRun, true, keep, recordsMessages, log);
     }
 
     JobSettings keptFor(Duration time) {
-        return new JobSettings(attempts, clock, watched, extraRun, retriesOutages, Optional.of(time), log);
+        return new JobSettings(
+                attempts, clock, watched, extraRun, retriesOutages, Optional.of(time), recordsMessages, log);
+    }
+
+    JobSettings recordingMessages() {
+        return new JobSettings(attempts, clock, watched, extraRun, retriesOutages, keep, true, log);
     }
 
     void warn(String text) {

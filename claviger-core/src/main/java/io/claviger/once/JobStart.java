@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +33,7 @@ public final class JobStart {
     /**
      * The settings in which the callers differ.
      *
-     * @param outlastsOutages whether a scheduler has started the job, and the caller has set no limit
+     * @param outlastsOutages whether the caller has asked for that, or a scheduler has started the job without a limit
      * @param isManual whether a person has started it, who wants to know why it does nothing
      * @param skips whether a taken lock ends the start, whatever the record says
      * @param isShuttingDown whether the caller has been told to end
@@ -100,12 +101,20 @@ public final class JobStart {
 
     /** Records an attempt, unless the job has succeeded. The future fails like that of {@link Once#begin}. */
     public CompletableFuture<Once.Turn> onGrant(Lease lease) {
-        return job().begin(lease, this::recordingTime).thenCompose(turn -> {
-            boolean counts = turn instanceof Once.Done done && explain(done.run()) && !caller.isManual();
-            return counts
-                    ? recorder().idled(lease).thenApply(counted -> turn)
-                    : CompletableFuture.completedFuture(turn);
-        });
+        return onGrant(lease, key -> "To repeat the failed run, pass its key to once(name, key)");
+    }
+
+    /** Like {@link #onGrant(Lease)}. {@code repeatAdvice} tells the user how to repeat the failed run with a key. */
+    public CompletableFuture<Once.Turn> onGrant(Lease lease, UnaryOperator<String> repeatAdvice) {
+        return recorder()
+                .checkExtraRun(repeatAdvice)
+                .thenCompose(checked -> job().begin(lease, this::recordingTime))
+                .thenCompose(turn -> {
+                    boolean counts = turn instanceof Once.Done done && explain(done.run()) && !caller.isManual();
+                    return counts
+                            ? recorder().idled(lease).thenApply(counted -> turn)
+                            : CompletableFuture.completedFuture(turn);
+                });
     }
 
     /**

@@ -19,6 +19,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Records one start of a job, so that the check also knows the starts that leave no run (SPEC O19). It also explains
@@ -103,25 +104,77 @@ public final class JobStartRecorder {
 
     /** Announces the schedule instead of a start, unless the check expects it already. The next time is then due. */
     public CompletableFuture<Void> declared() {
-        return writeIfPeriodic(true, own -> {
-            List<CompletableFuture<Optional<Entry>>> reads = List.of(
-                    client.keyValues().getAsync(JobAndPoolNames.onceSummary(name)),
-                    client.keyValues().getAsync(JobAndPoolNames.onceStart(name)),
-                    client.keyValues().getAsync(JobAndPoolNames.onceStartNote(name)));
-            return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
-                    .thenCompose(all -> {
-                        JobStatusEvaluator job = new JobStatusEvaluator(name, time, false);
-                        reads.forEach(read -> read.join().ifPresent(job::add));
-                        boolean expected = job.isKnown()
-                                && job.status()
-                                        .occurrence()
-                                        .filter(known -> !own.contradicts(known))
-                                        .isPresent();
-                        return expected
-                                ? CompletableFuture.completedFuture(null)
-                                : replace(record(own, true, Optional.empty())).thenRun(() -> {});
-                    });
+        return writeIfPeriodic(
+                true,
+                own -> readSummaryAndStarts().thenCompose(job -> {
+                    boolean expected = job.isKnown()
+                            && job.status()
+                                    .occurrence()
+                                    .filter(known -> !own.contradicts(known))
+                                    .isPresent();
+                    return expected
+                            ? CompletableFuture.completedFuture(null)
+                            : replace(record(own, true, Optional.empty())).thenRun(() -> {});
+                }));
+    }
+
+    private CompletableFuture<JobStatusEvaluator> readSummaryAndStarts() {
+        List<CompletableFuture<Optional<Entry>>> reads = List.of(
+                client.keyValues().getAsync(JobAndPoolNames.onceSummary(name)),
+                client.keyValues().getAsync(JobAndPoolNames.onceStart(name)),
+                client.keyValues().getAsync(JobAndPoolNames.onceStartNote(name)));
+        return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> {
+                    JobStatusEvaluator job = new JobStatusEvaluator(name, time, false);
+                    reads.forEach(read -> read.join().ifPresent(job::add));
+                    return job;
+                });
+    }
+
+    /**
+     * Warns if an extra run takes the key of the coming run, although an earlier one has failed (O23). Call it under the
+     * job's lock, before the attempt is recorded.
+     *
+     * @param advice returns the way to repeat the run with a key
+     */
+    CompletableFuture<Void> checkExtraRun(UnaryOperator<String> advice) {
+        Optional<Occurrence> coming =
+                occurrence.filter(own -> !own.isScheduled() || own.start().isAfter(time));
+        if (!settings.extraRun() || coming.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return inOrder(
+                false,
+                () -> readSummaryAndStarts()
+                        .thenCompose(job -> Optional.of(job)
+                                .filter(JobStatusEvaluator::isKnown)
+                                .map(JobStatusEvaluator::status)
+                                .filter(status -> status.failure().isPresent()
+                                        || job.unfinished().isPresent())
+                                .flatMap(JobStatus::occurrence)
+                                .filter(failed ->
+                                        failed.start().isBefore(coming.get().start()))
+                                .map(failed -> warnUnlessMadeUp(failed.key(), advice))
+                                .orElseGet(() -> CompletableFuture.completedFuture(null))));
+    }
+
+    /** The summary does not know the runs whose callers have named their keys. */
+    private CompletableFuture<Void> warnUnlessMadeUp(String failedKey, UnaryOperator<String> advice) {
+        return readRun(failedKey).thenAcceptBoth(readRun(runKey), (earlier, own) -> {
+            if (own.isEmpty()
+                    && earlier.filter(run -> run.state() == JobRun.State.SUCCEEDED)
+                            .isEmpty()) {
+                settings.warn("this extra run of '" + name + "' does not repeat the failed run '" + failedKey
+                        + "'. It uses up the run '" + runKey
+                        + "', which the scheduler's start will skip if this one succeeds. " + advice.apply(failedKey));
+            }
         });
+    }
+
+    private CompletableFuture<Optional<JobRun>> readRun(String key) {
+        return client.keyValues()
+                .getAsync(JobAndPoolNames.onceRecord(name, key))
+                .thenApply(record -> record.flatMap(JobRun::of));
     }
 
     /**

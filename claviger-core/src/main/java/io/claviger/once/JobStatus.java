@@ -170,6 +170,14 @@ public final class JobStatus {
                 .or(() -> evaluation.state() == State.FAILED ? Optional.of(failureOfRun()) : Optional.empty());
     }
 
+    /**
+     * Returns the reason that the last attempt of the {@linkplain #lastRun newest run} has recorded for its failure (SPEC
+     * O36): an exception, or the end of a command's log. It has up to 255 characters.
+     */
+    public Optional<String> reason() {
+        return last.reason();
+    }
+
     private String failureOfRun() {
         JobRun run = last.run();
         if (run.state() == JobRun.State.RUNNING) {
@@ -184,7 +192,8 @@ public final class JobStatus {
                 : run.exitStatus().isPresent()
                         ? ", with status " + run.exitStatus().getAsInt()
                         : "";
-        return count + " failed; the last one on " + run.host() + how;
+        return count + " failed; the last one on " + run.host() + how
+                + reason().map(text -> ": " + text).orElse("");
     }
 
     /**

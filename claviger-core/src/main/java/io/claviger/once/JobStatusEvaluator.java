@@ -52,6 +52,9 @@ public final class JobStatusEvaluator {
     private Optional<KeyedStartFailureRecord> keyedStart = Optional.empty();
     private Optional<Instant> mutedUntil = Optional.empty();
 
+    /** Only the last estimate can decide when the job is due, so the schedule is parsed once at most. */
+    private Optional<EstimatedOccurrence> estimated = Optional.empty();
+
     /** Whether the key of the last start has a run. */
     private boolean startHasRun;
 
@@ -133,8 +136,19 @@ public final class JobStatusEvaluator {
         }
         Optional<Occurrence> known =
                 newest.flatMap(JobRunRecord::occurrence).or(() -> start.map(JobStartRecord::occurrence));
-        return known.flatMap(own -> own.withKey(key, maxGap(own)))
+        Optional<Occurrence> estimate = known.flatMap(own -> own.withKey(key, maxGap(own)))
                 .filter(found -> !found.start().isAfter(now));
+        if (estimate.isPresent()) {
+            Occurrence basis = known.orElseThrow();
+            estimated = Optional.of(new EstimatedOccurrence(
+                    estimate.get(),
+                    asEstimate(basis).map(EstimatedOccurrence::recorded).orElse(basis)));
+        }
+        return estimate;
+    }
+
+    private Optional<EstimatedOccurrence> asEstimate(Occurrence occurrence) {
+        return estimated.filter(last -> last.estimate().equals(occurrence));
     }
 
     private Duration maxGap(Occurrence known) {
@@ -313,7 +327,10 @@ public final class JobStatusEvaluator {
                 success,
                 failed.or(() -> laterStart().filter(this::setsSchedule))
                         .map(JobStartRecord::occurrence)
-                        .or(last::occurrence),
+                        .or(() -> last.occurrence()
+                                .map(own -> asEstimate(own)
+                                        .map(EstimatedOccurrence::corrected)
+                                        .orElse(own))),
                 state,
                 isFirstFailure(failed),
                 open.map(JobStatusEvaluator::toApi),

@@ -103,6 +103,26 @@ final class JobSummaryWriter {
         return first.watched() ? update(records -> write(records, ended)) : CompletableFuture.completedFuture(null);
     }
 
+    /** Removes the copy of a replaced run's reason. An attempt that names a periodic key writes no summary otherwise. */
+    CompletableFuture<Void> removeReasonOf(Optional<Entry> replaced) {
+        if (first.occurrence().isPresent()
+                || replaced.flatMap(JobRunRecord::of)
+                        .filter(run ->
+                                run.occurrence().isPresent() && run.reason().isPresent())
+                        .isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return BestEffortTimeout.apply(
+                client.backend(),
+                () -> guarded.getAsync(key).thenCompose(summary -> {
+                    JobStatusEvaluator job = evaluatorOf(summary.stream().toList());
+                    return job.newest().filter(first::hasKeyOf).isPresent()
+                            ? putWithoutReason(job).thenRun(() -> {})
+                            : CompletableFuture.completedFuture(null);
+                }),
+                this::failed);
+    }
+
     /** Undoes an attempt that has not started. */
     CompletableFuture<Void> restore() {
         return update(records -> {
@@ -153,7 +173,15 @@ final class JobSummaryWriter {
                 .flatMap(JobRunRecord::occurrence)
                 .map(Occurrence::due)
                 .orElse(now);
-        return guarded.putAsync(key, job.summary(), retention(due, now));
+        return ReasonFallback.ifRefused(
+                guarded.putAsync(key, job.summary(), retention(due, now)),
+                job.newest().flatMap(JobRunRecord::reason).isPresent(),
+                () -> putWithoutReason(job));
+    }
+
+    private CompletableFuture<?> putWithoutReason(JobStatusEvaluator job) {
+        job.addRun(job.newest().orElseThrow().withReason(Optional.empty()));
+        return put(job);
     }
 
     /** Returns the options of a record that keeps its job known. */

@@ -251,6 +251,15 @@ public final class Once {
     }
 
     /**
+     * Returns this job as one that records the message of a task's exception and its root cause, and not only its type
+     * (SPEC O36). Checks, their notifications and the console show this {@linkplain JobStatus#reason reason}.
+     * Keys and the passwords in URLs are masked. <b>Other private data in a message reaches all their readers.</b>
+     */
+    public Once recordingErrorMessages() {
+        return with(settings().recordingMessages());
+    }
+
+    /**
      * Returns this job as one whose run expires this long after its end (SPEC O29), for a job with many keys, such as one
      * for each invoice. <b>An expired key can run again.</b> By default, the run stays for ever. An attempt that has not
      * reported its end does not expire, and neither does a run with the name and a key of a periodic job.
@@ -526,7 +535,7 @@ public final class Once {
                             lock, lease, held -> Optional.ofNullable(task.call(attempt))));
         } catch (Exception | Error failure) {
             try {
-                UserCallbacks.join(attempt.failed());
+                UserCallbacks.join(attempt.failedWith(failure));
             } catch (RuntimeException unrecorded) {
                 failure.addSuppressed(unrecorded);
             }

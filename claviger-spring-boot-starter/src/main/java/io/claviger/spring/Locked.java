@@ -203,6 +203,20 @@ public @interface Locked {
      */
     boolean receipt() default false;
 
+    /**
+     * Whether a failed run-once job records the message of its exception, and not only its type. Checks, their
+     * notifications and the console show it. Keys and the passwords in URLs are masked, but <b>other private data reaches
+     * all their readers.</b> A composed annotation can set this member only with {@code @AliasFor}.
+     */
+    boolean recordErrorMessages() default false;
+
+    /**
+     * Whether a {@code @Scheduled} run-once job retries during an outage even if it has a {@link #maxWait}: for an hour, or
+     * until its next time. Without {@code maxWait}, it always does. A direct call of the method never retries. A composed
+     * annotation can set this member only with {@code @AliasFor}.
+     */
+    boolean outlastOutages() default false;
+
     /** The calls that can hold a lock at the same time. */
     enum Mode {
         /** One call, or as many as {@link Locked#capacity} permits. */

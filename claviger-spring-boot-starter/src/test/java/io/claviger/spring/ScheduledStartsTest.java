@@ -14,6 +14,8 @@ import io.claviger.local.LocalLockSpace;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
 import io.claviger.once.JobStatus;
+import io.claviger.once.Occurrence;
+import io.claviger.once.Once;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.PutRequest;
@@ -108,6 +110,12 @@ class ScheduledStartsTest {
         @Locked(value = "limited", oncePer = "schedule", maxWait = "10m", tolerance = "1h")
         public void limited() {}
 
+        @Scheduled(cron = NIGHTLY, zone = "UTC")
+        @Locked(value = "{'patient'}", oncePer = "schedule", maxWait = "1m", outlastOutages = true)
+        public void patient() {
+            beans.calls.incrementAndGet();
+        }
+
         @Scheduled(cron = "-")
         @Locked(value = "disabled", oncePer = "day")
         public void disabled() {}
@@ -158,7 +166,7 @@ class ScheduledStartsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"nightly", "reactive", "skipping"})
+    @ValueSource(strings = {"nightly", "reactive", "skipping", "patient"})
     void O21_aScheduledStartOutlastsAnOutage_withoutAThread(String method) {
         outage = Optional.of(new UnavailableException("refused"));
         start(method);
@@ -201,6 +209,11 @@ class ScheduledStartsTest {
         outage = Optional.of(new UnavailableException("refused"));
         start("limited");
         assertThat(scheduler.errors).hasSize(2);
+        assertThat(scheduler.errors)
+                .last()
+                .isInstanceOf(UnavailableException.class)
+                .asString()
+                .contains("refused", "outlastOutages = true");
         assertThatThrownBy(context.getBean(Jobs.class)::nightly).isInstanceOf(UnavailableException.class);
     }
 
@@ -270,5 +283,20 @@ class ScheduledStartsTest {
         assertThat(log.getAll()).doesNotContain("does nothing");
         context.getBean(Jobs.class).nightly();
         assertThat(log.getAll()).contains("does nothing: the job 'nightly' has succeeded for 2026-01-02 03:00 UTC");
+    }
+
+    @Test
+    void O11_springsParserReadsTheScheduleOfARunThatWasMadeUp() throws InterruptedException {
+        Instant start = Instant.parse("2025-01-31T03:00:00Z");
+        Instant next = Instant.parse("2025-02-28T03:00:00Z");
+        Occurrence january =
+                new Occurrence("2025-01-31T03:00Z", "0 3 l * *", "UTC", start, next, next, Duration.ofDays(9));
+        LockClient client = context.getBean(LockClient.class);
+        Once.recurring(client, "monthly", clock -> january)
+                .withClock(Clock.fixed(start, ZoneOffset.UTC))
+                .run(attempt -> {});
+        client.once("monthly", "2025-02-28T03:00Z").run(attempt -> {});
+        assertThat(runs.check("monthly", THREE).flatMap(JobStatus::overdueSince))
+                .contains(Instant.parse("2025-03-31T03:00:00Z"));
     }
 }

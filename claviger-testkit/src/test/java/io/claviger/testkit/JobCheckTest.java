@@ -254,4 +254,29 @@ class JobCheckTest {
         at(client.onceAt("job", MONDAY.plusSeconds(137), day(1)), MONDAY, "UTC").run(NOTHING);
         assertThat(log).singleElement().asString().contains("18:32:17Z", "may run twice");
     }
+
+    @Test
+    void O36_aReasonOfTheFirstFormatIsRead() throws IOException {
+        String fixture = Files.readString(Path.of("src/test/resources/job-run-1-reason.txt"));
+        client.keyValues().put(".claviger/once/job/v1", Value.text(fixture.strip()));
+        assertThat(runs.check("job", MONDAY).flatMap(JobStatus::reason))
+                .contains("gzip: Bücher & co: No space left on device");
+    }
+
+    @Test
+    void O36_aReasonHasTheMessageOnlyOnRequest_andOutlastsItsRun() {
+        Once.Task<RuntimeException> failing = attempt -> {
+            throw new IllegalStateException("no report", new IOException("disk full"));
+        };
+        assertThatThrownBy(() -> nightly(0, MONDAY).run(failing)).hasMessage("no report");
+        assertThat(status(MONDAY).reason()).contains("java.lang.IllegalStateException");
+        assertThatThrownBy(() -> nightly(0, MONDAY)
+                        .recordingErrorMessages()
+                        .withAttempts(2)
+                        .run(failing))
+                .hasMessage("no report");
+        space.advance(Duration.ofDays(99));
+        assertThat(status(day(99)).failure().orElseThrow())
+                .endsWith(": java.lang.IllegalStateException: no report; caused by java.io.IOException: disk full");
+    }
 }

@@ -48,6 +48,7 @@ class JobRecordChangesTest {
     private static final String SUMMARY = ".claviger/once/job/ ";
     private static final WriteFault NOT_SENT =
             write -> CompletableFuture.failedFuture(new UnavailableException("outage"));
+    private static final WriteFault REFUSED = write -> CompletableFuture.failedFuture(new RejectedException("full"));
     private static final WriteFault LOST_REQUEST =
             write -> CompletableFuture.failedFuture(new IndeterminateException("no response"));
     private static final WriteFault LOST_RESPONSE = write -> {
@@ -341,6 +342,43 @@ class JobRecordChangesTest {
         assertDone(below);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {RECORD, SUMMARY})
+    void O36_aRefusedRecordIsWrittenWithoutItsReason(String key) {
+        Attempt attempt = begin(job);
+        faults.put(key, REFUSED);
+        assertThat(attempt.exitedWith(1, "disk full")).isCompleted();
+        assertThat(stored(key)).contains("failed").doesNotContain("reason");
+    }
+
+    @Test
+    void O36_aReasonDoesNotKeepAnAttemptFromBeingUndone() {
+        failWithReason();
+        Attempt second = begin(job);
+        faults.put(RECORD, REFUSED);
+        assertThat(second.notStarted()).isCompleted();
+        assertThat(stored(RECORD)).contains("state=failed&attempts=1").doesNotContain("reason");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void O36_aSuccessOfTheKeyRemovesTheReason(boolean namesKey) {
+        failWithReason();
+        attempt(namesKey ? client.once("job", KEY) : job, End.SUCCEEDED);
+        assertThat(stored(RECORD) + stored(SUMMARY)).doesNotContain("reason");
+    }
+
+    private void failWithReason() {
+        Attempt attempt = begin(job);
+        assertThat(attempt.exitedWith(1, "disk full")).isCompleted();
+        attempt.lease().close();
+        assertThat(List.of(stored(RECORD), stored(SUMMARY))).allMatch(text -> text.contains("reason"));
+    }
+
+    private String stored(String key) {
+        return client.keyValues().get(key).orElseThrow().value().asText();
+    }
+
     private void leaveUnstarted(Unstarted how) {
         switch (how) {
             case REQUEST_LOST -> failToBegin(RECORD, LOST_REQUEST);
@@ -397,6 +435,9 @@ class JobRecordChangesTest {
     private LockClient faultyClient() {
         LockBackend backend = space.open().backend();
         KeyValueBackend store = proxy(KeyValueBackend.class, (self, method, arguments) -> {
+            if (arguments == null) {
+                return method.invoke(backend.keyValues());
+            }
             if (method.getName().equals("get") && arguments[1] == ReadConsistency.EVENTUAL) {
                 return CompletableFuture.completedFuture(Optional.empty());
             }

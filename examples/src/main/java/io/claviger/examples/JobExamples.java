@@ -37,6 +37,7 @@ final class JobExamples {
         client.onceAt("nightly", scheduled, next)
                 .withOptions(LockOptions.atMost(Duration.ofHours(2)))
                 .outlastingOutages()
+                .recordingErrorMessages()
                 .run(attempt -> backUp());
     }
 

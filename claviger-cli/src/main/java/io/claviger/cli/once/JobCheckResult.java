@@ -159,8 +159,7 @@ record JobCheckResult(String name, String state, Optional<JobStatus> status, Str
         json.add(
                 "last_run",
                 status.filter(JobStatus::hasRun)
-                        .map(JobStatus::lastRun)
-                        .map(OnceListCommand::json)
+                        .map(job -> OnceListCommand.json(job.lastRun(), job.reason()))
                         .orElse(null));
         json.addProperty("muted", isMuted());
         json.addProperty("muted_until", text(status.flatMap(JobStatus::mutedUntil)));

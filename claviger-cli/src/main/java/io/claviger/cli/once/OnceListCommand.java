@@ -40,6 +40,8 @@ final class OnceListCommand extends JobRunsCommand {
             new Column("STARTED (UTC)", Align.LEFT),
             new Column("DURATION", Align.RIGHT));
 
+    private record ListedRun(JobRun run, Optional<String> reason) {}
+
     @OptionGroup
     private final JsonOption format = new JsonOption();
 
@@ -56,14 +58,17 @@ final class OnceListCommand extends JobRunsCommand {
     @Override
     protected int run() {
         return withRuns(runs -> {
-            List<JobRun> found = runs.last(prefix, last);
+            List<ListedRun> found = runs.last(prefix, last, ListedRun::new);
             literal.checkPrefix(prefix, () -> !found.isEmpty());
             if (format.json) {
-                JsonPrinter.printList(out(), "runs", list -> found.forEach(run -> list.accept(json(run))));
+                JsonPrinter.printList(
+                        out(),
+                        "runs",
+                        list -> found.forEach(listed -> list.accept(json(listed.run(), listed.reason()))));
                 return 0;
             }
             TablePrinter table = new TablePrinter(COLUMNS, columns());
-            found.forEach(run -> table.add(out(), row(run)));
+            found.forEach(listed -> table.add(out(), row(listed.run())));
             if (!table.finish(out())) {
                 printError("no run-once job has run"
                         + (prefix.isEmpty() ? "" : " whose name begins with " + LockFormatter.quoted(prefix)));
@@ -88,7 +93,7 @@ final class OnceListCommand extends JobRunsCommand {
     }
 
     /** Other programs rely on the names of the fields: add fields, but never rename them. */
-    static JsonObject json(JobRun run) {
+    static JsonObject json(JobRun run, Optional<String> reason) {
         JsonObject json = new JsonObject();
         json.addProperty("name", run.name());
         json.addProperty("key", run.key());
@@ -100,6 +105,7 @@ final class OnceListCommand extends JobRunsCommand {
         json.addProperty(
                 "exit_status", run.exitStatus().isPresent() ? run.exitStatus().getAsInt() : null);
         json.addProperty("token", run.token());
+        json.addProperty("reason", reason.orElse(null));
         return json;
     }
 }

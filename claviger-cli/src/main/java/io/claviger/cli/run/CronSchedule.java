@@ -221,7 +221,7 @@ final class CronSchedule {
                 zone);
     }
 
-    private LocalDateTime following(LocalDateTime time) {
+    LocalDateTime following(LocalDateTime time) {
         int minute = minutesOfDay.nextSetBit(60 * time.getHour() + time.getMinute() + 1);
         for (LocalDate day = time.toLocalDate();
                 day.getYear() <= time.getYear() + SEARCHED_YEARS;

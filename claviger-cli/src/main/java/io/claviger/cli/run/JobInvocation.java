@@ -6,6 +6,7 @@ import io.claviger.backend.UserCallbacks;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.once.JobStart;
+import io.claviger.once.OutageRetryPolicy;
 import java.time.Instant;
 import java.util.function.Consumer;
 
@@ -17,6 +18,7 @@ final class JobInvocation {
     private final RunOncePlan plan;
     private final Consumer<String> reporter;
     private final JobStart start;
+    private final boolean isScheduled;
     private volatile boolean isConnected;
 
     /** @param hasOwnLimit whether an option specifies how long the command may take to get its lock */
@@ -24,11 +26,12 @@ final class JobInvocation {
         this.plan = plan;
         this.reporter = reporter;
         boolean isManual = Terminal.isInteractive();
+        this.isScheduled = plan.period().isPresent() && !isManual;
         this.start = JobStart.beforeConnecting(
                 plan.period().map(RunOncePlan.Period::occurrence),
                 plan.period().map(RunOncePlan.Period::start).orElseGet(Instant::now),
                 new JobStart.Caller(
-                        plan.period().isPresent() && !hasOwnLimit && !isManual,
+                        plan.outlastsOutages() || (isScheduled && !hasOwnLimit),
                         isManual,
                         skips && !plan.isExtraRun(),
                         // A signal ends the wait for the record instead.
@@ -46,6 +49,13 @@ final class JobInvocation {
 
     JobStart start() {
         return start;
+    }
+
+    /** Returns the end of the message about a failure, if only a timeout has kept this start from retrying. */
+    String hintFor(Throwable failure) {
+        return isScheduled && OutageRetryPolicy.isTransient(failure) && !start.outlasts(failure)
+                ? ". To let a job with a timeout retry in an outage, add " + RunOnceOptions.OUTLAST_OUTAGES
+                : "";
     }
 
     /** Makes the job known, without waiting for that. Call it before each request for the lock, with the same client. */

@@ -367,8 +367,13 @@ final class LockAcquirer implements AutoCloseable {
             reporter.accept(message + selection.hintFor(failure, !isOnTable()));
             return new EarlyExitException(ExitCodes.of(refusal));
         }
-        reporter.accept(message + context.hintForJob(failure));
+        reporter.accept(message + context.hintForJob(failure) + outageHint(failure));
         return new EarlyExitException(ExitCodes.NO_SERVER);
+    }
+
+    /** See {@link JobInvocation#hintFor}. */
+    String outageHint(Throwable failure) {
+        return selection.job().map(job -> job.hintFor(failure)).orElse("");
     }
 
     /** Returns the first signal that is still in the queue. */

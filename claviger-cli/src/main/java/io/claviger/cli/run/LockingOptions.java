@@ -78,9 +78,7 @@ final class LockingOptions {
     /** Only {@code run} can skip. The caller of {@code hold} would go on as if it had the lock. */
     @HelpHeading("Waiting")
     static final class WaitOrSkipOptions extends WaitOptions {
-        @Option(
-                name = "--skip",
-                description = "if the lock is taken, end silently with status 0: at once, or after --wait")
+        @Option(name = "--skip", description = "exit silently with 0 if the lock is taken (after any --wait)")
         boolean skip;
 
         @Override

@@ -33,12 +33,12 @@ import java.util.Optional;
         header = {
             "Run a command while holding a lock.",
             "",
-            "  claviger run nightly -- ./backup.sh                wait for the lock, then run",
-            "  claviger run --capacity 10 slot -- ./reindex.sh    one of ten at a time",
-            "  claviger run --one-of a,b gpus -- ./train.sh       CLAVIGER_SLOT is a or b",
+            "  claviger run nightly -- ./backup.sh    wait for the lock, then run",
             "",
             "Once per night, with this line in the crontab of every host:",
             "  0 3 * * *  claviger run --once-per '0 3 * * *' nightly -- ./backup.sh",
+            "Quote a line with |, > or &&, or every host runs its rest without the lock:",
+            "  claviger run nightly -- bash -o pipefail -c 'dump | gzip > backup.gz'",
             ""
         },
         usage = "claviger run [options] NAME... -- COMMAND [ARGUMENT...]",
@@ -138,8 +138,15 @@ public final class RunCommand extends CliCommand {
             // Without the option, the command inherits the variable, if it is set.
             Optional<String> url = Optional.of(connection.backend().url())
                     .filter(given -> spec.commandLine().getParseResult().hasMatchedOption("--url"));
-            AttemptTracker attempts = job.<AttemptTracker>map(
-                            started -> new RunOnceAttemptTracker(started, acquirer, url, this::printError))
+            AttemptTracker attempts = job.<AttemptTracker>map(started -> new RunOnceAttemptTracker(
+                            started,
+                            acquirer,
+                            new RepairCommands(
+                                    started.plan(),
+                                    url,
+                                    spec.commandLine().getParseResult().originalArgs(),
+                                    context.environment()),
+                            this::printError))
                     .orElse(AttemptTracker.UNCOUNTED);
             LockAcquirer.LeaseCheck leaseCheck = granted -> new LeaseDeadlineTracker(granted, grace).leavesTime();
             MultiLease leases =

@@ -8,12 +8,11 @@ import io.claviger.MultiLease;
 import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
 import io.claviger.cli.command.ExitCodes;
-import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.internal.Durations;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.SecretMasker;
 import io.claviger.once.Attempt;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobStart;
@@ -46,16 +45,17 @@ final class RunOnceAttemptTracker implements AttemptTracker {
     private final JobStart start;
     private final RunOncePlan plan;
     private final LockAcquirer acquirer;
-    private final Optional<String> url;
+    private final RepairCommands commands;
     private final Consumer<String> reporter;
     private @Nullable Attempt attempt;
+    private @Nullable ErrorLogReader errorLog;
 
-    /** @param url the value of {@code --url}, if it was on the command line */
-    RunOnceAttemptTracker(JobInvocation job, LockAcquirer acquirer, Optional<String> url, Consumer<String> reporter) {
+    RunOnceAttemptTracker(
+            JobInvocation job, LockAcquirer acquirer, RepairCommands commands, Consumer<String> reporter) {
         this.start = job.start();
         this.plan = job.plan();
         this.acquirer = acquirer;
-        this.url = url;
+        this.commands = commands;
         this.reporter = reporter;
     }
 
@@ -63,7 +63,10 @@ final class RunOnceAttemptTracker implements AttemptTracker {
     public boolean begin(MultiLease leases, LockAcquirer.LeaseCheck leaseCheck)
             throws EarlyExitException, InterruptedException {
         Lease lease = leases.leases().get(0);
-        CompletableFuture<Once.Turn> begun = start.onGrant(lease);
+        CompletableFuture<Once.Turn> begun = start.onGrant(
+                lease,
+                key -> "To undo that afterwards: " + commands.forget() + ". To repeat the failed run: "
+                        + commands.runWithKey(key));
         Optional<Throwable> failure = await(begun, lease);
         if (failure.isPresent()) {
             exitUnlessTransient(failure.get());
@@ -73,6 +76,9 @@ final class RunOnceAttemptTracker implements AttemptTracker {
             throw new EarlyExitException(0);
         }
         attempt = (Attempt) begun.join();
+        if (plan.errorLog().isPresent()) {
+            errorLog = new ErrorLogReader(plan.errorLog().get());
+        }
         if (leaseCheck.isEnough(leases)) {
             return true;
         }
@@ -93,8 +99,8 @@ final class RunOnceAttemptTracker implements AttemptTracker {
         if (!acquirer.retriesAfter(failure)
                 && !isLoss(failure)
                 && !(failure instanceof IndeterminateException || failure instanceof TimeoutException)) {
-            reporter.accept(
-                    "the command was not started, because its attempt could not be recorded: " + reason(failure));
+            reporter.accept("the command was not started, because its attempt could not be recorded: " + reason(failure)
+                    + acquirer.outageHint(failure));
             throw new EarlyExitException(
                     failure instanceof RejectedException refusal ? ExitCodes.of(refusal) : ExitCodes.NO_SERVER);
         }
@@ -128,7 +134,10 @@ final class RunOnceAttemptTracker implements AttemptTracker {
     }
 
     private int failed(int status) throws InterruptedException {
-        await(attempt().exited(status), attempt().lease())
+        String lastLines = errorLog == null
+                ? ""
+                : errorLog.newLines(reporter).replace(attempt().lease().key(), SecretMasker.HIDDEN);
+        await(attempt().exitedWith(status, lastLines), attempt().lease())
                 .ifPresent(failure -> reporter.accept("WARNING: the failure was not recorded: " + reason(failure)));
         return status;
     }
@@ -200,17 +209,7 @@ final class RunOnceAttemptTracker implements AttemptTracker {
                         : "failed";
         return job() + " has no attempt left (--attempts " + plan.attempts() + "): attempt " + last.attempts() + " on "
                 + TerminalText.of(last.host()) + " " + how
-                + ". To make one more attempt, add --again. To let it run again on all hosts: " + forgetCommand();
-    }
-
-    private String forgetCommand() {
-        // The query can select the layout of a table, so only a password is left out.
-        String server = url.map(ConnectionUrls::withoutPassword)
-                .map(text -> " --url " + ShellWords.word(text))
-                .orElse("");
-        String separator = plan.name().startsWith("-") || plan.key().startsWith("-") ? " -- " : " ";
-        return "claviger once forget" + server + separator + ShellWords.word(plan.name()) + " "
-                + ShellWords.word(plan.key());
+                + ". To make one more attempt, add --again. To let it run again on all hosts: " + commands.forget();
     }
 
     private String job() {

@@ -1,5 +1,6 @@
 package io.claviger.cli.run;
 
+import io.claviger.cli.command.CommandHelp;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandLineOnly;
@@ -10,6 +11,7 @@ import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -26,7 +28,9 @@ final class RunOnceOptions {
 
     static final String HEADING = "Succeed once, on one of several hosts";
 
-    private static final String TOLERANCE = "--tolerance";
+    static final String TOLERANCE = "--tolerance";
+    static final String ERROR_LOG = "--error-log";
+    static final String OUTLAST_OUTAGES = "--outlast-outages";
     private static final String KEEP = "--keep";
     private static final String ONCE = "--once";
     private static final String ONCE_PER = JobPeriodParser.NAME;
@@ -44,17 +48,37 @@ final class RunOnceOptions {
     @Option(name = "--attempts", label = "3", description = "attempts of all hosts together (then status 121)")
     private Optional<Integer> attempts = Optional.empty();
 
-    @Option(name = TOLERANCE, label = "1h", description = "how late the scheduler may start it (default 5m)")
-    private Optional<Duration> tolerance = Optional.empty();
+    @OptionGroup
+    private final RareOptions rare = new RareOptions();
+
+    @HelpHeading(CommandHelp.MORE)
+    static final class RareOptions {
+        @Option(name = TOLERANCE, label = "1h", description = "how late a job of --once-per may start (default 5m)")
+        Optional<Duration> tolerance = Optional.empty();
+    }
 
     @OptionGroup
     private final RepeatingOptions extra = new RepeatingOptions();
+
+    @OptionGroup
+    private final FailureOptions failures = new FailureOptions();
+
+    /** A variable would also reach the commands that are no run-once jobs. */
+    @CommandLineOnly
+    @HelpHeading(HEADING)
+    static final class FailureOptions {
+        @Option(name = ERROR_LOG, label = "FILE", description = "on failure, record the last new lines of this file")
+        Optional<Path> errorLog = Optional.empty();
+
+        @Option(name = OUTLAST_OUTAGES, description = "retry for up to 1h without a server, even with --wait")
+        boolean outlastsOutages;
+    }
 
     /** A forgotten variable would let jobs run again. */
     @CommandLineOnly
     @HelpHeading(HEADING)
     static final class RepeatingOptions {
-        @Option(name = "--again", description = "run it once more. In a crontab, it would run on every host")
+        @Option(name = "--again", description = "run it once more. In a crontab, every host would run it")
         boolean again;
 
         @Option(
@@ -84,7 +108,7 @@ final class RunOnceOptions {
      */
     Optional<RunOncePlan> plan(
             List<String> names, LockingOptions locking, Map<String, String> environment, Consumer<String> reporter) {
-        tolerance.ifPresent(this::checkTolerance);
+        rare.tolerance.ifPresent(this::checkTolerance);
         extra.keep.ifPresent(this::checkKeep);
         if (key.isEmpty() && period.isEmpty()) {
             checkUnused(environment);
@@ -112,14 +136,16 @@ final class RunOnceOptions {
                 .ifPresent(text -> reporter.accept("WARNING: with the key " + LockFormatter.quoted(text)
                         + ", the job runs once, and never again. For a schedule, write --once-per"));
         Optional<RunOncePlan.Period> current =
-                period.map(word -> JobPeriodParser.current(word, tolerance, environment, reporter));
+                period.map(word -> JobPeriodParser.current(word, rare.tolerance, environment, reporter));
         RunOncePlan plan = new RunOncePlan(
                 names.get(0),
                 current.map(now -> now.occurrence().key()).orElseGet(key::orElseThrow),
                 current,
                 attempts.orElse(Once.DEFAULT_ATTEMPTS),
                 extra.again,
-                extra.keep);
+                extra.keep,
+                failures.errorLog,
+                failures.outlastsOutages);
         try {
             Once.check(plan.name(), plan.key());
         } catch (IllegalArgumentException invalid) {
@@ -138,6 +164,10 @@ final class RunOnceOptions {
         }
         if (attempts.isPresent()) {
             throw new BadOptionException("--attempts", "needs --once or --once-per as well");
+        }
+        if (failures.errorLog.isPresent() || failures.outlastsOutages) {
+            throw new BadOptionException(
+                    failures.outlastsOutages ? OUTLAST_OUTAGES : ERROR_LOG, "needs --once or --once-per as well");
         }
         if (extra.again) {
             throw new BadOptionException(

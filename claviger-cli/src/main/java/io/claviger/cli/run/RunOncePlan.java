@@ -3,6 +3,7 @@ package io.claviger.cli.run;
 import io.claviger.LockClient;
 import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -13,9 +14,17 @@ import java.util.Optional;
  * @param period the source of the key; empty if the user has chosen the key
  * @param isExtraRun whether this is an extra run
  * @param keep how long a run with a key of the user stays after its end; empty for ever
+ * @param outlastsOutages whether the user has asked for the retries of a scheduled start
  */
 record RunOncePlan(
-        String name, String key, Optional<Period> period, int attempts, boolean isExtraRun, Optional<Duration> keep) {
+        String name,
+        String key,
+        Optional<Period> period,
+        int attempts,
+        boolean isExtraRun,
+        Optional<Duration> keep,
+        Optional<Path> errorLog,
+        boolean outlastsOutages) {
     /** The occurrence that the start of the command belongs to, and that start by the host's clock. */
     record Period(Occurrence occurrence, Instant start) {}
 

@@ -36,14 +36,18 @@ final class JobReceipt {
     /** Runs the work unless it has committed before, and reports the end of the attempt. */
     @Nullable
     Object run(ProxyMethodInvocation call, Callable<@Nullable Object> work) throws Exception {
+        Throwable cause = null;
         try {
             return attempt.run(call, receipt.find(job.attemptNumber()), work);
+        } catch (Exception | Error failure) {
+            cause = failure;
+            throw failure;
         } finally {
             Optional<Receipt> committed = attempt.committed();
             if (committed.isPresent()) {
                 await(job.succeeded(job.resultOf(committed.get().result())));
             } else {
-                UserCallbacks.join(attempt.hasBegun() ? job.failed() : job.notStarted());
+                UserCallbacks.join(attempt.hasBegun() ? job.failed(cause) : job.notStarted());
             }
         }
     }

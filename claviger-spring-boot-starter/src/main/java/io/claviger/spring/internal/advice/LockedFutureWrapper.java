@@ -51,7 +51,7 @@ final class LockedFutureWrapper {
             // Inside of a stage, so that an exception still releases the lock and reaches the caller.
             CompletableFuture.completedFuture(job)
                     .thenCompose(ended -> ended.map(
-                                    attempt -> reported == null ? attempt.succeeded(value) : attempt.failed())
+                                    attempt -> reported == null ? attempt.succeeded(value) : attempt.failed(reported))
                             .orElseGet(() -> CompletableFuture.completedFuture(null)))
                     .whenComplete((recorded, unrecorded) -> {
                         UserCallbacks.runHere(shared::close);

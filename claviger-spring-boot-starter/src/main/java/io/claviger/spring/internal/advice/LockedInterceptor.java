@@ -96,7 +96,7 @@ final class LockedInterceptor {
             }
         } catch (ClavigerException failure) {
             if (scheduled.filter(wait -> wait.retriesAfter(failure)).isEmpty()) {
-                throw failure;
+                throw scheduled.map(wait -> wait.withAdvice(failure)).orElse(failure);
             }
             return skipped(job.orElseThrow(), call);
         }
@@ -182,7 +182,7 @@ final class LockedInterceptor {
             }
             result = work.call();
         } catch (Exception | Error failure) {
-            UserCallbacks.join(job.failed());
+            UserCallbacks.join(job.failed(failure));
             throw failure;
         }
         if (!(result instanceof CompletionStage)) {

@@ -21,17 +21,24 @@ import org.springframework.core.annotation.RepeatableContainers;
  * annotation may be older than these members, and mean something else. So never read them from a merged {@code Locked},
  * and never call its {@code equals}, {@code hashCode} or {@code toString}, which read them too.
  */
-public record ExplicitMembers(boolean receipt, int limit, String limitString) {
+public record ExplicitMembers(
+        boolean receipt, int limit, String limitString, boolean recordErrorMessages, boolean outlastOutages) {
     private static final String RECEIPT = "receipt";
     private static final String LIMIT = "limit";
     private static final String LIMIT_STRING = "limitString";
+    private static final String RECORD_ERROR_MESSAGES = "recordErrorMessages";
+    private static final String OUTLAST_OUTAGES = "outlastOutages";
 
     static ExplicitMembers of(Method method) {
         MergedAnnotation<Locked> locked = MergedAnnotations.from(
                         method, SearchStrategy.TYPE_HIERARCHY, RepeatableContainers.none())
                 .get(Locked.class, null, MergedAnnotationSelectors.firstDirectlyDeclared());
         return new ExplicitMembers(
-                (Boolean) value(locked, RECEIPT), (Integer) value(locked, LIMIT), (String) value(locked, LIMIT_STRING));
+                (Boolean) value(locked, RECEIPT),
+                (Integer) value(locked, LIMIT),
+                (String) value(locked, LIMIT_STRING),
+                (Boolean) value(locked, RECORD_ERROR_MESSAGES),
+                (Boolean) value(locked, OUTLAST_OUTAGES));
     }
 
     /** Returns how many different locks the annotations of a method describe. */
@@ -48,7 +55,8 @@ public record ExplicitMembers(boolean receipt, int limit, String limitString) {
             String name = member.getName();
             values.put(
                     name,
-                    Set.of(RECEIPT, LIMIT, LIMIT_STRING).contains(name)
+                    Set.of(RECEIPT, LIMIT, LIMIT_STRING, RECORD_ERROR_MESSAGES, OUTLAST_OUTAGES)
+                                    .contains(name)
                             ? value(locked, name)
                             : locked.getValue(name).orElse(""));
         }

@@ -9,6 +9,7 @@ import io.claviger.internal.LimitShares;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.holds.LockTarget;
 import io.claviger.internal.holds.LockTargets;
+import io.claviger.once.Once;
 import io.claviger.spring.Idempotent;
 import io.claviger.spring.LockBusyException;
 import io.claviger.spring.Locked;
@@ -74,11 +75,12 @@ public final class LockedMethod {
             this.job = RunOnceJobSettings.of(
                     method,
                     settings,
-                    timeout.isPresent(),
+                    timeout.isPresent() && !explicit.outlastOutages(),
                     duration(settings.tolerance()),
                     text(settings.keep(), placeholders).map(Durations::parseRetention),
                     placeholders,
                     beans);
+            checkJobMembers();
             this.outlastsPause =
                     settings.skip() && timeout.isEmpty() && job.isEmpty() && MethodCronSchedule.isScheduled(method);
         } catch (IllegalArgumentException invalid) {
@@ -95,6 +97,21 @@ public final class LockedMethod {
                     location() + " has a receipt, but is no run-once job.", "Add 'once' or 'oncePer'.");
         }
         MethodChecks.requireFitForReceipt(method);
+    }
+
+    private void checkJobMembers() {
+        if (explicit.recordErrorMessages() && !isJob()) {
+            throw new IllegalArgumentException("'recordErrorMessages' needs 'once' or 'oncePer'");
+        }
+        if (explicit.outlastOutages() && !isScheduledJob()) {
+            throw new IllegalArgumentException("'outlastOutages' needs @Scheduled, and 'once' or 'oncePer'");
+        }
+    }
+
+    /** Returns a job with the settings that serve its check. Only a constant name must run in each period. */
+    private Once forCheck(Once plain) {
+        Once watched = name.isConstant() ? plain : plain.unwatched();
+        return explicit.recordErrorMessages() ? watched.recordingErrorMessages() : watched;
     }
 
     private int readLimit() {
@@ -297,7 +314,7 @@ public final class LockedMethod {
                     client,
                     lock,
                     targetOf(client, lock),
-                    job.map(once -> once.calls(client, lock.name(), name.isConstant(), arguments, isShuttingDown)),
+                    job.map(once -> once.calls(client, lock.name(), this::forCheck, arguments, isShuttingDown)),
                     () -> outlastsPause && !isShuttingDown.getAsBoolean());
         } catch (IllegalArgumentException failed) {
             throw new IllegalArgumentException(location() + ": " + failed.getMessage(), failed);

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -145,6 +146,14 @@ public final class MethodCronSchedule {
         String text = CronTimetable.normalized(cron.text()).replaceFirst("^0 (?=(\\S+ ){4})", "");
         return new CronTimetable.CronLine(
                 text, time -> following(cron, time), zoneOf(cron).getRules()::getOffset);
+    }
+
+    /** Reads the text of a {@link #line}. */
+    static UnaryOperator<LocalDateTime> readRecorded(String text) {
+        String withSeconds = text.split(" ", -1).length == 5 ? "0 " + text : text;
+        CronEntry cron =
+                new CronEntry(text, CronExpression.parse(withSeconds.toUpperCase(Locale.ROOT)), Optional.empty(), "");
+        return time -> following(cron, time);
     }
 
     /**

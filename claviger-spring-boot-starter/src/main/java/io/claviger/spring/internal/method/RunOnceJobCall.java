@@ -295,9 +295,13 @@ public final class RunOnceJobCall {
         return awaited;
     }
 
-    /** Ends the work with a failure. The future completes when that is recorded, and never fails. */
-    public CompletableFuture<Void> failed() {
-        return end(WorkState.FAILED) ? recordOutcome(false) : CompletableFuture.completedFuture(null);
+    /**
+     * Ends the work with a failure. The future completes when that is recorded, and never fails.
+     *
+     * @param cause null if the work has ended without an exception, as after a cancellation
+     */
+    public CompletableFuture<Void> failed(@Nullable Throwable cause) {
+        return end(WorkState.FAILED) ? recordFailure(cause) : CompletableFuture.completedFuture(null);
     }
 
     /** Like {@link #failed}, for a method that was not called. The attempt does not count. */
@@ -322,12 +326,17 @@ public final class RunOnceJobCall {
                     + " its method has failed: a fallback or an aspect has swallowed the exception. Rethrow it, or catch"
                     + " it inside the method if the fallback does the work");
         }
-        // The next caller treats an unrecorded failure like a recorded one.
         return success
                 ? record(attempt -> storedResult
                         .map(value -> attempt.succeeded(value).exceptionallyCompose(this::warnIfTooLarge))
                         .orElseGet(attempt::succeeded))
-                : record(Attempt::failed).exceptionally(unrecorded -> null);
+                : recordFailure(null);
+    }
+
+    /** The next caller treats an unrecorded failure like a recorded one. */
+    private CompletableFuture<Void> recordFailure(@Nullable Throwable cause) {
+        return record(attempt -> cause == null ? attempt.failed() : attempt.failedWith(cause))
+                .exceptionally(unrecorded -> null);
     }
 
     private CompletableFuture<Void> warnIfTooLarge(Throwable failure) {

@@ -31,19 +31,19 @@ final class RunOnceJobSettings {
     private final Locked settings;
     private final JobResultCodec result;
     private final boolean expected;
-    private final boolean hasMaxWait;
+    private final boolean failsInOutage;
     private final Optional<String> keyPattern;
 
     private RunOnceJobSettings(
             JobFactory jobs,
             Locked settings,
-            boolean hasMaxWait,
+            boolean failsInOutage,
             JobResultCodec result,
             boolean expected,
             Optional<String> keyPattern) {
         this.jobs = jobs;
         this.settings = settings;
-        this.hasMaxWait = hasMaxWait;
+        this.failsInOutage = failsInOutage;
         this.result = result;
         this.expected = expected;
         this.keyPattern = keyPattern;
@@ -58,7 +58,7 @@ final class RunOnceJobSettings {
     static Optional<RunOnceJobSettings> of(
             Method method,
             Locked settings,
-            boolean hasMaxWait,
+            boolean failsInOutage,
             Optional<Duration> tolerance,
             Optional<Duration> keep,
             UnaryOperator<String> placeholders,
@@ -100,7 +100,7 @@ final class RunOnceJobSettings {
             return Optional.of(new RunOnceJobSettings(
                     perKey(key, keep),
                     settings,
-                    hasMaxWait,
+                    failsInOutage,
                     new JobResultCodec(method),
                     false,
                     Optional.of(key.pattern())));
@@ -112,7 +112,7 @@ final class RunOnceJobSettings {
         return Optional.of(new RunOnceJobSettings(
                 perPeriod(period, schedule, tolerance),
                 settings,
-                hasMaxWait,
+                failsInOutage,
                 new JobResultCodec(method),
                 MethodCronSchedule.isScheduled(method) && !schedule.isDisabled(),
                 Optional.empty()));
@@ -170,24 +170,24 @@ final class RunOnceJobSettings {
      * Returns the source of the runs of a call. Each run reads the calendar anew, because {@code @Scheduled} calls a
      * reactive method only once, and then subscribes to its result at each start.
      *
-     * @param watched whether the job must run in each of its periods
+     * @param forCheck adds the settings that serve the check of the job
      * @throws IllegalArgumentException if the key is not allowed
      */
     RunOnceJobCall.Source calls(
             LockClient client,
             String name,
-            boolean watched,
+            UnaryOperator<Once> forCheck,
             @Nullable Object[] arguments,
             BooleanSupplier isShuttingDown) {
         Once counted = jobs.of(client, name, arguments)
                 .withAttempts(settings.attempts())
                 .withLog(RunOnceJobCall::log);
-        Once job = watched ? counted : counted.unwatched();
+        Once job = forCheck.apply(counted);
         return byScheduler -> {
             // A direct call of a scheduled method is like a start at a terminal.
             boolean isManual = expected && !byScheduler;
             JobStart.Caller caller = new JobStart.Caller(
-                    byScheduler && !hasMaxWait,
+                    byScheduler && !failsInOutage,
                     isManual,
                     settings.skip(),
                     isShuttingDown,

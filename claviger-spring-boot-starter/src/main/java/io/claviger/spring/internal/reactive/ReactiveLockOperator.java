@@ -64,6 +64,7 @@ public final class ReactiveLockOperator {
     private volatile boolean completed;
     private volatile @Nullable Object lastValue;
     private volatile @Nullable Throwable unrecorded;
+    private volatile @Nullable Throwable error;
     private volatile @Nullable Subscription subscription;
 
     private ReactiveLockOperator(MethodLockRequest request, Optional<StandByJob> scheduled, MethodBody body) {
@@ -91,8 +92,8 @@ public final class ReactiveLockOperator {
         Flux<Object> locked = Flux.usingWhen(
                 Mono.fromSupplier(() -> this),
                 call -> start(caller),
-                call -> finish(true),
-                (call, failure) -> finish(false),
+                call -> finish(null),
+                (call, failure) -> finish(failure),
                 call -> Mono.fromRunnable(work::cancel));
         // An error of finish would reach the caller inside of another exception.
         return job.isEmpty()
@@ -224,7 +225,7 @@ public final class ReactiveLockOperator {
             return job.get().notStarted();
         }
         if (!completed || work.isCancelled()) {
-            return job.get().failed();
+            return job.get().failed(error);
         }
         return job.get().succeeded(lastValue).exceptionally(failure -> {
             unrecorded = UserCallbacks.cause(failure);
@@ -241,8 +242,9 @@ public final class ReactiveLockOperator {
     }
 
     /** Delays the last signal until the release. After a loss, the work may still run, and the error cannot wait. */
-    private Mono<Void> finish(boolean isComplete) {
-        completed = isComplete;
+    private Mono<Void> finish(@Nullable Throwable failure) {
+        error = failure;
+        completed = failure == null;
         return work.finish() ? Mono.create(sink -> released.thenRun(sink::success)) : Mono.empty();
     }
 

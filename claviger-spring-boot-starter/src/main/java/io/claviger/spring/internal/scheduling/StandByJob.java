@@ -3,8 +3,10 @@ package io.claviger.spring.internal.scheduling;
 import io.claviger.ClavigerException;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
+import io.claviger.UnavailableException;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.once.JobStart;
+import io.claviger.once.OutageRetryPolicy;
 import io.claviger.spi.LockBackend;
 import io.claviger.spring.Locked;
 import io.claviger.spring.internal.method.LockedMethod;
@@ -15,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -155,7 +158,7 @@ public final class StandByJob {
         } catch (ClavigerException failed) {
             waits = scheduleRetry(failed);
             if (!waits) {
-                throw failed;
+                throw withAdvice(failed);
             }
             return Optional.empty();
         } finally {
@@ -181,7 +184,7 @@ public final class StandByJob {
 
     private void waitFailed(Throwable cause) {
         if (!scheduleRetry(cause)) {
-            failure = cause;
+            failure = cause instanceof ClavigerException failed ? withAdvice(failed) : cause;
             standBys.remove(this);
             resume();
         }
@@ -198,6 +201,20 @@ public final class StandByJob {
             standBys.remove(this);
         }
         return waits;
+    }
+
+    /** Adds the remedy to a failure, if only {@code maxWait} has kept the job from retrying. */
+    public ClavigerException withAdvice(ClavigerException failed) {
+        if (!(failed instanceof UnavailableException)
+                || !OutageRetryPolicy.isTransient(failed)
+                || job.start().outlasts(failed)) {
+            return failed;
+        }
+        ClavigerException advised = new UnavailableException(
+                failed.getMessage() + ". To let a job with maxWait retry in an outage, set outlastOutages = true");
+        advised.initCause(failed.getCause());
+        Stream.of(failed.getSuppressed()).forEach(advised::addSuppressed);
+        return advised;
     }
 
     private boolean scheduleRetry(Throwable cause) {

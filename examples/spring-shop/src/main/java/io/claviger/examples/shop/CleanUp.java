@@ -15,7 +15,7 @@ public class CleanUp {
     }
 
     @Scheduled(cron = "0 0 3 * * *")
-    @Locked(value = "clean-up", oncePer = "schedule", atMost = "1h")
+    @Locked(value = "clean-up", oncePer = "schedule", atMost = "1h", recordErrorMessages = true)
     public void run() {
         database.sql("DELETE FROM page").update();
     }

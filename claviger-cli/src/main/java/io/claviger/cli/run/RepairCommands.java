@@ -1,0 +1,52 @@
+package io.claviger.cli.run;
+
+import io.claviger.cli.options.ConnectionUrls;
+import io.claviger.internal.SecretMasker;
+import io.claviger.internal.ShellWords;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Builds the commands that let a run of a job happen again, for messages.
+ *
+ * @param url the value of {@code --url}, if it was on the command line
+ * @param arguments the words after {@code claviger}
+ */
+record RepairCommands(RunOncePlan plan, Optional<String> url, List<String> arguments, Map<String, String> environment) {
+    private static final List<String> OPTIONS_OF_PERIOD = List.of(JobPeriodParser.NAME, RunOnceOptions.TOLERANCE);
+
+    /** Returns the command that forgets the run of this start. */
+    String forget() {
+        // The query can select the layout of a table, so only a password is left out.
+        String server = url.map(ConnectionUrls::withoutPassword)
+                .map(text -> " --url " + ShellWords.word(text))
+                .orElse("");
+        String separator = plan.name().startsWith("-") || plan.key().startsWith("-") ? " -- " : " ";
+        return "claviger once forget" + server + separator + ShellWords.word(plan.name()) + " "
+                + ShellWords.word(plan.key());
+    }
+
+    /** Returns the command of this start, with a key in place of its period. */
+    String runWithKey(String key) {
+        List<String> words = new ArrayList<>();
+        Stream.of("CLAVIGER_ONCE_PER", "CLAVIGER_TOLERANCE")
+                .filter(environment::containsKey)
+                .forEach(variable -> words.addAll(List.of("env", "-u", variable)));
+        words.add("claviger");
+        int separator = arguments.indexOf("--");
+        for (int at = 0; at < separator; at++) {
+            String word = arguments.get(at);
+            boolean isValue = at > 0 && OPTIONS_OF_PERIOD.contains(arguments.get(at - 1));
+            if (!isValue && !OPTIONS_OF_PERIOD.contains(word.split("=", 2)[0])) {
+                words.add(word);
+            }
+        }
+        words.addAll(words.indexOf("run") + 1, List.of("--once", key));
+        words.addAll(arguments.subList(separator, arguments.size()));
+        return words.stream().map(SecretMasker::hideAll).map(ShellWords::word).collect(Collectors.joining(" "));
+    }
+}
