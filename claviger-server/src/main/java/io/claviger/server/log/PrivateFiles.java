@@ -3,6 +3,7 @@ package io.claviger.server.log;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -62,6 +63,10 @@ public final class PrivateFiles {
     }
 
     private static void setMode(Path file, Set<PosixFilePermission> mode) {
+        // The target of a link may lie outside of the data directory.
+        if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+            return;
+        }
         try {
             Files.setPosixFilePermissions(file, mode);
         } catch (IOException refused) {
