@@ -1,3 +1,4 @@
+import asyncio
 import os
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -30,6 +31,20 @@ def client(server):
 @pytest.fixture
 def name():
     return f"invoices/{uuid.uuid4()}"
+
+
+@pytest.fixture(params=["sync", "asyncio"])
+def run(request):
+    """Runs a job with a plain function as its task, through `run` or `run_async`."""
+
+    def in_event_loop(job, task):
+        async def awaited(attempt):
+            await asyncio.sleep(0)
+            return task(attempt)
+
+        return asyncio.run(job.run_async(awaited))
+
+    return claviger.Once.run if request.param == "sync" else in_event_loop
 
 
 @pytest.fixture

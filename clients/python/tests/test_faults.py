@@ -94,22 +94,41 @@ def test_O21_a_scheduled_start_outlasts_an_outage(away, proxy, name, threads, ca
     jobs = [away.once_at(name, *_times(3600)), away.once_per(name + "a", "month", zone=datetime.timezone.utc)]
     runs = [threads.submit(jobs[0].run, lambda attempt: attempt.key), threads.submit(asyncio.run, jobs[1].run_async(work))]
     until(lambda: caplog.text.count("goes on trying") == 2)
-    assert caplog.text.count("pass timeout= to once_per") == 2
+    assert caplog.text.count("give the job timeout=") == 2
     proxy("heal")
     assert [each.result(LIMIT).text for each in runs] == [job.key for job in jobs]
 
 
 def test_O21_a_start_gives_up_at_its_next_time_after_an_hour_or_at_a_limit(away, proxy, name, threads, monkeypatch):
-    def fails(job):
-        assert isinstance(threads.submit(job.run, pytest.fail).exception(LIMIT), claviger.UnavailableError)
+    def fails(job, names_option=False):
+        failure = threads.submit(job.run, pytest.fail).exception(LIMIT)
+        assert isinstance(failure, claviger.UnavailableError)
+        assert ("outlast_outages=True" in str(failure)) == names_option
 
     fails(away.once_at(name, *_times(1)))
-    fails(away.once_at(name, *_times(3600), timeout=3600))
+    fails(away.once_at(name, *_times(3600), timeout=3600), names_option=True)
+    fails(away.once_at(name, *_times(1), timeout=3600, outlast_outages=True))
     fails(away.once(name, "v1"))
     for limit in {"connect_timeout": 0.05}, {"reconnect_timeout": 45.0}:
-        fails(claviger.connect(proxy.url, **limit).once_at(name, *_times(3600)))
+        fails(claviger.connect(proxy.url, **limit).once_at(name, *_times(3600)), names_option=True)
     monkeypatch.setattr(_invocation, "MAX_OUTAGE", 0.1)
     fails(away.once_at(name, *_times(3600)))
+    fails(away.once(name, "v1", outlast_outages=True))
+
+
+def test_O21_the_option_outlasts_an_outage_beyond_all_timeouts(client, proxy, name, run, threads, caplog):
+    proxy("refuse")
+    options = {"timeout": 0.01, "outlast_outages": True}
+    with claviger.connect(proxy.url, connect_timeout=0.05) as away, client.lock(name):
+        jobs = [away.once(name + "a", "k", **options), away.once_at(name + "b", *_times(3600), **options)]
+        calls = [threads.submit(run, job, lambda _: None) for job in jobs]
+        busy = threads.submit(run, away.once(name, "k", **options), pytest.fail)
+        until(lambda: caplog.text.count("goes on trying") == 3)
+        proxy("heal")
+        assert all(call.result(LIMIT).ran for call in calls)
+        # A single try names the holder, and no time: the outage has used up the timeout.
+        with pytest.raises(claviger.LockBusyError, match=r"is taken\. Held by"):
+            busy.result(LIMIT)
 
 
 def test_a_shutdown_ends_a_start_that_waits_for_a_server(away, name, threads, caplog):

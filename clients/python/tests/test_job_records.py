@@ -93,6 +93,17 @@ def test_O28_a_periodic_success_is_tried_beyond_the_minute(client, late, threads
     assert until(lambda: caplog.text.count(f"{failure}. The job 'job'")) == 1
 
 
+def test_O28_the_option_gives_any_job_the_longer_tries(client, late, run, threads):
+    late.failure = refusal("disk_full")
+    with pytest.raises(claviger.RejectedError, match="outlast_outages=True") as raised:
+        run(periodic(client, "limited", timeout=60), lambda _: None)
+    assert raised.value.code == "disk_full"
+    call = threads.submit(run, client.once("job", "k", timeout=60, outlast_outages=True), lambda _: None)
+    late.wait_for_more(call)
+    late.failure = None
+    assert call.result(LIMIT).ran
+
+
 def test_O28_other_calls_and_other_refusals_keep_the_minute(client, late, monkeypatch):
     def fails(job, failure):
         late.failure, late.count = failure, 0
@@ -217,9 +228,9 @@ def test_O29_a_success_and_a_failure_expire_after_their_end(client, server):
     job = client.once("job", "k", keep=DAY, attempts=1)
     with pytest.raises(ZeroDivisionError):
         job.run(lambda _: 1 / 0)
-    for _ in range(2):
+    for reason in "&reason=ZeroDivisionError", "":
         server.advance(DAY / 2)
-        assert client.records.get(RUN).text.endswith("&watched=false&keep_ms=86400000")
+        assert client.records.get(RUN).text.endswith("&watched=false&keep_ms=86400000" + reason)
         server.advance(DAY / 2)
         assert job.run(slow)
 

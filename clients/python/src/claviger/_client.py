@@ -152,6 +152,8 @@ class Client:
         ttl: Duration = DEFAULT_TTL,
         at_most: Duration | None = None,
         keep: Duration | None = None,
+        outlast_outages: bool = False,
+        record_error_messages: bool = False,
     ) -> Once:
         """Describes a job that succeeds once for a key, such as a version. All callers share the attempts.
 
@@ -159,10 +161,24 @@ class Client:
 
         keep: how long the run is kept after an attempt has ended, up to 36,500 days. Then the key can run again, with
             all its attempts. None keeps it for ever.
+        outlast_outages: True retries in an outage for an hour, or until the job's next time, whatever timeouts are set.
+            The job also tries for an hour to record its success. `timeout` still limits the wait for a taken lock. It
+            counts from the start of the call, but the job tries at least once after an outage.
+        record_error_messages: a failed run records the type of its exception. True adds the message, and the root cause
+            of `raise ... from`, in up to 255 characters. Keys and passwords in URLs are masked. Other secrets would
+            reach every reader of the record and of an alert.
         """
         key = _arguments.text("key", key, MAX_NAME_LENGTH)
         lock = self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most)
-        job = Once(lock, self._contexts, key, attempts, keep=keep)
+        job = Once(
+            lock,
+            self._contexts,
+            key,
+            attempts,
+            keep=keep,
+            outlast_outages=outlast_outages,
+            record_error_messages=record_error_messages,
+        )
         _mistakes.check_key(name, key)
         _mistakes.check_keep(name, keep)
         return job
@@ -179,6 +195,8 @@ class Client:
         at_most: Duration | None = None,
         watched: bool = True,
         tolerance: Duration | None = None,
+        outlast_outages: bool = False,
+        record_error_messages: bool = False,
     ) -> Once:
         """Like `once`, with the current period as the key. Hours are in UTC, the rest in `zone` or the process's.
 
@@ -192,7 +210,15 @@ class Client:
             raise TypeError(f"zone must be a tzinfo such as ZoneInfo('Europe/Paris'), not {type(zone).__name__}")
         periods = _occurrences.Period(unit, zone, _occurrences.tolerance(tolerance))
         lock = self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most)
-        return Once(lock, self._contexts, periods, attempts, watched)
+        return Once(
+            lock,
+            self._contexts,
+            periods,
+            attempts,
+            watched,
+            outlast_outages=outlast_outages,
+            record_error_messages=record_error_messages,
+        )
 
     def once_at(
         self,
@@ -206,6 +232,8 @@ class Client:
         at_most: Duration | None = None,
         watched: bool = True,
         tolerance: Duration | None = None,
+        outlast_outages: bool = False,
+        record_error_messages: bool = False,
     ) -> Once:
         """Like `once_per`, for a time of the caller's scheduler. It has the keys of `claviger run --once-per SCHEDULE`.
 
@@ -217,7 +245,15 @@ class Client:
         """
         occurrence = _occurrences.at(scheduled, next).tolerating(_occurrences.tolerance(tolerance))
         lock = self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most)
-        return Once(lock, self._contexts, occurrence, attempts, watched)
+        return Once(
+            lock,
+            self._contexts,
+            occurrence,
+            attempts,
+            watched,
+            outlast_outages=outlast_outages,
+            record_error_messages=record_error_messages,
+        )
 
     def watch(self, name: str) -> Watch[LockChange]:
         """Yields a snapshot of a lock's holders, and then their changes. For `for` and `async for`.

@@ -16,7 +16,7 @@ from ._process import ProcessContext
 from ._store import Record, RecordStore
 
 MAX_OUTAGE = 3600.0
-"""The maximum outage that a scheduled start, or the write of its success, waits for."""
+"""The maximum outage that a start, or the write of its success, waits for."""
 
 _FORMAT = "1"
 
@@ -25,7 +25,15 @@ class JobInvocation:
     """Its runners share the key and the time limits. `occurrence` is None for a key that the caller has chosen."""
 
     def __init__(
-        self, context: ProcessContext, name: str, current: str | Occurrence, *, watched: bool, has_no_timeout: bool
+        self,
+        context: ProcessContext,
+        name: str,
+        current: str | Occurrence,
+        *,
+        watched: bool,
+        timeout: float,
+        outlasts_outages: bool,
+        records_messages: bool,
     ) -> None:
         self.key = current if isinstance(current, str) else current.key
         self.occurrence = None if isinstance(current, str) else current
@@ -34,8 +42,9 @@ class JobInvocation:
         """Whether the record of the start is still to be written."""
         self.replaced: dict[int, Record | None] = {}
         """By its token, the record that an earlier runner has perhaps replaced by an attempt that never began."""
-        self.outlasts_outages = has_no_timeout and self.occurrence is not None
-        self._context, self._name = context, name
+        self.outlasts_outages = outlasts_outages
+        self.records_messages = records_messages
+        self._context, self._name, self._timeout = context, name, timeout
         self._time = time.time() + context.clock_offset()
         self._began = self._clock()
         self._failed_at = self._outage_ends = -math.inf
@@ -45,6 +54,12 @@ class JobInvocation:
         """The time for which a runner may still wait for the lock (O8)."""
         limit = math.inf if self.occurrence is None else self.occurrence.wait_limit(self._time)
         return max(0.001, round(self._began + limit - self._clock(), 3))
+
+    @property
+    def lock_timeout(self) -> float:
+        """The timeout of the next request. An outage can use up the job's timeout, which then leaves a single try."""
+        elapsed = self._clock() - self._began if self.outlasts_outages else 0
+        return min(self.wait_limit, max(0, self._timeout - round(elapsed, 3)))
 
     def record(self, store: RecordStore, *, has_given_up: bool = False) -> None:
         """Writes the record of the start if the job has no summary. A failure never keeps it from running (O12).
@@ -67,25 +82,43 @@ class JobInvocation:
 
     def outlasts(self, failure: ClavigerError) -> bool:
         """Returns whether to retry after a failure that came before the task began."""
-        if self.occurrence is None or not self.outlasts_outages or getattr(failure, "_is_permanent", False):
+        if getattr(failure, "_is_permanent", False):
             return False
-        now, own = self._clock(), self.occurrence
+        now = self._clock()
         is_new = self._context.transport.responded_at >= self._failed_at
         if is_new:
             self._outage_ends = now + MAX_OUTAGE
         self._failed_at = steady()
-        until_next = own.wait_limit(self._time) if own.is_scheduled else own.next - self._time
-        left = min(self._outage_ends, self._began + until_next) - now
-        if left > 0 and is_new:
+        left = min(self._outage_ends, self._began + self._until_next()) - now
+        if left <= 0:
+            return False
+        if not self.outlasts_outages:
+            self.suggest_outlasting(failure)
+            return False
+        if is_new:
             log.warning(
                 "%s. The job %r with the key %r goes on trying for %.0f s."
-                " To end the wait sooner, as in a web request, pass timeout= to once_per or once_at",
+                " To end the wait sooner, as in a web request, give the job timeout= without outlast_outages",
                 failure,
                 self._name,
                 self.key,
                 left,
             )
-        return left > 0
+        return True
+
+    def suggest_outlasting(self, failure: ClavigerError) -> None:
+        """Names the option in an error that a periodic job would have outlasted without its timeouts (O21)."""
+        if self.occurrence is not None:
+            failure.args = (
+                f"{failure}. The job gives up because it or its client has a timeout."
+                " To keep trying for up to an hour, pass outlast_outages=True to the job",
+            )
+
+    def _until_next(self) -> float:
+        own = self.occurrence
+        if own is None:
+            return math.inf
+        return own.wait_limit(self._time) if own.is_scheduled else own.next - self._time
 
     def _clock(self) -> float:
         return steady() + self._context.clock_offset()

@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 from typing import NoReturn
 
-from . import _arguments, _cancellation, _native, _notes, _records, _runs, _task_queues
+from . import _arguments, _cancellation, _native, _notes, _reasons, _records, _runs, _task_endings, _task_queues
 from ._clock import steady
 from ._errors import (
     AttemptsExhaustedError,
@@ -36,7 +36,7 @@ from ._runs import RunRecord
 from ._shutdown import enclosing_job
 from ._store import Record, RecordStore
 from ._success import SuccessWriter
-from ._summary import JobSummary
+from ._summary import JobSummary, remove_reason
 
 DEFAULT_ATTEMPTS = 3
 MAX_RESULT_BYTES = 64 * 1024
@@ -81,7 +81,10 @@ class Once:
     unless the job has one attempt.
     """
 
-    _keep_ms: int | None = None  # A job that an older version has pickled lacks it.
+    # A job that an older version has pickled lacks these.
+    _keep_ms: int | None = None
+    _outlasts_outages = False
+    _records_messages = False
 
     def __init__(
         self,
@@ -91,6 +94,9 @@ class Once:
         attempts: int,
         watched: bool = True,
         keep: _arguments.Duration | None = None,
+        *,
+        outlast_outages: bool = False,
+        record_error_messages: bool = False,
     ) -> None:
         # Pickles contain the names of these attributes.
         self._lock = lock
@@ -101,6 +107,10 @@ class Once:
         self._attempts = _arguments.count("attempts", attempts, 2**31 - 1)
         if keep is not None:
             self._keep_ms = round(1000 * _arguments.seconds("keep", keep, 0.001, MAX_SECONDS))
+        if _arguments.flag("outlast_outages", outlast_outages):
+            self._outlasts_outages = True
+        if _arguments.flag("record_error_messages", record_error_messages):
+            self._records_messages = True
 
     @property
     def key(self) -> str:
@@ -111,15 +121,17 @@ class Once:
     def run(self, task: Callable[[Attempt], object]) -> Outcome:
         """Waits for the job's lock, and calls `task(attempt)` in this thread unless the job has succeeded.
 
-        Any exception of the task is a failure, and is raised again. Each call makes one attempt at most. If the task
-        returns a str or bytes of up to 64 KiB, all callers get that result. Another value is not kept, with a warning.
+        Any exception of the task is a failure, even that of `sys.exit(0)`, and is raised again. Each call makes one
+        attempt at most. If the task returns a str or bytes of up to 64 KiB, all callers get that result. Another value
+        is a success too, but is not kept, with a warning.
 
         Raises AttemptsExhaustedError, LockLostError if the lock was lost or `at_most` passed before the success was
         recorded, and the errors of locks and records.
 
         A job of a period or a scheduled time outlasts an outage for an hour, or until its next time if that comes
         first. A `timeout` of the job, or a `connect_timeout` or `reconnect_timeout` of the client, replaces that.
-        Such a job also tries for an hour to record its success, and any other for a minute.
+        Such a job also tries for an hour to record its success, and any other for a minute. With `outlast_outages`,
+        every job gets both hours.
 
         If this method returns, the job has succeeded, here or elsewhere.
         """
@@ -188,16 +200,24 @@ class Once:
         return when.current(self._lock.name, self._shares.clock_offset()) if isinstance(when, Period) else when
 
     def _new_invocation(self) -> JobInvocation:
-        context, lock = self._shares.current(), self._lock
+        context, lock, current = self._shares.current(), self._lock, self._current()
         has_no_timeout = lock._timeout == math.inf and not self._shares.settings.has_timeouts
-        return JobInvocation(context, lock.name, self._current(), watched=self._watched, has_no_timeout=has_no_timeout)
+        return JobInvocation(
+            context,
+            lock.name,
+            current,
+            watched=self._watched,
+            timeout=lock._timeout,
+            outlasts_outages=self._outlasts_outages or (has_no_timeout and isinstance(current, Occurrence)),
+            records_messages=self._records_messages,
+        )
 
     def _take(self, runner: _AttemptRunner, invocation: JobInvocation, task: Callable[[Attempt], object]) -> Outcome:
         # One try is enough: after an outage, the job either records a run, or finds its lock busy.
         if invocation.is_unknown:
             _records.run(self._shares, invocation.record, 0)
         try:
-            with self._lock._with_epilogue(runner, invocation.wait_limit) as lease:
+            with self._lock._with_epilogue(runner, invocation.lock_timeout) as lease:
                 outcome = runner.begin(lease).result()
                 if outcome is None:
                     with _within(lease):
@@ -215,7 +235,7 @@ class Once:
         if invocation.is_unknown:
             await _records.run_async(self._shares, invocation.record, 0)
         try:
-            async with self._lock._with_epilogue(runner, invocation.wait_limit) as lease:
+            async with self._lock._with_epilogue(runner, invocation.lock_timeout) as lease:
                 outcome = await runner.begin(lease).result_async()
                 if outcome is None:
                     with _within(lease):
@@ -269,6 +289,7 @@ class _AttemptRunner:
         self._concluded: Future[Outcome] = Future(self.context.workers)
         self._began = steady()
         self._succeeded_at: float | None = None
+        self._reason: str | None = None
 
     @property
     def is_due(self) -> bool:
@@ -296,15 +317,23 @@ class _AttemptRunner:
         # A defaultdict calls the task and stores its value in one step, so no interrupt can hide a success.
         self._returned = collections.defaultdict(functools.partial(task, self._attempt(lease)))
         self.has_started = True
-        _finished(self._returned[None])
+        try:
+            _finished(self._returned[None])
+        except BaseException as failure:
+            self._note_failure(failure)
+            raise
 
     async def perform_async(self, task: Callable[[Attempt], object], lease: Lease) -> None:
         attempt = self._attempt(lease)
         self.has_started = True
-        started = task(attempt)
-        with contextlib.nullcontext() if self._at_most is None else _cancellation.at_limit(lease):
-            self._returned[None] = await started if inspect.isawaitable(started) else started
-        _finished(self._returned[None])
+        try:
+            started = task(attempt)
+            with contextlib.nullcontext() if self._at_most is None else _cancellation.at_limit(lease):
+                self._returned[None] = await started if inspect.isawaitable(started) else started
+            _finished(self._returned[None])
+        except BaseException as failure:
+            self._note_failure(failure)
+            raise
 
     def conclude(self) -> Future[Outcome]:
         """Records the success."""
@@ -313,11 +342,7 @@ class _AttemptRunner:
         self._note_end()
         value = self._returned[None]
         if value is not None and not isinstance(value, _KEPT):
-            log.warning(
-                "the job %r has returned a %s, which is not kept. Return a str or bytes, such as json.dumps(value)",
-                self._name,
-                type(value).__name__,
-            )
+            _task_endings.warn_of_dropped_value(self._name, value)
         lane = self.context.periodic_successes if self._invocation.outlasts_outages else self.context.jobs
         lane.submit(self.finish)
         return self._concluded
@@ -332,14 +357,22 @@ class _AttemptRunner:
                 self._fail()
             self._is_finished = True
 
+    def _note_failure(self, failure: BaseException) -> None:
+        self._reason = _reasons.of(failure, with_message=self._invocation.records_messages)
+        # Neither an exit after the task's return nor that of a forked child fails the attempt.
+        if not self._returned and not self.context.workers.inherited:
+            _task_endings.check_exit(self._name, failure)
+
     def _fail(self) -> None:
         # The next caller treats a missing report like a failure.
         with contextlib.suppress(ClavigerError):
             run = self._ended("failed", None) if self.has_started else None
             if run is not None:
-                self._write(run.encoded().encode(), self._retention_of(run))
+                explained = dataclasses.replace(run, reason=self._reason)
+                if self._write_ended(explained.encoded().encode(), self._retention_of(run)):
+                    run = explained
             elif self._previous is not None:
-                self._write(self._previous.value, _runs.keep_of(self._previous) or self._retention)
+                self._write_ended(self._previous.value, _runs.keep_of(self._previous) or self._retention)
             else:
                 self._write(None, None)
             if self._summary is not None:
@@ -356,6 +389,8 @@ class _AttemptRunner:
         if self._occurrence is not None:
             self._summary = JobSummary(self.context, (self._name, self._lease.token), self._occurrence, self._now())
             self._summary.begin(run)
+        elif self._previous is not None and {"schedule", "reason"} <= _runs.decoded(self._previous.value).keys():
+            remove_reason(self.context, (self._name, self._lease.token), self._key, self._now())
 
     def _attempt(self, lease: Lease) -> Attempt:
         assert self._run is not None
@@ -405,6 +440,7 @@ class _AttemptRunner:
     def _succeed(self) -> Outcome:
         self._note_end()
         if self._succeeded_at is None:
+            self._note_failure(lost(self._lease._claim))
             self._fail()
             if self.context.is_closed and not self._lease._claim.validity.stop_cause:
                 raise closed()
@@ -436,6 +472,9 @@ class _AttemptRunner:
     def _put_success(self, run: RunRecord, timeout: float) -> None:
         store, guard = RecordStore(self.context.transport, timeout), (self._name, self._lease.token)
         store.put(self._record_key, run.encoded().encode(), self._retention_of(run), None, guard)
+
+    def _write_ended(self, run: bytes, ttl: float | None) -> bool:
+        return _runs.write_with_optional_reason(run, lambda value: self._write(value, ttl))
 
     def _write(self, value: bytes | None, ttl: float | None) -> None:
         if self._lease._claim.validity.held() == 0:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import base64
+import re
 import urllib.parse
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from . import _arguments
@@ -63,6 +65,22 @@ def is_periodic(record: Record | None) -> bool:
     return record is not None and "schedule" in decoded(record.value)
 
 
+def without_reason(run: bytes) -> bytes:
+    return re.sub(rb"&reason=[^&]*", b"", run)
+
+
+def write_with_optional_reason(run: bytes, write: Callable[[bytes], object]) -> bool:
+    """Writes an encoded run. Returns False if the store has only accepted it without its reason (O36)."""
+    try:
+        write(run)
+        return True
+    except RejectedError:
+        if without_reason(run) == run:
+            raise
+    write(without_reason(run))
+    return False
+
+
 def keep_of(record: Record) -> float | None:
     """Returns the seconds for which the record of an ended attempt is kept, if its caller has limited that (O29)."""
     try:
@@ -101,6 +119,7 @@ class RunRecord:
     deadline_ms: int | None = None
     watched: bool = True
     keep_ms: int | None = None
+    reason: str | None = None
 
     @staticmethod
     def of(record: Record) -> RunRecord:
@@ -143,4 +162,5 @@ class RunRecord:
         }
         if self.occurrence is not None:
             fields.update(fields_of(self.occurrence))
+        fields["reason"] = self.reason
         return urllib.parse.urlencode({name: value for name, value in fields.items() if value is not None})

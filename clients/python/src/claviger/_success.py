@@ -68,7 +68,10 @@ class SuccessWriter:
         left = self._ended_at + _invocation.MAX_OUTAGE - steady()
         is_outage = isinstance(failure, UnavailableError) and not failure._is_permanent
         is_transient = is_outage or _code(failure) in ("disk_full", *_STORE_FULL)
-        if left <= 0 or not is_transient or not self._invocation.outlasts_outages or self._is_leaving():
+        if left <= 0 or not is_transient or self._is_leaving():
+            return False
+        if not self._invocation.outlasts_outages:
+            self._invocation.suggest_outlasting(failure)
             return False
         if not self._has_warned:
             self._has_warned = True

@@ -8,7 +8,7 @@ import urllib.parse
 from collections.abc import Iterator
 
 from . import _notes, _runs
-from ._errors import ClavigerError, LockLostError
+from ._errors import ClavigerError, LockLostError, RejectedError, UnavailableError
 from ._occurrences import Occurrence
 from ._process import ProcessContext
 from ._runs import RunRecord
@@ -89,7 +89,9 @@ class JobSummary:
             if success is not None and success is not newest:
                 fields.update(success_key=success.key, success=success.text)
             ttl = _runs.retention_for_check(newest.occurrence, self._now)
-            store.put(self._key, urllib.parse.urlencode(fields).encode(), ttl, None, self._guard)
+            _runs.write_with_optional_reason(
+                newest.text.encode(), lambda copy: store.put(self._key, _with_run(fields, copy), ttl, None, self._guard)
+            )
 
     def _newest(self, entries: list[_SummaryEntry]) -> _SummaryEntry | None:
         """A run from the future would hide all others, so it counts as the oldest."""
@@ -109,6 +111,24 @@ class JobSummary:
                 self._name,
                 failure,
             )
+
+
+def remove_reason(context: ProcessContext, guard: Guard, key: str, now: float) -> None:
+    """Removes the reason of a periodic run that a caller repeats by its key (O36). Only a lost lock stops the job."""
+    store = RecordStore(context.transport, _RETRY_TIMEOUT)
+    with contextlib.suppress(RejectedError, UnavailableError):
+        record = store.get(_runs.summary_key(guard[0]))
+        if record is None:
+            return
+        for entry in _entries(record.value):
+            if entry.key == key and not entry.has_succeeded:
+                fields = dict(urllib.parse.parse_qsl(record.value.decode(errors="replace")))
+                value = _with_run(fields, _runs.without_reason(entry.text.encode()))
+                store.put(record.key, value, _runs.retention_for_check(entry.occurrence, now), None, guard)
+
+
+def _with_run(fields: dict[str, str], run: bytes) -> bytes:
+    return urllib.parse.urlencode({**fields, "run": run}).encode()
 
 
 def _entries(value: bytes) -> Iterator[_SummaryEntry]:
