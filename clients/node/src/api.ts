@@ -86,6 +86,17 @@ export interface Pool {
 export interface JobOptions extends LeaseOptions {
   /** The attempts that all callers share. Default: 3. */
   attempts?: number;
+  /**
+   * Retries in an outage for an hour, or until the job's next time, whatever timeouts are set. The job also tries for
+   * an hour to record its success. `timeoutMs` still limits the wait for a taken lock. It counts from the start of the
+   * call, but the job tries at least once after an outage.
+   */
+  outlastOutages?: boolean;
+  /**
+   * A failed run records the type of its error. This adds the message and the root cause, in up to 255 characters.
+   * Keys and passwords in URLs are masked. Other secrets would reach every reader of the record and of an alert.
+   */
+  recordErrorMessages?: boolean;
 }
 
 export interface KeyedJobOptions extends JobOptions {
@@ -135,7 +146,8 @@ export interface Job {
    * Otherwise it rejects with the task's error, `AttemptsExhaustedError`, or an error of locks and records.
    *
    * A job of `onceAt` or `oncePer` outlasts an outage for an hour or until its next time, unless a timeout is set.
-   * Such a job also tries for an hour to record its success, and any other for a minute.
+   * Such a job also tries for an hour to record its success, and any other for a minute. With `outlastOutages`,
+   * every job gets both hours.
    */
   run(task: (attempt: Attempt) => unknown): Promise<Outcome>;
   /** Deletes the record of the run, and returns whether there was one. Rejects while an attempt is running. */

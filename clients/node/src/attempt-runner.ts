@@ -11,11 +11,23 @@ import type { LockSpec } from './lock-spec';
 import { quote, warnOnce } from './messages';
 import { StartNote, isOfPeriodicJob } from './notes';
 import type { Occurrence } from './occurrences';
+import { reasonOf } from './reasons';
 import { resultOf } from './results';
-import { PADDING, type RunRecord, decode, encode, isPeriodic, keepMsOf, recordKey } from './runs';
+import {
+  PADDING,
+  type RunRecord,
+  decode,
+  encode,
+  isPeriodic,
+  keepMsOf,
+  readFields,
+  recordKey,
+  writeWithOptionalReason,
+} from './runs';
 import { RecordStore } from './store';
 import { writeSuccess } from './success';
-import { JobSummary } from './summary';
+import { JobSummary, removeReason } from './summary';
+import { watchingExit } from './task-endings';
 
 export type Task = (attempt: Attempt) => unknown;
 
@@ -23,6 +35,8 @@ export interface JobPlan {
   readonly key: string;
   readonly maxAttempts: number;
   readonly watched: boolean;
+  readonly outlastOutages: boolean;
+  readonly recordErrorMessages: boolean;
   readonly occurrence: Occurrence | undefined;
   readonly keepMs?: number;
 }
@@ -30,6 +44,7 @@ export interface JobPlan {
 /** Runs and records one caller's attempt of a job (O1 to O4). No signal ends a write, so none can hide a success. */
 export class AttemptRunner {
   readonly #recordKey: string;
+  readonly #createdAt = steady();
   /** Whether the task was called. Until then, `run` may be retried. */
   hasBegun = false;
   /** By its token, the record that each unstarted attempt replaces. An outage can keep it from being rolled back. */
@@ -43,10 +58,14 @@ export class AttemptRunner {
     this.#recordKey = recordKey(spec.name, plan.key);
   }
 
-  /** Whether the job is periodic, and its caller has set no timeout (O21). */
-  get outlastsOutages(): boolean {
+  /** Returns whether to retry after an outage (O21). If only a timeout prevents that, the error gets the remedy. */
+  outlasts(failure: Error): boolean {
+    if (this.plan.outlastOutages) return true;
+    if (!this.plan.occurrence) return false;
     const isLimited = this.spec.timeoutMs < Infinity || this.context.transport.ownLimitMs !== undefined;
-    return this.plan.occurrence !== undefined && !isLimited;
+    // After an abort, the error is the reason of the caller's signal.
+    if (isLimited && !this.spec.cancel?.isCancelled) suggestOutlasting(failure);
+    return !isLimited;
   }
 
   /**
@@ -54,9 +73,12 @@ export class AttemptRunner {
    * @param gaveUp is called if the lock stays taken. It must not reject.
    */
   async run(task: Task, limitMs: number, gaveUp?: () => Promise<unknown>): Promise<Outcome> {
+    // An outage can use up the job's timeout, which then leaves a single try.
+    const elapsedMs = this.plan.outlastOutages ? Math.floor(steady() - this.#createdAt) : 0;
+    const timeoutMs = Math.min(Math.max(0, this.spec.timeoutMs - elapsedMs), limitMs);
     let grant;
     try {
-      grant = await take(this.context, { ...this.spec, timeoutMs: Math.min(this.spec.timeoutMs, limitMs) });
+      grant = await take(this.context, { ...this.spec, timeoutMs });
     } catch (failure) {
       if (!(failure instanceof LockBusyError)) throw failure;
       // The holder may be a later run (O8).
@@ -86,11 +108,16 @@ export class AttemptRunner {
     try {
       await this.#write(grant, encode({ ...run, keepMs: undefined }) + PADDING);
       await summary?.begin(run);
+      if (!summary && isPeriodic(previous) && readFields(previous?.text).reason)
+        await removeReason(context.transport, grant, plan.key);
       grant.check();
       spec.cancel?.check();
     } catch (failure) {
       // A job that cannot start uses no attempt (O3).
-      await this.#write(grant, previous?.text, keepMsOf(previous)).then(() => summary?.update(), ignore);
+      const rollback = previous
+        ? this.#writeEnded(grant, previous.text, keepMsOf(previous))
+        : this.#write(grant, undefined);
+      await rollback.then(() => summary?.update(), ignore);
       throw failure;
     }
     this.hasBegun = true;
@@ -108,18 +135,24 @@ export class AttemptRunner {
     let value;
     try {
       const lease = new JobLease(grant);
-      value = check.finished(await task({ number: run.attempts, key: this.plan.key, lease, signal: lease.signal }));
+      const attempt = { number: run.attempts, key: this.plan.key, lease, signal: lease.signal };
+      value = check.finished(await watchingExit(grant.name, () => task(attempt)));
       await grant.catchUp();
       // A task that was signalled to stop may have returned early.
       grant.check();
     } catch (failure) {
       await grant.catchUp();
       const [failed, error] = [ended('failed'), failureOf(grant, failure)];
+      const explained = { ...failed, reason: reasonOf(error, this.plan.recordErrorMessages) };
       // The next caller treats a missing report like a failure.
-      await this.#write(grant, encode(failed), run.keepMs).then(() => summary?.update(failed), ignore);
+      await this.#writeEnded(grant, encode(explained), run.keepMs).then(
+        hasReason => summary?.update(hasReason ? explained : failed),
+        ignore,
+      );
       throw error;
     }
-    const succeeded = await this.#writeSuccess(grant, { ...ended('succeeded'), result: resultOf(grant.name, value) });
+    const success = { ...ended('succeeded'), result: resultOf(grant.name, value) };
+    const succeeded = await watchingExit(grant.name, () => this.#writeSuccess(grant, success));
     await summary?.update(succeeded);
     return this.#outcome(true, succeeded);
   }
@@ -173,8 +206,12 @@ export class AttemptRunner {
       key: this.plan.key,
       health: transport.health,
       put: (run, limitMs) => this.#put(grant, encode(run), run.keepMs, limitMs),
-      outlastsOutages: () => this.outlastsOutages && !closing.isCancelled && !this.spec.cancel?.isCancelled,
+      outlasts: failure => !closing.isCancelled && !this.spec.cancel?.isCancelled && this.outlasts(failure),
     });
+  }
+
+  #writeEnded(guard: Grant, run: string, keepMs: number | undefined): Promise<boolean> {
+    return writeWithOptionalReason(run, value => this.#write(guard, value, keepMs));
   }
 
   async #write(guard: Grant, value: string | undefined, keepMs?: number): Promise<void> {
@@ -188,6 +225,15 @@ export class AttemptRunner {
     const store = new RecordStore(this.context.transport, 'endings', undefined, limitMs);
     return store.put(this.#recordKey, value, { guard }, keepMs ?? this.plan.occurrence?.retentionMs);
   }
+}
+
+function suggestOutlasting(failure: Error): void {
+  const { message, stack } = failure;
+  failure.message =
+    `${message}. The job gives up because it or its client has a timeout.` +
+    ' To keep trying for up to an hour, give the job outlastOutages: true';
+  // Node prints the stack of an uncaught error, which has a copy of the message.
+  if (typeof stack === 'string') failure.stack = stack.replace(message, () => failure.message);
 }
 
 /** A release by the task would keep its success from being recorded. */

@@ -9,7 +9,7 @@ import { isAwaitedBy } from './held-locks';
 import type { LockSpec } from './lock-spec';
 import { quote, warn } from './messages';
 import { StartNote, lacksRole } from './notes';
-import { type Occurrence, PERIODS, untilNextMs } from './occurrences';
+import { PERIODS, untilNextMs } from './occurrences';
 import { checkRetentionMs } from './retention';
 import { FORMAT, fieldsOfOccurrence, form, startKey, summaryKey } from './runs';
 import { RecordStore } from './store';
@@ -50,15 +50,14 @@ export class JobInvocation {
     const { name } = this.spec;
     const { key, occurrence, watched } = this.plan;
     const runner = new AttemptRunner(this.context, { ...this.spec, cancel: this.#cancel }, this.plan);
-    if (!occurrence) return runner.run(task, Infinity);
     const startedMs = Date.now();
-    const next = steady() + untilNextMs(occurrence, startedMs);
-    const waitEnd = PERIODS.includes(occurrence.schedule) ? Infinity : next;
-    let isRecorded = !watched;
-    const gaveUp = async (): Promise<boolean> => isRecorded || this.#recordStart(occurrence, startedMs, true);
+    const next = occurrence ? steady() + untilNextMs(occurrence, startedMs) : Infinity;
+    const waitEnd = occurrence && PERIODS.includes(occurrence.schedule) ? Infinity : next;
+    let isRecorded = !occurrence || !watched;
+    const gaveUp = async (): Promise<boolean> => isRecorded || this.#recordStart(startedMs, true);
     let firstFailure;
     for (;;) {
-      isRecorded ||= await this.#recordStart(occurrence, startedMs);
+      isRecorded ||= await this.#recordStart(startedMs);
       try {
         return await runner.run(task, Math.max(1, Math.ceil(waitEnd - steady())), gaveUp);
       } catch (failure) {
@@ -66,12 +65,12 @@ export class JobInvocation {
         const isOutage =
           failure instanceof LockLostError || (failure instanceof UnavailableError && !health.isPermanent);
         const leftMs = Math.min(next, (health.downSince ?? firstFailure ?? steady()) + OUTAGE_MS) - steady();
-        if (runner.hasBegun || !isOutage || !runner.outlastsOutages || leftMs <= STEP_MS) throw failure;
+        if (runner.hasBegun || !isOutage || leftMs <= STEP_MS || !runner.outlasts(failure)) throw failure;
         if (firstFailure === undefined) {
           const seconds = Math.round(leftMs / 1000);
           warn(
             `${failure.message}. The job ${quote(name)} keeps its key ${quote(key)}, and tries for ${seconds} s more.` +
-              ' To end the wait sooner, as in a web request, give the job a timeoutMs',
+              ' To end the wait sooner, as in a web request, give the job a timeoutMs without outlastOutages',
           );
         }
         firstFailure ??= steady();
@@ -84,7 +83,9 @@ export class JobInvocation {
    * Makes a job without a summary known to the check, before anything can fail. Returns false if that is still to be done.
    * With only the role `lock`, the run does it, or a note if the caller has given up its wait (O19).
    */
-  async #recordStart(own: Occurrence, startedMs: number, hasGivenUp = false): Promise<boolean> {
+  async #recordStart(startedMs: number, hasGivenUp = false): Promise<boolean> {
+    const own = this.plan.occurrence;
+    if (!own) return true;
     const { name } = this.spec;
     const store = new RecordStore(this.context.transport, 'requests', this.#cancel, STEP_MS);
     const start = { format: FORMAT, key: own.key, ...fieldsOfOccurrence(own), host: hostname(), started_ms: startedMs };

@@ -75,9 +75,11 @@ function createJob(
   known: string[],
   current: () => string | Occurrence,
 ): Job {
-  const spec = specOf(name, options, [...LEASE_OPTIONS, 'attempts', ...known]);
+  const spec = specOf(name, options, [...LEASE_OPTIONS, 'attempts', 'outlastOutages', 'recordErrorMessages', ...known]);
   const maxAttempts = check.count('attempts', options.attempts ?? DEFAULT_ATTEMPTS);
   const watched = check.flag('watched', options.watched ?? true);
+  const outlastOutages = check.flag('outlastOutages', options.outlastOutages ?? false);
+  const recordErrorMessages = check.flag('recordErrorMessages', options.recordErrorMessages ?? false);
   const toleranceMs =
     options.toleranceMs === undefined
       ? undefined
@@ -88,6 +90,8 @@ function createJob(
     return {
       maxAttempts,
       watched,
+      outlastOutages,
+      recordErrorMessages,
       ...(typeof own === 'string'
         ? { key: own, occurrence: undefined, keepMs }
         : { key: own.key, occurrence: withTolerance(own, toleranceMs) }),

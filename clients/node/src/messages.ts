@@ -1,3 +1,4 @@
+const WARNING_TYPE = 'ClavigerWarning';
 const MAX_REMEMBERED = 1000;
 export const SECRET = /-----BEGIN|claviger-handle\.[\w-]{20}/;
 /** The runners of GitHub and Azure obey these commands anywhere in a line of their log. */
@@ -11,7 +12,12 @@ export function quote(text: string): string {
 }
 
 export function warn(message: string): void {
-  process.emitWarning(message, 'ClavigerWarning');
+  process.emitWarning(message, WARNING_TYPE);
+}
+
+/** `warn` needs another tick, which an exiting process does not have. */
+export function warnAtExit(message: string): void {
+  process.emit('warning', Object.assign(new Error(message), { name: WARNING_TYPE }));
 }
 
 /** Warns of a mistake in the program, which would otherwise repeat with each call. */

@@ -2,6 +2,7 @@
 import type { StoredRecord } from './api';
 import * as check from './check';
 import { MAX_DURATION_MS } from './clock';
+import { RejectedError } from './errors';
 import { quote } from './messages';
 import type { Occurrence } from './occurrences';
 import { serialOf } from './response';
@@ -13,7 +14,7 @@ export const FORMAT = '1';
 export const PADDING = `&padding=${'_'.repeat(70)}`;
 const STATES = ['running', 'succeeded', 'failed', 'abandoned'];
 /** Any client can write these records, so each field has a limit where it is read. */
-const MAX_TEXT_LENGTH = 255;
+export const MAX_TEXT_LENGTH = 255;
 const MAX_LONG_TEXT_LENGTH = 1024;
 const MAX_FIELDS = 32;
 const MAX_TIME = 2 ** 48;
@@ -33,6 +34,7 @@ export interface RunRecord {
   readonly watched?: boolean;
   readonly keepMs?: number;
   readonly occurrence?: Occurrence;
+  readonly reason?: string;
 }
 
 export function recordKey(name: string, key: string): string {
@@ -75,6 +77,22 @@ export function timeOf(text = ''): number {
 
 export function isPeriodic(record: StoredRecord | undefined): boolean {
   return new URLSearchParams(record?.text).has('schedule');
+}
+
+export function withoutReason(run: string): string {
+  return run.replace(/&reason=[^&]*/g, '');
+}
+
+/** Writes an encoded run. Returns false if the store has only accepted it without its reason (O36). */
+export async function writeWithOptionalReason(run: string, write: (run: string) => Promise<unknown>): Promise<boolean> {
+  try {
+    await write(run);
+    return true;
+  } catch (failure) {
+    if (!(failure instanceof RejectedError) || withoutReason(run) === run) throw failure;
+  }
+  await write(withoutReason(run));
+  return false;
 }
 
 /** Returns how long the record of an ended attempt is kept, if its caller has limited that (O29). */
@@ -121,6 +139,7 @@ export function encode({ occurrence, ...run }: RunRecord): string {
     watched: run.watched && !run.keepMs ? undefined : 'false',
     keep_ms: run.keepMs,
     ...(occurrence && fieldsOfOccurrence(occurrence)),
+    reason: run.reason,
   });
 }
 

@@ -5,7 +5,19 @@ import { quote, warn } from './messages';
 import type { StartNote } from './notes';
 import { type Occurrence, contradict, describe } from './occurrences';
 import { checkRetentionMs, isFarAhead } from './retention';
-import { FORMAT, type RunRecord, cut, encode, form, readFields, startKey, summaryKey, timeOf } from './runs';
+import {
+  FORMAT,
+  type RunRecord,
+  cut,
+  encode,
+  form,
+  readFields,
+  startKey,
+  summaryKey,
+  timeOf,
+  withoutReason,
+  writeWithOptionalReason,
+} from './runs';
 import { RecordStore } from './store';
 import { SUMMARY_MS } from './times';
 import type { Transport } from './transport';
@@ -71,8 +83,10 @@ export class JobSummary {
     try {
       if (last) {
         const earlier = success && success !== last && { success_key: success.key, success: success.text };
-        const fields = new URLSearchParams({ format: FORMAT, run_key: last.key, run: last.text, ...earlier });
-        await this.#store.put(this.#key, String(fields), { guard }, checkRetentionMs(last.due));
+        await writeWithOptionalReason(last.text, copy => {
+          const fields = new URLSearchParams({ format: FORMAT, run_key: last.key, run: copy, ...earlier });
+          return this.#store.put(this.#key, String(fields), { guard }, checkRetentionMs(last.due));
+        });
       } else {
         await this.#store.delete(this.#key, { guard });
       }
@@ -88,6 +102,20 @@ export class JobSummary {
     warn(
       `the summary of the job ${job} was not written, so its check relies on the records of its runs: ${String(failure)}`,
     );
+  }
+}
+
+/** Removes the reason of a periodic run that a caller repeats by its key (O36). Only a lost lock stops the job. */
+export async function removeReason(transport: Transport, guard: Grant, key: string): Promise<void> {
+  const store = new RecordStore(transport, 'endings', undefined, SUMMARY_MS);
+  try {
+    const fields = new URLSearchParams((await store.get(summaryKey(guard.name)))?.text);
+    const [last] = entryOf(fields.get('run_key'), fields.get('run') ?? '');
+    if (fields.get('format') !== FORMAT || last?.key !== key) return;
+    fields.set('run', withoutReason(last.text));
+    await store.put(summaryKey(guard.name), String(fields), { guard }, checkRetentionMs(last.due));
+  } catch (failure) {
+    if (failure instanceof LockLostError) throw failure;
   }
 }
 

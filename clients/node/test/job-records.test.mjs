@@ -55,6 +55,44 @@ test('O28 a periodic success is tried beyond the minute, with one warning', asyn
   }
 });
 
+test('O28 the option gives any job the longer tries', async ({ t, open, gateway, name }) => {
+  shorten(t, { RECORDING_MS: 0, STEP_MS: 20 });
+  const refusals = await refusing(gateway, 'disk_full');
+  const client = open(refusals.url);
+  const limited = daily(client, `${name}/limited`, { timeoutMs: 60_000 }).run(() => {});
+  await assert.rejects(limited, { code: 'disk_full', message: /outlastOutages: true/ });
+  const call = client.once(name, 'k', { timeoutMs: 60_000, outlastOutages: true }).run(() => {});
+  await Promise.race([call, refusals.retried()]);
+  refusals.code = undefined;
+  assert((await call).ran);
+});
+
+test('O21 the option outlasts an outage beyond all timeouts', async ({ client, open, faultProxy, name }) => {
+  const proxy = await faultProxy();
+  await proxy('refuse');
+  const away = open(proxy.url, { connectTimeoutMs: 50 });
+  const options = { timeoutMs: 10, outlastOutages: true };
+  await client.withLock(`${name}/2`, async () => {
+    const jobs = [daily(away, `${name}/0`, options), ...[1, 2].map(each => away.once(`${name}/${each}`, 'k', options))];
+    const calls = jobs.map(job => job.run(() => 'ran').then(({ text }) => text, String));
+    for (const index of jobs.keys()) await warned(`${name}/${index}`, /keeps its key/);
+    await proxy('heal');
+    // A single try names the holder, and no time: the outage has used up the timeout.
+    assert.match((await Promise.all(calls)).join(), /^ran,ran,LockBusyError: .* is taken\. Held by/);
+  });
+});
+
+test('O21 an error names the option if only a timeout ends the retries', async ({ t, open, faultProxy, name }) => {
+  const proxy = await faultProxy();
+  await proxy('refuse');
+  const away = open(proxy.url, { connectTimeoutMs: 50 });
+  const fails = (job, fields) => assert.rejects(job.run(assert.fail), { name: 'UnavailableError', ...fields });
+  await fails(daily(away, name), { message: /outlastOutages: true$/, stack: /outlastOutages/, maybeApplied: false });
+  await fails(away.once(name, 'k'), { message: /Nothing was changed$/ });
+  shorten(t, { OUTAGE_MS: 0 });
+  await fails(away.once(name, 'k', { outlastOutages: true }), { message: /Nothing was changed$/ });
+});
+
 test('O28 other calls and other refusals keep the minute', async ({ t, open, gateway, name }) => {
   shorten(t, { RECORDING_MS: 0 });
   const refusals = await refusing(gateway);

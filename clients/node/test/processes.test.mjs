@@ -142,3 +142,13 @@ test('connect without its settings only warns, and each call looks again', async
   const output = await outputOf(program(name, code, { env: { CLAVIGER_URL: '' } }));
   assert.match(output, /Warning: no server is named.*Warning: passwordFile names a file/s);
 });
+
+test('only an exit with status 0 before the success of a job warns', async ({ name }) => {
+  const job = (index, rest) => program(`${name}/${index}`, `await client.once(name, 'k').run${rest};`);
+  for (const [index, task] of ['(() => process.exit(0))', '(() => void setImmediate(process.exit))'].entries())
+    assert.match(await outputOf(job(index, task)), /ClavigerWarning: the process exits with status 0 before the job/);
+  assert.equal(await outputOf(job(2, '(() => {}); process.exit(0)')), '');
+  assert.equal(await outputOf(job(3, '(assert.fail).catch(() => process.exit(0))')), '');
+  const failed = job(4, '(() => process.exit(3))');
+  assert.deepEqual([(await failed.ended)[0], failed.output], [3, '']);
+});
