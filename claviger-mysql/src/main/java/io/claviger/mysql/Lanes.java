@@ -66,10 +66,9 @@ final class Lanes {
             }
             lane = lanes.computeIfAbsent(name, Lane::new);
             lane.members.add(member);
-            lane.isWoken |= member.kind() != Kind.GRANT;
         }
         if (member.kind() != Kind.GRANT) {
-            lane.startIfWoken();
+            lane.wake();
         }
     }
 
@@ -111,7 +110,7 @@ final class Lanes {
         private final byte[] id;
         private boolean isRunning;
 
-        /** Whether a step is needed: no step has looked at the members since their last change. */
+        /** Whether the running step may have missed a change of the members. */
         private boolean isWoken;
 
         private TimeSource.@Nullable Timer timer;
@@ -138,17 +137,10 @@ final class Lanes {
         }
 
         void wake() {
-            synchronized (Lanes.this) {
-                isWoken = true;
-            }
-            startIfWoken();
-        }
-
-        /** Another thread may have started the step meanwhile. A second one would cost a read. */
-        void startIfWoken() {
             boolean isUrgent;
             synchronized (Lanes.this) {
-                if (isRunning || !isWoken) {
+                isWoken = isRunning;
+                if (isRunning) {
                     return;
                 }
                 if (timer != null) {
@@ -237,9 +229,8 @@ final class Lanes {
                     timer = time.schedule(this::wake, next);
                     return;
                 }
-                isWoken = true;
             }
-            startIfWoken();
+            wake();
         }
 
         /** The hosts that have started one job must ask together after a pause, or a short job would run on one after the other. */
