@@ -49,7 +49,7 @@ final class JobExamples {
     }
 
     Optional<String> withAResult() throws InterruptedException {
-        Optional<String> receipt = client.once("charge", "7")
+        Optional<String> receipt = client.once("charge/7", "7")
                 .withAttempts(1)
                 .keptFor(Duration.ofDays(90))
                 .call(attempt -> charge(7));
