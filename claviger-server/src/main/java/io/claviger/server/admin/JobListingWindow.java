@@ -41,6 +41,7 @@ final class JobListingWindow {
     private final RecordScanner records;
     private final String prefix;
     private final JobStatusScanner.Scope scope;
+    private final JobFilter filter;
     private final @Nullable SortKey after;
     private final NavigableSet<SortKey> keys = new TreeSet<>(ORDER);
     private final Map<JobStatus.State, Integer> counts = new EnumMap<>(JobStatus.State.class);
@@ -53,6 +54,8 @@ final class JobListingWindow {
     private int jobsBefore;
 
     private int muted;
+    private int failedUnwatched;
+    private int found;
     private boolean complete;
     private long bytes;
 
@@ -60,26 +63,32 @@ final class JobListingWindow {
     private @Nullable SortKey end;
 
     private JobListingWindow(
-            RecordScanner records, String prefix, JobStatusScanner.Scope scope, @Nullable SortKey after) {
+            RecordScanner records,
+            String prefix,
+            JobStatusScanner.Scope scope,
+            JobFilter filter,
+            @Nullable SortKey after) {
         this.records = records;
         this.prefix = prefix;
         this.scope = scope;
+        this.filter = filter;
         this.after = after;
     }
 
-    /** Scans the jobs whose names begin with a prefix. Blocks. */
-    static JobListingWindow first(RecordScanner records, String prefix, JobStatusScanner.Scope scope) {
-        return new JobListingWindow(records, prefix, scope, null).fill();
+    /** Scans the jobs whose names begin with a prefix. The counts of the states ignore the filter. Blocks. */
+    static JobListingWindow first(
+            RecordScanner records, String prefix, JobStatusScanner.Scope scope, JobFilter filter) {
+        return new JobListingWindow(records, prefix, scope, filter, null).fill();
     }
 
     private JobListingWindow fill() {
-        complete = new JobStatusScanner(records, scope, job -> add(job.watchedStatus()))
+        complete = new JobStatusScanner(records, scope, job -> add(job.watchedStatus(), job.isWatched()))
                 .read(prefix)
                 .isComplete();
         return this;
     }
 
-    private void add(JobStatus job) {
+    private void add(JobStatus job, boolean isWatched) {
         if (!job.name().startsWith(prefix)) {
             return;
         }
@@ -87,7 +96,12 @@ final class JobListingWindow {
             muted++;
         } else {
             counts.merge(job.state(), 1, Integer::sum);
+            failedUnwatched += !isWatched && job.state() == JobStatus.State.FAILED ? 1 : 0;
         }
+        if (!filter.matches(job)) {
+            return;
+        }
+        found++;
         SortKey key = new SortKey(job.needsAttention() ? job.state() : JobStatus.State.OK, job.name());
         if (after == null) {
             addSeekPoint(key);
@@ -140,8 +154,9 @@ final class JobListingWindow {
             if (seekPoint.isEmpty()) {
                 return this;
             }
-            JobListingWindow window =
-                    new JobListingWindow(records, prefix, scope, seekPoint.get().key()).fill();
+            JobListingWindow window = new JobListingWindow(
+                            records, prefix, scope, filter, seekPoint.get().key())
+                    .fill();
             if (window.jobsBefore <= position) {
                 return window;
             }
@@ -152,7 +167,7 @@ final class JobListingWindow {
     /** Returns some names, from a position in the order of all jobs. Blocks if they are beyond this window. */
     List<String> names(int from, int limit) {
         List<String> names = new ArrayList<>();
-        if (from >= total()) {
+        if (from >= found) {
             return names;
         }
         JobListingWindow window = near(from);
@@ -162,7 +177,7 @@ final class JobListingWindow {
                 return names;
             }
             skipped = Math.max(0, skipped - window.keys.size());
-            window = new JobListingWindow(records, prefix, scope, window.keys.last());
+            window = new JobListingWindow(records, prefix, scope, filter, window.keys.last());
         }
     }
 
@@ -175,8 +190,13 @@ final class JobListingWindow {
         return muted;
     }
 
-    int total() {
-        return muted + counts.values().stream().mapToInt(Integer::intValue).sum();
+    int failedUnwatched() {
+        return failedUnwatched;
+    }
+
+    /** Returns the number of jobs that match the filter. */
+    int found() {
+        return found;
     }
 
     /** See {@link JobStatusScanner#isComplete}. */

@@ -35,7 +35,8 @@ public final class JobStatusQueries {
             int ok,
             int muted,
             boolean complete,
-            List<Job> jobs) {}
+            List<Job> jobs,
+            int failedUnwatched) {}
 
     record Job(
             String name,
@@ -95,8 +96,8 @@ public final class JobStatusQueries {
     }
 
     /** Returns a page, from 1, of the jobs whose names begin with a prefix. */
-    public CompletableFuture<Object> page(String prefix, int page) {
-        return scans.submit(caller, new AllJobsScan(prefix), page);
+    public CompletableFuture<Object> page(String prefix, JobFilter filter, int page) {
+        return scans.submit(caller, new AllJobsScan(prefix, filter), page);
     }
 
     /** Returns a list with one job, or an empty one. */
@@ -109,10 +110,10 @@ public final class JobStatusQueries {
         return scans.submit(caller, new TroubledJobsScan(), 1);
     }
 
-    private record AllJobsScan(String prefix) implements RecordScanScheduler.Scan {
+    private record AllJobsScan(String prefix, JobFilter filter) implements RecordScanScheduler.Scan {
         @Override
         public IntFunction<Object> run(RecordScanner records) {
-            JobListingWindow window = JobListingWindow.first(records, prefix, JobStatusScanner.Scope.ALL);
+            JobListingWindow window = JobListingWindow.first(records, prefix, JobStatusScanner.Scope.ALL, filter);
             return page -> {
                 JobDetailsReader details = new JobDetailsReader(records);
                 window.names((page - 1) * AdminConsoleService.PAGE_SIZE, AdminConsoleService.PAGE_SIZE)
@@ -125,7 +126,8 @@ public final class JobStatusQueries {
     private record TroubledJobsScan() implements RecordScanScheduler.Scan {
         @Override
         public IntFunction<Object> run(RecordScanner records) {
-            JobListingWindow window = JobListingWindow.first(records, "", JobStatusScanner.Scope.WATCHED);
+            JobListingWindow window =
+                    JobListingWindow.first(records, "", JobStatusScanner.Scope.WATCHED, JobFilter.ALL);
             int troubled = window.count(JobStatus.State.OVERDUE) + window.count(JobStatus.State.FAILED);
             JobDetailsReader details = new JobDetailsReader(records);
             window.names(0, Math.min(troubled, AdminConsoleService.PAGE_SIZE)).forEach(details::addIfTroubled);
@@ -149,7 +151,8 @@ public final class JobStatusQueries {
                     count(state, JobStatus.State.OK),
                     job.flatMap(JobStatus::mutedUntil).isPresent() ? 1 : 0,
                     details.complete,
-                    details.jobs);
+                    details.jobs,
+                    details.jobs.stream().anyMatch(Job::watched) ? 0 : count(state, JobStatus.State.FAILED));
         }
 
         private static int count(Optional<JobStatus.State> state, JobStatus.State counted) {
@@ -212,14 +215,15 @@ public final class JobStatusQueries {
         Listing listing(JobListingWindow window) {
             return new Listing(
                     System.currentTimeMillis(),
-                    window.total(),
+                    window.found(),
                     window.count(JobStatus.State.OVERDUE),
                     window.count(JobStatus.State.FAILED),
                     window.count(JobStatus.State.RUNNING),
                     window.count(JobStatus.State.OK),
                     window.muted(),
                     complete && window.isComplete(),
-                    jobs);
+                    jobs,
+                    window.failedUnwatched());
         }
     }
 }

@@ -72,7 +72,7 @@ record LockContentionReport(EngineCounts state, int locks, List<ContendedLock> t
                             .filter(name -> !name.equals(lock.name()))
                             .toList();
             if (i < FIRST_WAITERS || !others.isEmpty()) {
-                waiters.add(Views.Claim.of(labelFormat, waiter, others));
+                waiters.add(Views.Claim.of(labelFormat, lock, waiter, others));
             }
         }
         return waiters;

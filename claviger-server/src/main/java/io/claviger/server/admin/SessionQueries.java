@@ -73,6 +73,10 @@ public final class SessionQueries {
                             int total = all.sessions().size();
                             int matching = found.size();
                             int waiting = all.waiting().size();
+                            long clients = all.sessions().stream()
+                                    .map(SessionView::label)
+                                    .distinct()
+                                    .count();
                             return sequencer.query(machine -> new Views.Sessions(
                                     System.currentTimeMillis(),
                                     total,
@@ -81,7 +85,8 @@ public final class SessionQueries {
                                     shown.stream()
                                             .map(session -> Views.Session.of(
                                                     labelFormat, session, machine.claims(session.id(), MAX_CLAIMS)))
-                                            .toList()));
+                                            .toList(),
+                                    clients));
                         },
                         executor)
                 .thenCompose(Function.identity());

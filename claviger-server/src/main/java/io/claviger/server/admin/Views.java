@@ -7,6 +7,7 @@ import io.claviger.engine.RecordView;
 import io.claviger.engine.SessionClaim;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
+import io.claviger.internal.LimitShares;
 import io.claviger.internal.SessionIdFormat;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Caller;
@@ -17,7 +18,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,20 +99,27 @@ final class Views {
             int waiting,
             long waitedSeconds,
             List<Claim> holders,
-            List<Claim> waiters) {
+            List<Claim> waiters,
+            @Nullable Integer limit) {
         static Lock of(SessionLabelFormat labelFormat, LockView lock, long waitedSeconds) {
-            return of(labelFormat, lock, waitedSeconds, Claim.all(labelFormat, lock.waiters()));
+            return of(labelFormat, lock, waitedSeconds, Claim.all(labelFormat, lock, lock.waiters()));
         }
 
         static Lock of(SessionLabelFormat labelFormat, LockView lock, long waitedSeconds, List<Claim> waiters) {
+            List<Claim> holders = Claim.all(labelFormat, lock, lock.holders());
             return new Lock(
                     lock.name(),
                     lock.capacity(),
                     lock.available(),
                     lock.waiting(),
                     waitedSeconds,
-                    Claim.all(labelFormat, lock.holders()),
-                    waiters);
+                    holders,
+                    waiters,
+                    holders.stream()
+                            .map(Claim::limit)
+                            .filter(Objects::nonNull)
+                            .max(Integer::compare)
+                            .orElse(null));
         }
     }
 
@@ -123,15 +133,17 @@ final class Views {
             boolean revoked,
             boolean parked,
             boolean kept,
-            List<String> alsoHolds) {
-        static List<Claim> all(SessionLabelFormat labelFormat, List<ClaimView> claims) {
+            List<String> alsoHolds,
+            @Nullable Integer limit) {
+        static List<Claim> all(SessionLabelFormat labelFormat, LockView lock, List<ClaimView> claims) {
             return claims.stream()
-                    .map(claim -> of(labelFormat, claim, List.of()))
+                    .map(claim -> of(labelFormat, lock, claim, List.of()))
                     .toList();
         }
 
         /** Describes a claim of a client that also holds other locks, for which others wait. */
-        static Claim of(SessionLabelFormat labelFormat, ClaimView claim, List<String> alsoHolds) {
+        static Claim of(SessionLabelFormat labelFormat, LockView lock, ClaimView claim, List<String> alsoHolds) {
+            OptionalInt limit = LimitShares.limit(claim.permits(), lock.capacity());
             return new Claim(
                     SessionIdFormat.format(claim.session()),
                     labelFormat.client(claim.label()),
@@ -142,7 +154,8 @@ final class Views {
                     claim.revoked(),
                     claim.parked(),
                     claim.kept(),
-                    alsoHolds);
+                    alsoHolds,
+                    limit.isPresent() ? limit.getAsInt() : null);
         }
     }
 
@@ -152,7 +165,7 @@ final class Views {
         }
     }
 
-    record Sessions(long timeMillis, int total, int found, int waiting, List<Session> sessions) {}
+    record Sessions(long timeMillis, int total, int found, int waiting, List<Session> sessions, long clients) {}
 
     record Session(
             String id,

@@ -1,11 +1,12 @@
 // Run-once jobs: the list with the last runs of each job, the runs of one job, and the warning of the overview.
-import {Command, Example, Name, Nothing, Pager, Table, Top, parameter, url} from './parts.js';
+import {Chip, Command, Example, Name, Nothing, Pager, Table, Top, parameter, url} from './parts.js';
 import {html} from './preact.js';
 import {now, state, toLock} from './state.js';
 import {age, command, count, exact, many, option, quote, shown, span, whole} from './text.js';
 
 const SHOWN_TROUBLED = 5;
 const PERIODS = ['hour', 'day', 'week', 'month'];
+const STATES = {overdue: 'Overdue', failed: 'Failed', running: 'Running', ok: 'OK', muted: 'Muted'};
 const BARS = {succeeded: 'succeeded', retried: 'needed several attempts', failed: 'failed', missed: 'missed', running: 'running'};
 
 const JobLink = ({name}) => html`<${Name} text=${name} href=${'#/job/' + encodeURIComponent(name)} />`;
@@ -60,8 +61,16 @@ const JobRow = ({job}) => html`<tr data-row>
   <td class="w2" title=${[job.schedule, job.zone].filter(Boolean).join(' in ')}><code>${shown(job.schedule ?? '')}</code></td>
   <td class="w2">${lastSuccess(job)}</td><td class="dim w1">${due(job)}</td></tr>`;
 
-const Counts = ({data}) => html`<span class="end dim">${['overdue', 'failed', 'running', 'ok', 'muted'].filter(word => data[word])
-  .map((word, i) => html`${i > 0 && ' · '}<span class=${style(word)}>${count(data[word])} ${word}</span>`)}</span>`;
+function Filters({data}) {
+  const show = parameter('show');
+  const total = Object.keys(STATES).reduce((sum, word) => sum + data[word], 0);
+  return html`<${Chip} label="All" n=${total} set=${{show: ''}} on=${!show} />
+    ${Object.entries(STATES).filter(([word]) => data[word] || word === show)
+      .map(([word, label]) => html`<${Chip} label=${label} n=${data[word]} set=${{show: word}} on=${word === show} />`)}`;
+}
+
+const Unwatched = ({n}) => n > 0 && html`<p class="sub">
+  ${`The Overview and the alerts leave out ${many(n, 'failed job')}, because they cover only jobs with a watched schedule.`}</p>`;
 
 const Incomplete = () => !state.data.complete && html`<span class="wait">Too many runs to read them all.</span>`;
 
@@ -73,9 +82,10 @@ export const jobs = {
   command: () => 'claviger once check' + url(),
   content() {
     const {data, route} = state;
-    const top = html`<${Top} title="Jobs" label="First characters of the name" end=${html`<${Counts} data=${data} />`}><${Incomplete} /><//>`;
+    const top = html`<${Top} title="Jobs" label="First characters of the name" end=${html`<${Incomplete} />`}><${Filters} data=${data} /><//>
+      <${Unwatched} n=${data.failed_unwatched} />`;
     if (!data.jobs.length) {
-      return html`${top}${parameter('q') || route.p.has('page') ? html`<${Nothing} what="job" where="Only the beginning of the name is searched." />`
+      return html`${top}${route.p.size ? html`<${Nothing} what="job" where="Only the beginning of the name is searched." />`
         : html`<div class="center"><h1>No run-once job has run</h1>
             <p class="dim">Such a job succeeds once for each key or period, however many hosts start it.</p>
             <${Example} text=${`claviger run${url()} --once-per day hello -- date`} /></div>`}`;
@@ -177,6 +187,7 @@ export function TroubledJobs() {
   const hidden = overdue + failed - SHOWN_TROUBLED;
   const title = [overdue && many(overdue, 'job is', 'jobs are') + ' overdue', failed && many(failed, 'job has', 'jobs have') + ' failed'];
   return html`<section class="troubled"><h1 class="lead">${title.filter(Boolean).join(', and ')}</h1>
+    <p class="sub">This counts only jobs with a watched schedule. <a href="#/jobs">Jobs</a> lists the others too.</p>
     <${Table} columns=${[[''], ['', 176], ['w1', 176]]} head=${[['', 'Job'], ['', 'State'], ['w1', 'Due']]}>
       <tbody>${response.jobs.slice(0, SHOWN_TROUBLED).map(each => html`<tr key=${each.name} data-row><td><${JobLink} name=${each.name} /></td>
         <td class="bad">${condition(each)}</td><td class="dim w1">${due(each)}</td></tr>`)}</tbody><//>

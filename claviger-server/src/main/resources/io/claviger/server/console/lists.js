@@ -1,5 +1,6 @@
 // The lists: locks, sessions, records and events. The server searches, sorts and pages.
-import {Chip, Example, First, Lease, Lock, Name, Nothing, Onward, Pager, Revoked, Table, Top, Who, limitUsage, parameter, unlessReadsAll, url} from './parts.js';
+import {Chip, Example, First, Lease, Lock, Name, Nothing, Onward, Pager, Revoked, SESSION_PER_REQUEST, Table, Top, Who,
+  limitUsage, parameter, unlessReadsAll, url} from './parts.js';
 import {html} from './preact.js';
 import {PAGE, began, lasting, load, now, state, to, toLock, update} from './state.js';
 import {clock, command, count, details, many, person, plain, shown, size, stamp, whole} from './text.js';
@@ -96,7 +97,9 @@ export const sessions = {
     const waiting = parameter('waiting');
     const top = html`<${Top} title="Sessions" label="Search program, host or user">
       <${Chip} label="All" n=${data.total} set=${{waiting: ''}} on=${!waiting} />
-      <${Chip} label="Waiting" n=${data.waiting} set=${{waiting: 'true'}} on=${waiting} /><//>`;
+      <${Chip} label="Waiting" n=${data.waiting} set=${{waiting: 'true'}} on=${waiting} /><//>
+      ${data.clients < data.total && html`<p class="sub">
+        ${`${count(data.total)} sessions belong to ${many(data.clients, 'client')}, judging by their labels. ${SESSION_PER_REQUEST}`}</p>`}`;
     if (!data.found) {
       return html`${top}${route.p.size ? html`<${Nothing} what="session" where="Programs, hosts and users are searched." />`
         : html`<div class="center"><h1>No client is connected</h1><p class="dim">A session appears here when a client connects.</p></div>`}`;

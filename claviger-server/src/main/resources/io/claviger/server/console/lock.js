@@ -1,5 +1,5 @@
 // One lock: why clients wait, who is next, what happened before, and how to revoke the lock.
-import {Command, Lease, Table, Who, isDetached, limitOf, limitUsage, url, unlisted} from './parts.js';
+import {Command, Lease, Table, Who, isDetached, limitUsage, url, unlisted} from './parts.js';
 import {html, useEffect, useRef} from './preact.js';
 import {ask, began, lasting, load, now, state, update} from './state.js';
 import {command, count, details, isHiddenWait, isLdlmClient, isRunCommand, many, person, plain, shown, stamp, whole} from './text.js';
@@ -19,6 +19,10 @@ const leaseLeft = claim => whole(Math.ceil(claim.lease_left_seconds - lasting(0)
 function why({lock, usual_seconds: usual, suspected_cycle: circle}) {
   const [holder] = lock.holders;
   const waits = lock.waiting ? `, and ${many(lock.waiting, 'client waits', 'clients wait')} for it.` : '; no client waits for it.';
+  if (circle.length === 1 && circle[0].lock === lock.name) {
+    return `${plain(circle[0].client)} holds this lock and also waits for it.`
+      + ' That is normal for a program with several threads, but a deadlock if one thread does both.';
+  }
   if (circle.length) {
     return circle.map(waitsFor).join(', ') + ': it seems that none of them can go on.';
   }
@@ -50,10 +54,10 @@ function why({lock, usual_seconds: usual, suspected_cycle: circle}) {
 const canStop = claim => state.data.may_unlock && !claim.parked && !claim.kept && (!claim.revoked || isDetached(claim));
 
 /** The first two cells of a holder or a waiter. They name its limit if others have another one. */
-function Client({lock, claim, hasLimits}) {
+function Client({claim, hasLimits}) {
   const {client} = claim;
   return html`<td title=${client.label}><span class="line">
-      ${hasLimits && html`<span class="dim">${`limit ${count(limitOf(lock, claim))}: `}</span>`}<${Who} client=${client} /></span></td>
+      ${hasLimits && html`<span class="dim">${`limit ${count(claim.limit)}: `}</span>`}<${Who} client=${client} /></span></td>
     <td class="dim w1">${isDetached(claim) ? 'no process' : person(client)}</td>`;
 }
 
@@ -74,7 +78,7 @@ function Holders({lock}) {
   return html`<section><h2>${title}</h2>
     <${Table} columns=${[[''], ['w1', 176], ['', 104], [wide, 128], ['w1', 168], ...buttons ? [['', 96]] : []]}
         head=${[['', 'Client'], ['w1', 'Process'], ['num', 'Held for'], ['num ' + wide, 'Lease left'], ['num w1', 'Token'], ...buttons ? [['', '']] : []]}>
-      <tbody>${lock.holders.map(claim => html`<tr key=${claim.token}><${Client} lock=${lock} claim=${claim} hasLimits=${!!limit?.limits} />
+      <tbody>${lock.holders.map(claim => html`<tr key=${claim.token}><${Client} claim=${claim} hasLimits=${!!limit?.limits} />
         <td class="num">${whole(lasting(claim.seconds))}</td><td class=${'num ' + wide}>${left(claim)}</td>
         <td class="num dim w1">${claim.token}</td>${buttons && html`<td class="num">${button(claim)}</td>`}</tr>`)}</tbody><//>
     ${hidden > 0 && html`<p class="pager">${limit ? 'Newer holders are not listed' : `Newer holders have ${many(hidden, 'more permit')}`}.</p>`}</section>`;
@@ -88,7 +92,7 @@ function Queue({lock}) {
     <${Table} columns=${[['', 48], [''], ['w1', 176], ['', 104], ['w1', 224]]}
         head=${[['', ''], ['', 'Client'], ['w1', 'Process'], ['num', 'Waits for'], ['w1', '']]}>
       <tbody>${lock.waiters.map((claim, i) => html`<tr key=${claim.session + i}><td class="dim">${i + 1}</td>
-        <${Client} lock=${lock} claim=${claim} hasLimits=${hasLimits} />
+        <${Client} claim=${claim} hasLimits=${hasLimits} />
         <td class="num">${whole(lasting(claim.seconds))}</td>
         <td class="w1 gauge"><span class="amount part" style=${{width: lasting(claim.seconds) / longest * 100 + '%'}} /></td></tr>`)}</tbody><//>
     ${hidden > 0 && html`<p class="pager">${count(hidden)} more wait behind these.</p>`}</section>`;

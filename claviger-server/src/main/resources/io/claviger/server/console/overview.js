@@ -1,13 +1,15 @@
 // The first view: which locks block other clients, by the waiting time that they cause.
 import {LockCharts} from './charts.js';
 import {TroubledJobs} from './jobs.js';
-import {First, Lock, Revoked, Roles, Table, Who, limitUsage, url, unlisted} from './parts.js';
+import {First, Lock, Revoked, Roles, SESSION_PER_REQUEST, Table, Who, limitUsage, url, unlisted} from './parts.js';
 import {html} from './preact.js';
 import {lasting, state, toLock} from './state.js';
 import {count, many, shown, whole} from './text.js';
 
 const SHOWN_WAITERS = 5;
 const DEEPEST = 6;
+/** More sessions than this could be mistaken for a leak. */
+const FEW_SESSIONS = 20;
 
 /** The waiting time of a lock's own queue until now, in milliseconds. */
 const own = lock => lock.waited_seconds * 1000 + lock.waiting * lasting(0);
@@ -18,10 +20,14 @@ function graph(locks) {
   const next = waiter => waiter.also_holds.map(name => byName.get(name)).filter(Boolean);
   const links = new Map(locks.map(lock => [lock, new Set(lock.waiters.flatMap(next))]));
   const below = new Map(locks.map(lock => [lock, reach([lock], links)]));
+  // A queue can move as long as one holder does not wait.
+  const blocked = new Set(locks.flatMap(lock => lock.waiters).filter(waiter => waiter.also_holds.length).map(waiter => waiter.session));
+  const isStuck = lock => lock.holders.every(holder => blocked.has(holder.session));
+  const stuckLinks = new Map(locks.map(lock => [lock, isStuck(lock) ? links.get(lock) : []]));
   return {
     next,
     total: new Map(locks.map(lock => [lock, [...below.get(lock)].reduce((sum, each) => sum + own(each), 0)])),
-    isCircle: lock => reach(links.get(lock), links).has(lock),
+    isCircle: lock => reach(stuckLinks.get(lock), stuckLinks).has(lock),
     isRoot: lock => locks.every(other => !below.get(other).has(lock) || below.get(lock).has(other)),
   };
 }
@@ -102,7 +108,8 @@ export const overview = {
     return html`<div class="split"><div><${TroubledJobs} />
       <h1 class="lead">${data.waiters ? `${many(data.waiters, 'client waits', 'clients wait')} for ${many(data.contended_locks, 'lock')}`
         : 'No client waits for a lock'}</h1>
-      <p class="sub">${data.locks ? held : 'No lock is held now.'}</p>
+      <p class="sub">${data.locks ? held : 'No lock is held now.'}
+        ${data.locks > 0 && data.sessions > FEW_SESSIONS && ' ' + SESSION_PER_REQUEST}</p>
       ${data.contended.some(lock => lock.waited_seconds) && html`<${Tree} />`}
       ${hidden > 0 && html`<a class="more" href="#/locks?show=waited">${many(hidden, 'more lock')} with waiters</a>`}
     </div><aside><${all ? LockCharts : Roles} /></aside></div>`;

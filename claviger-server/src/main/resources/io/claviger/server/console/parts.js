@@ -100,6 +100,8 @@ export const Roles = () => html`<h2>Roles of ${state.me.name}</h2><dl class="fac
 /** Whether the caller may do everything. Only then is an example with an invented name sure to work. */
 export const isAdministrator = () => state.me.allow['*']?.includes('admin');
 
+export const SESSION_PER_REQUEST = 'Python, Node and other HTTP clients have a session for each lock that they hold or wait for.';
+
 /** The page without locks. */
 export const First = () => isAdministrator() ? html`<${Unused} />` : html`<div class="center"><h1>No lock is held</h1>
   <p class="dim">Locks that ${state.me.name} may see appear here within a second.</p><${Roles} /></div>`;
@@ -133,24 +135,14 @@ export const unlisted = lock => lock.holders.reduce((rest, claim) => rest - clai
 /** Whether a holder is a lock of `claviger acquire`, which has no process. See DetachedSessionMarker.java. */
 export const isDetached = claim => claim.session.startsWith('de7ac') && claim.lease_left_seconds != null && !claim.kept;
 
-// LimitShares.java explains these numbers.
-const LIMIT_CAPACITY = 2 ** 31 - 2, MAX_LIMIT = 46340;
-
-/** The limit that a holder or a waiter names; 0 if it has none. */
-export function limitOf(lock, {permits}) {
-  const limit = Math.floor(LIMIT_CAPACITY / permits);
-  return lock.capacity === LIMIT_CAPACITY && limit <= MAX_LIMIT && Math.floor(LIMIT_CAPACITY / limit) === permits ? limit : 0;
-}
-
 /** The holders of a limit as "3 of 10", and its different limits as ", limits 10 and 20"; null for other locks. */
 export function limitUsage(lock) {
-  const limits = [...new Set([...lock.holders, ...lock.waiters].map(claim => limitOf(lock, claim)))].sort((a, b) => a - b);
+  const limits = [...new Set([...lock.holders, ...lock.waiters].map(claim => claim.limit ?? 0))].sort((a, b) => a - b);
   if (!lock.holders.length || !limits[0]) return null;
   // The holders that the server has cut from its list probably have the limit of the newest one in it.
   const hidden = unlisted(lock) / lock.holders.at(-1).permits;
-  const greatest = Math.max(...lock.holders.map(claim => limitOf(lock, claim)));
   return {
-    used: `${Number.isInteger(hidden) ? '' : 'about '}${count(lock.holders.length + hidden)} of ${count(greatest)}`,
+    used: `${Number.isInteger(hidden) ? '' : 'about '}${count(lock.holders.length + hidden)} of ${count(lock.limit)}`,
     limits: limits.length > 1 ? ', limits ' + limits.map(count).join(' and ') : '',
   };
 }

@@ -130,7 +130,7 @@ class JobListingsTest {
     }
 
     private JobStatusQueries.Listing page(int number) {
-        return (JobStatusQueries.Listing) states.page("", number).join();
+        return (JobStatusQueries.Listing) states.page("", JobFilter.ALL, number).join();
     }
 
     private JobStatusQueries.Listing one(String name) {
@@ -148,6 +148,32 @@ class JobListingsTest {
         assertThat(figures().jobs())
                 .returns(1_002, JobGaugeSelector.SelectedJobs::omitted)
                 .returns(1_002, JobGaugeSelector.SelectedJobs::omittedTroubled);
+    }
+
+    @Test
+    void O15_aFilterPagesThroughOneState_andKeepsTheCounts() {
+        for (int i = 100; i < 400; i++) {
+            putRun("job" + i, i % 2 == 0 ? "failed" : "succeeded");
+        }
+        mute("job100");
+        put(JobAndPoolNames.onceRecord("keyed", "7"), run("failed", 1, now));
+
+        JobStatusQueries.Listing third =
+                (JobStatusQueries.Listing) states.page("", JobFilter.OK, 3).join();
+        assertThat(third.jobs())
+                .map(JobStatusQueries.Job::name)
+                .isEqualTo(IntStream.range(0, 50)
+                        .mapToObj(i -> "job" + (301 + 2 * i))
+                        .toList());
+        assertThat(List.of(third.found(), third.failed(), third.failedUnwatched(), third.muted()))
+                .containsExactly(150, 150, 1, 1);
+        assertThat(((JobStatusQueries.Listing) states.troubled().join()).failed())
+                .isEqualTo(149);
+        assertThat(((JobStatusQueries.Listing)
+                                states.page("job10", JobFilter.FAILED, 1).join())
+                        .jobs())
+                .map(JobStatusQueries.Job::name)
+                .containsExactly("job102", "job104", "job106", "job108");
     }
 
     @Test
@@ -272,11 +298,13 @@ class JobListingsTest {
         failed.addAll(others);
         JobStatusQueries inMoreMemory =
                 new JobStatusQueries(new RecordScanScheduler(this::query, 80 << 10), Caller.UNRESTRICTED);
-        inMoreMemory.page("", 1).join();
+        inMoreMemory.page("", JobFilter.ALL, 1).join();
         int ofOneScan = queries - AdminConsoleService.PAGE_SIZE;
         for (int page : List.of(1, 10, 21, 40)) {
             queries = 0;
-            assertThat(((JobStatusQueries.Listing) inMoreMemory.page("", page).join()).jobs())
+            assertThat(((JobStatusQueries.Listing)
+                                    inMoreMemory.page("", JobFilter.ALL, page).join())
+                            .jobs())
                     .map(JobStatusQueries.Job::name)
                     .isEqualTo(failed.subList(
                             (page - 1) * AdminConsoleService.PAGE_SIZE, page * AdminConsoleService.PAGE_SIZE));

@@ -87,6 +87,28 @@ class LockApiE2eTest {
     }
 
     @Test
+    void S21_aLimitSharesItsNameWithRequestsThatComputeTheirPermits() {
+        for (String fields : List.of(
+                "'limit':3",
+                "'limit':3,'capacity':1,'permits':1,'mode':null",
+                "'limit':null,'capacity':2147483646,'permits':536870911")) {
+            assertThat(api.put(newRequest(), "{'name':'limited','ttl_seconds':1800," + fields + "}")
+                            .summary())
+                    .isEqualTo("200 held");
+        }
+        Reply busy = api.put(newRequest(), "{'name':'limited','limit':3}");
+        JsonObject listed = api.get("lock?name=limited").json().getAsJsonObject("lock");
+
+        assertThat(busy.summary()).isEqualTo("423 busy");
+        assertThat(listed.get("limit").getAsInt()).isEqualTo(4);
+        for (JsonObject lock : List.of(busy.json(), listed)) {
+            assertThat(lock.getAsJsonArray("holders"))
+                    .map(holder -> holder.getAsJsonObject().get("limit").getAsInt())
+                    .containsExactly(3, 3, 4);
+        }
+    }
+
+    @Test
     void H2_copiesOfARequestGetOneGrant_andOtherFieldsAreRefused() {
         String request = newRequest();
         List<CompletableFuture<Reply>> copies = Stream.generate(() -> api.start("PUT", request, lock("copies", 30)))
@@ -246,6 +268,12 @@ class LockApiE2eTest {
             {'name':'x','at_least_seconds':-1}       | 400 invalid_value at_least_seconds
             {'name':'x','capacity':1.5}              | 400 invalid_value capacity
             {'name':'x','capacity':2,'permits':3}    | 400 invalid_value permits
+            {'name':'x','limit':0}                   | 400 invalid_value limit
+            {'name':'x','limit':46341}               | 400 invalid_value limit
+            {'name':'x','limit':1.5}                 | 400 invalid_value limit
+            {'name':'x','limit':'2'}                 | 400 wrong_type limit
+            {'name':'x','limit':2,'capacity':2}      | 400 invalid_value limit
+            {'name':'x','limit':2,'mode':'read'}     | 400 invalid_value limit
             {'name':'x','mode':'shared'}             | 400 invalid_value mode
             {'name':'x','mode':'read','capacity':2}  | 400 invalid_value mode
             {'name':'x'} {}                          | 400 invalid_json

@@ -10,6 +10,7 @@ import com.google.gson.JsonObject;
 import io.claviger.engine.Command.Urgency;
 import io.claviger.server.access.Caller;
 import io.claviger.server.admin.AdminConsoleService;
+import io.claviger.server.admin.JobFilter;
 import io.claviger.server.admin.JobStatusQueries;
 import io.claviger.server.admin.LockFilter;
 import io.claviger.server.admin.LockSortOrder;
@@ -216,11 +217,12 @@ public final class AdminApi implements HttpApi {
         String name = text(context, "name");
         String prefix = text(context, "q");
         boolean troubled = isSet(context, "troubled");
+        JobFilter filter = constant(context, "show", JobFilter.ALL);
         int page = page(context);
         if (!name.isEmpty()) {
             return jobs.one(name);
         }
-        return troubled ? jobs.troubled() : jobs.page(prefix, page);
+        return troubled ? jobs.troubled() : jobs.page(prefix, filter, page);
     }
 
     private void metrics(Context context) {

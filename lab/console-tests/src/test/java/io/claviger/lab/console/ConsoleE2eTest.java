@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
+import com.microsoft.playwright.options.RequestOptions;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
@@ -18,6 +19,7 @@ import io.claviger.once.Once;
 import io.claviger.spi.AcquireRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -215,6 +217,43 @@ class ConsoleE2eTest extends BrowserTest {
         assertShows(main(), "They wait for each other");
         assertThat(page.locator("tbody")).hasCount(2);
         assertThat(waits).noneMatch(CompletableFuture::isDone);
+    }
+
+    @Test
+    void limitsAreInACircleOnlyIfNoHolderCanGoOn() throws Exception {
+        LockClient shop = client("shop", "web-1");
+        LockClient export = client("export", "batch-1");
+        Lease working = client("report", "batch-2").limit("api", 2).acquire();
+        shop.limit("api", 2).acquire();
+        export.limit("db", 1).acquire();
+        List<CompletableFuture<Lease>> waits = List.of(
+                shop.limit("db", 1).acquireAsync(), export.limit("api", 2).acquireAsync());
+
+        visit("");
+        assertShows(page.locator(".keep"), "holds");
+        assertThat(main()).not().containsText("They wait for each other");
+        working.close();
+        assertThat(waits.get(1).join().isValid()).isTrue();
+    }
+
+    @Test
+    void theSessionsOfHttpRequestsAreCountedByClient() {
+        for (int i = 0; i < 24; i++) {
+            Map<String, Object> request = Map.of(
+                    "name", "api", "limit", 30, "ttl_seconds", 600, "label", "ada@web-" + i % 3 + " pid 7 worker.py");
+            assertThat(page.request()
+                            .put(
+                                    server.httpUri() + "/api/v1/requests/" + UUID.randomUUID(),
+                                    RequestOptions.create().setData(request)))
+                    .isOK();
+        }
+
+        visit("");
+        assertShows(main(), "24 sessions are open. Python, Node and other HTTP clients have a session for each lock");
+        shoot("http-overview");
+        visit("sessions");
+        assertShows(main(), "24 sessions belong to 3 clients");
+        shoot("http-sessions");
     }
 
     @Test

@@ -84,7 +84,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
         shootAll("jobs-overview");
 
         visit("jobs");
-        assertShows(main(), "1 overdue · 1 failed · 1 running · 3 ok");
+        assertFilters("All6", "Overdue1", "Failed1", "Running1", "OK3");
         Locator rows = page.locator("tbody tr");
         assertShows(rows.nth(0), "overdue for 1");
         assertShows(rows.nth(1), "failed, 3 attempts");
@@ -115,7 +115,35 @@ class ConsoleJobsE2eTest extends BrowserTest {
         client.onceAt("backup", day(0), day(-1)).run(attempt -> {});
         assertShows(main(), "This job is ok");
         page.keyboard().press("Escape");
-        assertShows(main(), "1 failed · 1 running · 4 ok");
+        assertFilters("All6", "Failed1", "Running1", "OK4");
+    }
+
+    private void assertFilters(String... labelsWithCounts) {
+        assertThat(page.locator(".chip")).hasText(labelsWithCounts);
+    }
+
+    @Test
+    void O15_jobsAreFilteredByState_andBothPagesExplainTheirCounts() {
+        LockClient client = client("cron", "web1");
+        history(client, "backup", 720, "ssf");
+        history(client, "archive", 95, "sss");
+        client.keyValues()
+                .put(
+                        JobAndPoolNames.onceRecord("invoice", "7"),
+                        Value.text("format=1&token=1&host=web1&state=failed&attempts=3&started_ms="
+                                + today.toEpochMilli()));
+
+        visit("");
+        assertShows(main(), "1 job has failed");
+        assertShows(main(), "only jobs with a watched schedule");
+        visit("jobs");
+        assertShows(main(), "The Overview and the alerts leave out 1 failed job");
+        page.locator(".chip").getByText("Failed").click();
+        assertThat(page.locator("tbody a")).hasText(new String[] {"backup", "invoice"});
+        assertFilters("All3", "Failed2", "OK1");
+        shootAll("jobs-filtered");
+        visit("jobs?show=muted");
+        assertShows(main(), "No job matches");
     }
 
     @Test
@@ -151,7 +179,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
         assertShows(main(), "It is muted");
         assertShows(page.locator("aside .cmd").nth(1), "--for 0");
         visit("jobs");
-        assertShows(main(), "1 muted");
+        assertFilters("All1", "Muted1");
     }
 
     @ParameterizedTest
