@@ -1,9 +1,9 @@
 package io.claviger.mysql;
 
-import io.claviger.DistributedLock;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
@@ -219,8 +219,10 @@ class TableTest extends InVirtualDatabase {
         reads.set(0);
         takeAndSettle(client.lock("x")).release();
         assertThat(reads).hasValue(0);
-        takeAndSettle(client.lock("x", LockOptions.lease(Duration.ofSeconds(5)))).release();
-        takeAndSettle(client.lock("x", LockOptions.atLeast(Duration.ofSeconds(5)))).closeUnused();
+        takeAndSettle(client.lock("x", LockOptions.lease(Duration.ofSeconds(5))))
+                .release();
+        takeAndSettle(client.lock("x", LockOptions.atLeast(Duration.ofSeconds(5))))
+                .closeUnused();
         database.jump(Duration.ofMillis(50));
         takeAndSettle(client.lock("x")).release();
         assertThat(reads).hasValue(3);
