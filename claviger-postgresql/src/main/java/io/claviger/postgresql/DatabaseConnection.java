@@ -180,6 +180,21 @@ final class DatabaseConnection implements AutoCloseable {
         return run("SELECT * FROM " + invocation(function, arguments), reader, arguments);
     }
 
+    /**
+     * Queries several records, with a function that every version of the schema has.
+     *
+     * @param keys the literal of an array
+     * @param maxBytes once the values have this size, the remaining rows have null in their place
+     */
+    <T> T records(String keys, int maxBytes, ResultSetReader<T> reader) throws SQLException {
+        String sql = """
+                SELECT r.key, r.version, r.left_nanos,
+                       CASE WHEN pg_catalog.sum(size) OVER (ORDER BY k.place) - size < ? THEN r.value END AS value
+                FROM pg_catalog.unnest(?::pg_catalog.text::pg_catalog.bytea[]) WITH ORDINALITY k (key, place),
+                     %s.records(k.key, k.key, 1) r, pg_catalog.length(r.value) size""".formatted(schema);
+        return run(sql, reader, maxBytes, new Cast(keys, "pg_catalog.bytea[]"));
+    }
+
     private String invocation(String routine, @Nullable Object[] arguments) {
         StringJoiner text = new StringJoiner(",", schema + "." + routine + "(", ")");
         for (Object argument : arguments) {

@@ -10,10 +10,20 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Handles a session's queries for holders and records. */
 final class PostgresQueryHandler {
+    /** A heartbeat waits for the response to shared reads, so that ends with the record that exceeds this size. */
+    private static final int MAX_SHARED_BYTES = 256 * 1024;
+
     private PostgresQueryHandler() {}
 
     /** The names or keys from the first to the last, in the order of their UTF-8 bytes. */
@@ -52,6 +62,41 @@ final class PostgresQueryHandler {
         return database.query("records", rows -> records(query.sequence(), rows), range.first, range.last, limit);
     }
 
+    /** Reads several records in one round trip. The first read gets a response, and the others if their values fit. */
+    static Map<Request.ReadRecord, Response> readTogether(DatabaseConnection database, List<Request.ReadRecord> reads)
+            throws SQLException {
+        if (reads.size() == 1) {
+            return Map.of(reads.get(0), handle(database, reads.get(0)));
+        }
+        String keys = reads.stream()
+                .map(read -> "\\\\x" + HexFormat.of().formatHex(utf8(read.key())))
+                .distinct()
+                .collect(Collectors.joining(",", "{", "}"));
+        return database.records(keys, MAX_SHARED_BYTES, rows -> responses(reads, rows));
+    }
+
+    private static Map<Request.ReadRecord, Response> responses(List<Request.ReadRecord> reads, ResultSet rows)
+            throws SQLException {
+        Map<String, List<RecordView>> found = new HashMap<>();
+        Set<String> leftOut = new HashSet<>();
+        while (rows.next()) {
+            byte[] value = rows.getBytes("value");
+            if (value == null) {
+                leftOut.add(text(rows, "key"));
+            } else {
+                found.put(text(rows, "key"), List.of(record(rows, value)));
+            }
+        }
+        Map<Request.ReadRecord, Response> responses = new LinkedHashMap<>();
+        for (Request.ReadRecord read : reads) {
+            if (!leftOut.contains(read.key())) {
+                responses.put(
+                        read, new Response.Records(read.sequence(), found.getOrDefault(read.key(), List.of()), false));
+            }
+        }
+        return responses;
+    }
+
     private static List<ClaimView> claims(ResultSet rows) throws SQLException {
         List<ClaimView> claims = new ArrayList<>();
         while (rows.next()) {
@@ -82,9 +127,13 @@ final class PostgresQueryHandler {
             if (value == null) {
                 return new Response.Records(sequence, page, true);
             }
-            page.add(new RecordView(text(rows, "key"), Bytes.copyOf(value), rows.getLong("version"), leftNanos(rows)));
+            page.add(record(rows, value));
         }
         return new Response.Records(sequence, page, false);
+    }
+
+    private static RecordView record(ResultSet row, byte[] value) throws SQLException {
+        return new RecordView(text(row, "key"), Bytes.copyOf(value), row.getLong("version"), leftNanos(row));
     }
 
     static long leftNanos(ResultSet row) throws SQLException {

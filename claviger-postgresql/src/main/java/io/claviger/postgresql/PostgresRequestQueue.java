@@ -1,11 +1,14 @@
 package io.claviger.postgresql;
 
 import io.claviger.engine.Command;
+import io.claviger.internal.JobAndPoolNames;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Request;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +19,9 @@ final class PostgresRequestQueue {
     private static final int MAX_COMMANDS = 256;
 
     private static final int MAX_CALL_BYTES = 1024 * 1024;
+
+    /** The database loads all their values, even those that do not fit into the response. */
+    private static final int MAX_SHARED_READS = 64;
 
     /**
      * The work for one call.
@@ -134,6 +140,44 @@ final class PostgresRequestQueue {
         } finally {
             lock.unlock();
         }
+    }
+
+    /**
+     * Returns a read of a job's record, followed by the waiting ones that can share its query (P14). These overtake other
+     * calls, but never a write of their own record. That is safe, because a job reads only after its grant has arrived.
+     * They keep their places in the queue until {@link #removeAnswered}.
+     */
+    List<Request.ReadRecord> readsToShareWith(Request.ReadRecord first) {
+        List<Request.ReadRecord> reads = new ArrayList<>(List.of(first));
+        Set<String> written = new HashSet<>();
+        for (Request request : firstRequests()) {
+            if (request instanceof Request.ReadRecord read && isOfJob(read) && !written.contains(read.key())) {
+                reads.add(read);
+            } else if (request instanceof Request.Apply apply && apply.command() instanceof Command.PutRecord put) {
+                written.add(put.key());
+            } else if (request instanceof Request.Apply apply
+                    && apply.command() instanceof Command.DeleteRecord delete) {
+                written.add(delete.key());
+            }
+        }
+        return reads.subList(0, Math.min(reads.size(), MAX_SHARED_READS));
+    }
+
+    private List<Request> firstRequests() {
+        lock.lock();
+        try {
+            return requests.stream().limit(MAX_COMMANDS).toList();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    void removeAnswered(Set<Request.ReadRecord> reads) {
+        change(() -> requests.removeIf(request -> request instanceof Request.ReadRecord read && reads.contains(read)));
+    }
+
+    static boolean isOfJob(Request.ReadRecord read) {
+        return read.key().startsWith(JobAndPoolNames.ONCE_PREFIX);
     }
 
     int size() {

@@ -217,6 +217,14 @@ final class PostgresSessionHandler implements AutoCloseable {
             Response ended = new Response.EngineEvent(end.sequence(), new Event.SessionEnded(0, EndReason.CLOSED));
             exchange("end", List.of(), true, List.of(ended));
             sessionEnded = true;
+        } else if (request instanceof Request.ReadRecord read && PostgresRequestQueue.isOfJob(read)) {
+            Map<Request.ReadRecord, Response> responses =
+                    PostgresQueryHandler.readTogether(database, queue.readsToShareWith(read));
+            queue.removeAnswered(responses.keySet());
+            // The reads of one periodic job are not all followed by a request, so its next call must not wait for them.
+            expected = queue.size() == 0 ? 0 : queue.size() + (waiting.isEmpty() ? responses.size() : 0);
+            sink.deliver(appliedFrame, List.copyOf(responses.values()));
+            sessionState.recordSuccess(session, 0);
         } else {
             sink.deliver(appliedFrame, List.of(PostgresQueryHandler.handle(database, request)));
             sessionState.recordSuccess(session, 0);

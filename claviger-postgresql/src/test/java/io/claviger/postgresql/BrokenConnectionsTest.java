@@ -13,6 +13,8 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -122,6 +124,37 @@ class BrokenConnectionsTest {
             server.sql("SELECT " + schema + ".unlock('a')");
 
             await("the loss").until(() -> !held.isValid());
+        }
+    }
+
+    @Test
+    void P14_jobsThatShareTheirReadsRunOnce_despiteCutConnections() throws Exception {
+        ExecutorService threads = Executors.newFixedThreadPool(16);
+        try (FaultProxy proxy = proxy();
+                LockClient client = through(proxy).build().connect()) {
+            for (int cut = 0; cut < 12; cut++) {
+                proxy.cutAfter(
+                        cut % 2 == 0 ? Direction.TO_SERVER : Direction.TO_CLIENT,
+                        400L * (cut + 1),
+                        FaultProxy.Ending.RST);
+                AtomicInteger runs = new AtomicInteger();
+                List<Callable<Boolean>> calls = new ArrayList<>();
+                for (int call = 0; call < 32; call++) {
+                    String key = cut + "-" + call % 16;
+                    calls.add(() -> client.once("invoice/" + key, key)
+                            .call(attempt -> {
+                                runs.incrementAndGet();
+                                return key;
+                            })
+                            .equals(Optional.of(key)));
+                }
+                for (Future<Boolean> hasOwnResult : threads.invokeAll(calls)) {
+                    assertThat(hasOwnResult.get()).isTrue();
+                }
+                assertThat(runs).hasValue(16);
+            }
+        } finally {
+            threads.shutdownNow();
         }
     }
 }
