@@ -11,6 +11,7 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.gate.Operation;
 import io.claviger.server.sequencer.CommandSequencer;
+import io.claviger.wire.ProtocolTexts;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
@@ -73,7 +74,11 @@ public final class SessionQueries {
                             int total = all.sessions().size();
                             int matching = found.size();
                             int waiting = all.waiting().size();
+                            long writes = all.sessions().stream()
+                                    .filter(SessionQueries::remembersWrite)
+                                    .count();
                             long clients = all.sessions().stream()
+                                    .filter(session -> !remembersWrite(session))
                                     .map(SessionView::label)
                                     .distinct()
                                     .count();
@@ -86,10 +91,16 @@ public final class SessionQueries {
                                             .map(session -> Views.Session.of(
                                                     labelFormat, session, machine.claims(session.id(), MAX_CLAIMS)))
                                             .toList(),
-                                    clients));
+                                    clients,
+                                    writes));
                         },
                         executor)
                 .thenCompose(Function.identity());
+    }
+
+    /** Returns whether a session only keeps the reply to a write (H6). Other HTTP sessions exist for a lock. */
+    private static boolean remembersWrite(SessionView session) {
+        return session.claims() == 0 && session.label().contains(ProtocolTexts.httpLabel(""));
     }
 
     private record SessionListing(List<SessionView> sessions, Set<Long> waiting) {}

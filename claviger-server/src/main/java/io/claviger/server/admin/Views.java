@@ -165,7 +165,14 @@ final class Views {
         }
     }
 
-    record Sessions(long timeMillis, int total, int found, int waiting, List<Session> sessions, long clients) {}
+    record Sessions(
+            long timeMillis,
+            int total,
+            int found,
+            int waiting,
+            List<Session> sessions,
+            long clients,
+            long recentWrites) {}
 
     record Session(
             String id,
@@ -175,7 +182,8 @@ final class Views {
             @Nullable Double endsInSeconds,
             int claims,
             List<String> holds,
-            List<String> waitsFor) {
+            List<String> waitsFor,
+            boolean kept) {
         static Session of(SessionLabelFormat labelFormat, SessionView session, List<SessionClaim> claims) {
             return new Session(
                     SessionIdFormat.format(session.id()),
@@ -185,7 +193,8 @@ final class Views {
                     secondsLeft(session.leftNanos()),
                     session.claims(),
                     names(claims, true),
-                    names(claims, false));
+                    names(claims, false),
+                    session.kind() == SessionKind.KEPT);
         }
 
         private static List<String> names(List<SessionClaim> claims, boolean held) {

@@ -82,7 +82,16 @@ function SessionRow({session}) {
     <td class="w1"><${Names} names=${holds} total=${session.claims - waits.length} /></td>
     <td class="w1 wait"><${Names} names=${waits} total=${waits.length} /></td>
     <td class="num w1">${whole(lasting(session.age_seconds))}</td>
-    <td class="num w2 dim" title="Unless the client renews the session">${left(session.ends_in_seconds) || 'with its connection'}</td></tr>`;
+    <td class="num w2 dim" title="Unless the client renews the session">${left(session.ends_in_seconds)
+      || (session.kept ? 'with its locks' : 'with its connection')}</td></tr>`;
+}
+
+function SessionCounts({data: {total, clients, recent_writes: writes}}) {
+  const sentences = [
+    clients && `${many(total - writes, 'session belongs', 'sessions belong')} to ${many(clients, 'client')}, judging by the labels.`,
+    writes && `${many(writes, 'session only remembers', 'sessions only remember')} a write, and will end within a minute.`,
+  ];
+  return html`<p class="sub">${sentences.filter(Boolean).join(' ')}<br />${SESSION_PER_REQUEST}</p>`;
 }
 
 export const sessions = {
@@ -98,8 +107,7 @@ export const sessions = {
     const top = html`<${Top} title="Sessions" label="Search program, host or user">
       <${Chip} label="All" n=${data.total} set=${{waiting: ''}} on=${!waiting} />
       <${Chip} label="Waiting" n=${data.waiting} set=${{waiting: 'true'}} on=${waiting} /><//>
-      ${data.clients < data.total && html`<p class="sub">
-        ${`${count(data.total)} sessions belong to ${many(data.clients, 'client')}, judging by their labels. ${SESSION_PER_REQUEST}`}</p>`}`;
+      ${data.clients < data.total && html`<${SessionCounts} data=${data} />`}`;
     if (!data.found) {
       return html`${top}${route.p.size ? html`<${Nothing} what="session" where="Programs, hosts and users are searched." />`
         : html`<div class="center"><h1>No client is connected</h1><p class="dim">A session appears here when a client connects.</p></div>`}`;

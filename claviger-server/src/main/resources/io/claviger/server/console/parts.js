@@ -100,7 +100,8 @@ export const Roles = () => html`<h2>Roles of ${state.me.name}</h2><dl class="fac
 /** Whether the caller may do everything. Only then is an example with an invented name sure to work. */
 export const isAdministrator = () => state.me.allow['*']?.includes('admin');
 
-export const SESSION_PER_REQUEST = 'Python, Node and other HTTP clients have a session for each lock that they hold or wait for.';
+export const SESSION_PER_REQUEST = 'Python, Node and other HTTP clients have a session for each lock that they hold or wait for,'
+  + ' and for each record that they wrote in the last minute.';
 
 /** The page without locks. */
 export const First = () => isAdministrator() ? html`<${Unused} />` : html`<div class="center"><h1>No lock is held</h1>

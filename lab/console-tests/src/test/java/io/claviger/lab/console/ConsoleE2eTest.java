@@ -13,6 +13,7 @@ import io.claviger.LockOptions;
 import io.claviger.client.DetachedLockClient;
 import io.claviger.client.RemoteConfig;
 import io.claviger.engine.OwnerKey;
+import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.Once;
@@ -238,6 +239,15 @@ class ConsoleE2eTest extends BrowserTest {
 
     @Test
     void theSessionsOfHttpRequestsAreCountedByClient() {
+        server.close();
+        server = TestServer.builder().http().manualClock().start();
+        for (int i = 0; i < 5; i++) {
+            RequestOptions write = RequestOptions.create()
+                    .setHeader("Idempotency-Key", UUID.randomUUID().toString())
+                    .setData("value");
+            assertThat(page.request().put(server.httpUri() + "/api/v1/record?key=mode", write))
+                    .isOK();
+        }
         for (int i = 0; i < 24; i++) {
             Map<String, Object> request = Map.of(
                     "name", "api", "limit", 30, "ttl_seconds", 600, "label", "ada@web-" + i % 3 + " pid 7 worker.py");
@@ -249,10 +259,11 @@ class ConsoleE2eTest extends BrowserTest {
         }
 
         visit("");
-        assertShows(main(), "24 sessions are open. Python, Node and other HTTP clients have a session for each lock");
+        assertShows(main(), "29 sessions are open. Python, Node and other HTTP clients have a session for each lock");
         shoot("http-overview");
         visit("sessions");
-        assertShows(main(), "24 sessions belong to 3 clients");
+        assertShows(main(), "24 sessions belong to 3 clients, judging by the labels. 5 sessions only remember a write");
+        assertShows(page.locator("tbody tr").first(), "with its locks");
         shoot("http-sessions");
     }
 
