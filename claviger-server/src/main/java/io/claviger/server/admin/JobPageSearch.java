@@ -5,6 +5,7 @@ import io.claviger.engine.RecordView;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.once.JobRun;
+import io.claviger.once.JobRunRecord;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -49,8 +50,9 @@ final class JobPageSearch {
             int attempts,
             long startedMillis,
             @Nullable Double durationSeconds,
-            @Nullable Integer exitStatus) {
-        static Run of(JobRun run) {
+            @Nullable Integer exitStatus,
+            @Nullable String reason) {
+        static Run of(JobRun run, Optional<String> reason) {
             return new Run(
                     run.key(),
                     run.state().word(),
@@ -58,11 +60,16 @@ final class JobPageSearch {
                     run.attempts(),
                     run.started().toEpochMilli(),
                     run.duration().map(length -> length.toMillis() / 1e3).orElse(null),
-                    run.exitStatus().isPresent() ? run.exitStatus().getAsInt() : null);
+                    run.exitStatus().isPresent() ? run.exitStatus().getAsInt() : null,
+                    reason.orElse(null));
+        }
+
+        Run withoutReason() {
+            return new Run(key, state, host, attempts, startedMillis, durationSeconds, exitStatus, null);
         }
 
         Run abandoned() {
-            return new Run(key, JobRun.State.ABANDONED.word(), host, attempts, startedMillis, null, null);
+            return new Run(key, JobRun.State.ABANDONED.word(), host, attempts, startedMillis, null, null, null);
         }
     }
 
@@ -154,8 +161,11 @@ final class JobPageSearch {
                 .filter(run -> run.name().startsWith(prefix) && run.name().compareTo(afterName) > 0)
                 .ifPresent(run -> {
                     List<FoundRun> runs = jobs.computeIfAbsent(run.name(), name -> new ArrayList<>());
+                    Optional<String> reason = run.state() == JobRun.State.FAILED
+                            ? JobRunRecord.of(entry).flatMap(JobRunRecord::reason)
+                            : Optional.empty();
                     runs.add(new FoundRun(
-                            Run.of(run), run.state() == JobRun.State.RUNNING, run.token(), entry.version()));
+                            Run.of(run, reason), run.state() == JobRun.State.RUNNING, run.token(), entry.version()));
                     runs.sort(NEWEST_FIRST);
                     if (runs.size() > RUNS_PER_JOB) {
                         runs.remove(RUNS_PER_JOB);

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,7 +80,7 @@ public final class JobStatusQueries {
                             .map(idle -> new IdleStarts(
                                     idle.count(), idle.host(), idle.last().toEpochMilli()))
                             .orElse(null),
-                    JobPageSearch.Run.of(job.lastRun()),
+                    JobPageSearch.Run.of(job.lastRun(), job.reason()),
                     runs);
         }
 
@@ -117,7 +118,7 @@ public final class JobStatusQueries {
             return page -> {
                 JobDetailsReader details = new JobDetailsReader(records);
                 window.names((page - 1) * AdminConsoleService.PAGE_SIZE, AdminConsoleService.PAGE_SIZE)
-                        .forEach(name -> details.addWithRuns(name, MAX_RUNS_LENGTH));
+                        .forEach(name -> details.addWithRuns(name, details::forPage));
                 return details.listing(window);
             };
         }
@@ -139,7 +140,7 @@ public final class JobStatusQueries {
         @Override
         public IntFunction<Object> run(RecordScanner records) {
             JobDetailsReader details = new JobDetailsReader(records);
-            Optional<JobStatus> job = details.addWithRuns(name, Integer.MAX_VALUE);
+            Optional<JobStatus> job = details.addWithRuns(name, UnaryOperator.identity());
             Optional<JobStatus.State> state =
                     job.filter(found -> found.mutedUntil().isEmpty()).map(JobStatus::state);
             return page -> new Listing(
@@ -177,11 +178,11 @@ public final class JobStatusQueries {
                     .ifPresent(job -> jobs.add(Job.of(job, true, List.of())));
         }
 
-        Optional<JobStatus> addWithRuns(String name, int maxLength) {
+        Optional<JobStatus> addWithRuns(String name, UnaryOperator<List<JobPageSearch.Run>> shorten) {
             RecentJobRuns runs = new RecentJobRuns(name);
             return status(name, JobStatusScanner.Scope.ALL, runs::add).map(found -> {
                 JobStatus job = found.watchedStatus();
-                jobs.add(Job.of(job, found.isWatched(), fitting(runs.of(job, records.engine()), maxLength)));
+                jobs.add(Job.of(job, found.isWatched(), shorten.apply(runs.of(job, records.engine()))));
                 return job;
             });
         }
@@ -200,11 +201,14 @@ public final class JobStatusQueries {
                     .findFirst();
         }
 
-        private List<JobPageSearch.Run> fitting(List<JobPageSearch.Run> runs, int maxLength) {
+        /** Shortens the runs for a page of many jobs. Their reasons alone could exceed its limit. */
+        List<JobPageSearch.Run> forPage(List<JobPageSearch.Run> all) {
+            List<JobPageSearch.Run> runs =
+                    all.stream().map(JobPageSearch.Run::withoutReason).toList();
             int length = 0;
             for (int i = 0; i < runs.size(); i++) {
                 length += runs.get(i).key().length() + runs.get(i).host().length();
-                if (length > maxLength) {
+                if (length > MAX_RUNS_LENGTH) {
                     complete = false;
                     return List.copyOf(runs.subList(0, i));
                 }

@@ -47,7 +47,7 @@ final class RecentJobRuns {
     /** Returns the runs, the newest first. Blocks. */
     List<JobPageSearch.Run> of(JobStatus job, RecordScanner.BlockingEngine engine) {
         if (last.isEmpty() && job.hasRun()) {
-            last.add(new JobRunRecord(job.lastRun(), job.occurrence(), 0, Optional.empty(), true));
+            last.add(new JobRunRecord(job.lastRun(), job.occurrence(), 0, Optional.empty(), true, job.reason()));
         }
         List<JobPageSearch.Run> runs = new ArrayList<>();
         job.occurrence()
@@ -60,7 +60,7 @@ final class RecentJobRuns {
                 runs.addAll(missedBetween(own.get(), later.get()));
             }
             JobRun run = record.run();
-            runs.add(JobPageSearch.Run.of(isAbandoned(run, job, engine) ? run.abandoned() : run));
+            runs.add(JobPageSearch.Run.of(isAbandoned(run, job, engine) ? run.abandoned() : run, record.reason()));
             later = own.isPresent() ? own : later;
         }
         return runs.stream().limit(Occurrence.KEPT_RUNS).toList();
@@ -94,7 +94,7 @@ final class RecentJobRuns {
         return LongStream.iterate(isRegular ? Math.max(0, span.dividedBy(gap)) : 0, gaps -> gaps >= 0, gaps -> gaps - 1)
                 .limit(Occurrence.KEPT_RUNS)
                 .mapToObj(gaps -> after.next().plus(gap.multipliedBy(gaps)))
-                .map(time -> new JobPageSearch.Run("", "missed", "", 0, time.toEpochMilli(), null, null))
+                .map(time -> new JobPageSearch.Run("", "missed", "", 0, time.toEpochMilli(), null, null, null))
                 .toList();
     }
 

@@ -30,6 +30,9 @@ function condition({state: word, last_run: run, overdue_since_millis: since}) {
   return word === 'running' && run.attempts > 1 ? `running, attempt ${count(run.attempts)}` : word;
 }
 
+/** The reason in a list of jobs. The job's own page has room for all of it. */
+const LastReason = ({job: {last_run: {reason}}}) => reason && html`<div class="dim one" title=${reason}>${shown(reason)}</div>`;
+
 const lastSuccess = job => job.last_success_millis == null ? 'never' : when(job.last_success_millis);
 
 function due(job) {
@@ -55,7 +58,7 @@ const Legend = () => html`<p class="legend">${Object.entries(BARS).map(([name, w
 // ---------- All jobs
 
 const JobRow = ({job}) => html`<tr data-row>
-  <td><${JobLink} name=${job.name} /><div class="under"><${Bars} runs=${job.runs} /></div></td>
+  <td><${JobLink} name=${job.name} /><${LastReason} job=${job} /><div class="under"><${Bars} runs=${job.runs} /></div></td>
   <td class=${alarm(job)} title=${job.failure}>${isMuted(job) ? 'muted' : condition(job)}<div class="under one">${due(job)}</div></td>
   <td class="w1 gauge"><${Bars} runs=${job.runs} /></td><td class="num w2">${took(job.last_run)}</td>
   <td class="w2" title=${[job.schedule, job.zone].filter(Boolean).join(' in ')}><code>${shown(job.schedule ?? '')}</code></td>
@@ -102,10 +105,11 @@ export const jobs = {
 
 const RunRow = ({run}) => html`<tr>
   <td>${when(run.started_millis)}${run.key && html`<div class="under one">${shown(run.key)}</div>
-    <div class="under one">on ${shown(run.host)}</div>`}</td>
+    <div class="under one">on ${shown(run.host)}</div>`}${run.reason && html`<div class="under">${shown(run.reason)}</div>`}</td>
   <td class="w1"><${Name} text=${run.key} /></td><td class=${style(run.state)}>${outcome(run)}</td>
   <td class="w1" title=${run.host}>${shown(run.host)}</td>
-  <td class=${run.attempts > 1 ? 'num w1 wait' : 'num w1'}>${run.attempts > 0 && count(run.attempts)}</td><td class="num">${took(run)}</td></tr>`;
+  <td class=${run.attempts > 1 ? 'num w1 wait' : 'num w1'}>${run.attempts > 0 && count(run.attempts)}</td><td class="num">${took(run)}</td></tr>
+  ${run.reason && html`<tr class="reason"><td class="w1" colspan="6">${shown(run.reason)}</td></tr>`}`;
 
 function Facts({job}) {
   const tolerance = job.tolerance_seconds || job.configured_tolerance_seconds;
@@ -124,7 +128,7 @@ function StatusLine({job}) {
   const {failure, idle_starts: idle} = job;
   return html`<p class="why"><span class=${alarm(job)}>This job ${job.state === 'failed' ? 'has' : 'is'} ${condition(job)}.</span>
     ${isMuted(job) && ' It is muted, so it raises no alert.'}
-    ${failure && html`${' '}${shown(failure[0].toUpperCase() + failure.slice(1))}.`}
+    ${failure && html`${' '}${shown(failure[0].toUpperCase() + failure.slice(1).replace(/\.$/, ''))}.`}
     ${idle && html`${' '}${many(idle.count, 'start')} did nothing, the last ${when(idle.last_millis)} on ${shown(idle.host)}.
       ${' '}Does its scheduler have another schedule or zone?`}</p>`;
 }
@@ -189,7 +193,8 @@ export function TroubledJobs() {
   return html`<section class="troubled"><h1 class="lead">${title.filter(Boolean).join(', and ')}</h1>
     <p class="sub">This counts only jobs with a watched schedule. <a href="#/jobs">Jobs</a> lists the others too.</p>
     <${Table} columns=${[[''], ['', 176], ['w1', 176]]} head=${[['', 'Job'], ['', 'State'], ['w1', 'Due']]}>
-      <tbody>${response.jobs.slice(0, SHOWN_TROUBLED).map(each => html`<tr key=${each.name} data-row><td><${JobLink} name=${each.name} /></td>
+      <tbody>${response.jobs.slice(0, SHOWN_TROUBLED).map(each => html`<tr key=${each.name} data-row>
+        <td><${JobLink} name=${each.name} /><${LastReason} job=${each} /></td>
         <td class="bad">${condition(each)}</td><td class="dim w1">${due(each)}</td></tr>`)}</tbody><//>
     ${hidden > 0 && html`<a class="more" href="#/jobs">${many(hidden, 'more job')}</a>`}</section>`;
 }

@@ -151,6 +151,28 @@ class JobListingsTest {
     }
 
     @Test
+    void O36_failedRunsHaveTheirReasons_whichCostAPageNoRuns() {
+        String reason = "x".repeat(255);
+        for (int i = 0; i < 30; i++) {
+            put(JobAndPoolNames.onceRecord("job", "" + i), run("failed", 1, now - i) + "&reason=" + reason);
+        }
+
+        JobStatusQueries.Job listed = page(1).jobs().get(0);
+        assertThat(listed.lastRun().reason()).isEqualTo(reason);
+        assertThat(listed.runs()).hasSize(30).allMatch(run -> run.reason() == null);
+        assertThat(((JobStatusQueries.Listing) states.one("job").join())
+                        .jobs()
+                        .get(0)
+                        .runs())
+                .map(JobPageSearch.Run::reason)
+                .containsOnly(reason);
+        JobPageSearch.Jobs all =
+                (JobPageSearch.Jobs) scans.submit(Caller.UNRESTRICTED, new JobPageSearch.Scan("", ""), 1)
+                        .join();
+        assertThat(all.jobs().get(0).runs()).map(JobPageSearch.Run::reason).containsOnly(reason);
+    }
+
+    @Test
     void O15_aFilterPagesThroughOneState_andKeepsTheCounts() {
         for (int i = 100; i < 400; i++) {
             putRun("job" + i, i % 2 == 0 ? "failed" : "succeeded");

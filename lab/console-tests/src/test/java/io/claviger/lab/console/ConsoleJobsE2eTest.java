@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.ColorScheme;
+import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.cli.Main;
 import io.claviger.engine.Command;
@@ -14,6 +15,7 @@ import io.claviger.fixtures.server.TestServer;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
+import io.claviger.once.Attempt;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.JobRuns;
 import io.claviger.once.Occurrence;
@@ -144,6 +146,33 @@ class ConsoleJobsE2eTest extends BrowserTest {
         shootAll("jobs-filtered");
         visit("jobs?show=muted");
         assertShows(main(), "No job matches");
+    }
+
+    @Test
+    void O36_aFailedRunShowsItsReason_asText() throws Exception {
+        LockClient client = client("cron", "web1");
+        String reason = "gzip: No space left on device <img src=x onerror=alert(1)> " + "/backups".repeat(20);
+        history(client, "backup", 720, "sss--");
+        for (int ago = 1; ago >= 0; ago--) {
+            Once once = client.onceAt("backup", day(ago), day(ago - 1));
+            try (Lease lease = once.lock().acquire()) {
+                ((Attempt) once.begin(lease).join())
+                        .exitedWith(1, ago == 0 ? reason : "<b>timeout</b>")
+                        .join();
+            }
+        }
+
+        for (String view : List.of("", "jobs", "job/backup")) {
+            page.navigate("about:blank");
+            visit(view);
+            assertShows(page.locator("tbody").first(), reason);
+            assertThat(page.locator("main table img, main table b, .why img")).hasCount(0);
+            shootAll("reason-" + view.replace('/', '-'));
+        }
+        assertThat(page.locator(".reason")).hasText(new String[] {reason, "<b>timeout</b>"});
+        assertThat(page.request().get(server.httpUri() + "/metrics").text())
+                .contains("claviger_sessions")
+                .doesNotContain("No space");
     }
 
     @Test
