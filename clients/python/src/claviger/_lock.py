@@ -308,8 +308,8 @@ class Lockable(Generic[L]):
             claim.submit(claim.end)
         return ending, [each.claim for each in own if each.claim is not None]
 
-    def _with_epilogue(self: S, epilogue: Epilogue, timeout: float) -> S:
-        lock = self._waiting(timeout)
+    def _with_epilogue(self: S, epilogue: Epilogue, wait_limit: float) -> S:
+        lock = self._waiting(min(self._timeout, wait_limit))
         lock._epilogue = epilogue
         return lock
 

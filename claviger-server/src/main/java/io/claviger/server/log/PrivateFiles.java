@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
@@ -54,12 +56,22 @@ public final class PrivateFiles {
         setMode(file, FILE.value());
     }
 
-    /** Renames a file atomically. If it replaces another file, it takes that one's mode. */
+    /** Renames a file atomically. If it replaces another file, it takes that one's group and mode. */
     public static void rename(Path from, Path to) throws IOException {
         if (Files.isRegularFile(to)) {
-            setMode(from, Files.getPosixFilePermissions(to));
+            PosixFileAttributes replaced = Files.readAttributes(to, PosixFileAttributes.class);
+            setGroup(from, replaced.group());
+            setMode(from, replaced.permissions());
         }
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private static void setGroup(Path file, GroupPrincipal group) {
+        try {
+            Files.setAttribute(file, "posix:group", group, LinkOption.NOFOLLOW_LINKS);
+        } catch (IOException refused) {
+            log.debug("Cannot give {} to the group {}, of which this user may be no member", file, group, refused);
+        }
     }
 
     private static void setMode(Path file, Set<PosixFilePermission> mode) {
