@@ -38,7 +38,7 @@ import java.util.Optional;
             "Once per night, with this line in the crontab of every host:",
             "  0 3 * * *  claviger run --once-per '0 3 * * *' nightly -- ./backup.sh",
             "Quote a line with |, > or &&, or every host runs its rest without the lock:",
-            "  claviger run nightly -- bash -o pipefail -c 'dump | gzip > backup.gz'",
+            "  claviger run db -- bash -o pipefail -c 'dump | gzip > new && upload new'",
             ""
         },
         usage = "claviger run [options] NAME... -- COMMAND [ARGUMENT...]",
