@@ -88,8 +88,7 @@ export interface JobOptions extends LeaseOptions {
   attempts?: number;
   /**
    * Retries in an outage for an hour, or until the job's next time, whatever timeouts are set. The job also tries for
-   * an hour to record its success. `timeoutMs` still limits the wait for a taken lock. It counts from the start of the
-   * call, but the job tries at least once after an outage.
+   * an hour to record its success. `timeoutMs` still limits the wait for a taken lock. It begins again with each retry.
    */
   outlastOutages?: boolean;
   /**

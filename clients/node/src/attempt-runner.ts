@@ -44,7 +44,6 @@ export interface JobPlan {
 /** Runs and records one caller's attempt of a job (O1 to O4). No signal ends a write, so none can hide a success. */
 export class AttemptRunner {
   readonly #recordKey: string;
-  readonly #createdAt = steady();
   /** Whether the task was called. Until then, `run` may be retried. */
   hasBegun = false;
   /** By its token, the record that each unstarted attempt replaces. An outage can keep it from being rolled back. */
@@ -73,12 +72,9 @@ export class AttemptRunner {
    * @param gaveUp is called if the lock stays taken. It must not reject.
    */
   async run(task: Task, limitMs: number, gaveUp?: () => Promise<unknown>): Promise<Outcome> {
-    // An outage can use up the job's timeout, which then leaves a single try.
-    const elapsedMs = this.plan.outlastOutages ? Math.floor(steady() - this.#createdAt) : 0;
-    const timeoutMs = Math.min(Math.max(0, this.spec.timeoutMs - elapsedMs), limitMs);
     let grant;
     try {
-      grant = await take(this.context, { ...this.spec, timeoutMs });
+      grant = await take(this.context, { ...this.spec, timeoutMs: Math.min(this.spec.timeoutMs, limitMs) });
     } catch (failure) {
       if (!(failure instanceof LockBusyError)) throw failure;
       // The holder may be a later run (O8).

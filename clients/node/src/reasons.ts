@@ -9,7 +9,7 @@ const MAX_CAUSES = 20;
 const OMISSION = ' ... ';
 
 const ESCAPE = '\x1b';
-const COLOR = new RegExp(`${ESCAPE}\\[[0-9;?]*[A-Za-z]`, 'g');
+const COLOR = new RegExp(`${ESCAPE}(?:\\[[0-9;?]*|\\()[A-Za-z]`, 'g');
 const PEM =
   /-----BEGIN[ +%0-9A-Z]{1,64}-----[^']*?(?:-----END[ +%0-9A-Z]{1,64}-----(?:\r\n|[\n-\r\x85\u2028\u2029])?|(?=')|$)/;
 const PEM_OR_HANDLE_IN_BASE64 = /(?:LS0tLS1CRUdJT|Y2xhdmlnZXItaGFuZGxl)[\w+/=\r\n]*/;
@@ -48,15 +48,21 @@ export function reasonOfText(text: string): string {
 
 function withRootCause(failure: unknown): string {
   let root = failure;
-  for (let depth = 1; depth < MAX_CAUSES && isObject(root); depth++) root = root.cause ?? root;
+  for (let depth = 1; depth < MAX_CAUSES && isObject(root); depth++) root = causeOf(root) ?? root;
   const [outer, inner] = [describe(failure), describe(root)];
   return outer.includes(inner) ? outer : `${outer}; caused by ${inner}`;
+}
+
+/** In VError, `cause` is a method, and the message already includes the causes. */
+function causeOf(failure: Record<string, unknown>): unknown {
+  if (typeof failure.cause === 'function') return undefined;
+  return failure.cause ?? (failure instanceof AggregateError ? failure.errors[0] : undefined);
 }
 
 function describe(failure: unknown): string {
   const message = isObject(failure) ? failure.message : failure;
   const text = typeof message === 'string' || typeof message === 'number' ? String(message) : '';
-  return text.trim() ? `${typeOf(failure)}: ${beginning(text)}` : typeOf(failure);
+  return text.trim() ? `${typeOf(failure)}: ${reasonOfText(text)}` : typeOf(failure);
 }
 
 /** Many subclasses inherit the name `Error`. The `name` of another object may be private data. */
@@ -64,6 +70,9 @@ function typeOf(failure: unknown): string {
   if (!isObject(failure)) return failure === null ? 'null' : typeof failure;
   const isError = types.isNativeError(failure) || failure instanceof Error;
   const name = isError && failure.name !== 'Error' ? failure.name : failure.constructor.name;
+  // Errors of the system have no class of their own.
+  if (isError && typeof failure.code === 'string' && /^E[A-Z_]+$/.test(failure.code))
+    return `${name} [${failure.code}]`;
   return name || (isError ? 'Error' : 'object');
 }
 

@@ -48,6 +48,8 @@ test('O36 any thrown value has a type, and only the setting adds its message', a
   for (const [failure, type, more] of [
     [new BackupError('s3://id:secret@b', { cause }), 'BackupError', ': s3://id:***@b; caused by RangeError: disk full'],
     [cyclic, 'Error', ': again'],
+    [new AggregateError([cause]), 'AggregateError', '; caused by RangeError: disk full'],
+    [Object.assign(new Error('full', { cause: () => {} }), { code: 'ENOSPC' }), 'Error [ENOSPC]', ': full'],
     [new DOMException('late', 'TimeoutError'), 'TimeoutError', ': late'],
     [Object.defineProperty(new TypeError(), 'message', { get: assert.fail }), 'TypeError', ''],
     [{ name: 'private', message: 'declined' }, 'Object', ': declined'],

@@ -163,7 +163,7 @@ class Client:
             all its attempts. None keeps it for ever.
         outlast_outages: True retries in an outage for an hour, or until the job's next time, whatever timeouts are set.
             The job also tries for an hour to record its success. `timeout` still limits the wait for a taken lock. It
-            counts from the start of the call, but the job tries at least once after an outage.
+            begins again with each retry.
         record_error_messages: a failed run records the type of its exception. True adds the message, and the root cause
             of `raise ... from`, in up to 255 characters. Keys and passwords in URLs are masked. Other secrets would
             reach every reader of the record and of an alert.

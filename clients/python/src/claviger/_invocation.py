@@ -31,7 +31,6 @@ class JobInvocation:
         current: str | Occurrence,
         *,
         watched: bool,
-        timeout: float,
         outlasts_outages: bool,
         records_messages: bool,
     ) -> None:
@@ -44,7 +43,7 @@ class JobInvocation:
         """By its token, the record that an earlier runner has perhaps replaced by an attempt that never began."""
         self.outlasts_outages = outlasts_outages
         self.records_messages = records_messages
-        self._context, self._name, self._timeout = context, name, timeout
+        self._context, self._name = context, name
         self._time = time.time() + context.clock_offset()
         self._began = self._clock()
         self._failed_at = self._outage_ends = -math.inf
@@ -54,12 +53,6 @@ class JobInvocation:
         """The time for which a runner may still wait for the lock (O8)."""
         limit = math.inf if self.occurrence is None else self.occurrence.wait_limit(self._time)
         return max(0.001, round(self._began + limit - self._clock(), 3))
-
-    @property
-    def lock_timeout(self) -> float:
-        """The timeout of the next request. An outage can use up the job's timeout, which then leaves a single try."""
-        elapsed = self._clock() - self._began if self.outlasts_outages else 0
-        return min(self.wait_limit, max(0, self._timeout - round(elapsed, 3)))
 
     def record(self, store: RecordStore, *, has_given_up: bool = False) -> None:
         """Writes the record of the start if the job has no summary. A failure never keeps it from running (O12).

@@ -207,7 +207,6 @@ class Once:
             lock.name,
             current,
             watched=self._watched,
-            timeout=lock._timeout,
             outlasts_outages=self._outlasts_outages or (has_no_timeout and isinstance(current, Occurrence)),
             records_messages=self._records_messages,
         )
@@ -217,7 +216,7 @@ class Once:
         if invocation.is_unknown:
             _records.run(self._shares, invocation.record, 0)
         try:
-            with self._lock._with_epilogue(runner, invocation.lock_timeout) as lease:
+            with self._lock._with_epilogue(runner, invocation.wait_limit) as lease:
                 outcome = runner.begin(lease).result()
                 if outcome is None:
                     with _within(lease):
@@ -235,7 +234,7 @@ class Once:
         if invocation.is_unknown:
             await _records.run_async(self._shares, invocation.record, 0)
         try:
-            async with self._lock._with_epilogue(runner, invocation.lock_timeout) as lease:
+            async with self._lock._with_epilogue(runner, invocation.wait_limit) as lease:
                 outcome = await runner.begin(lease).result_async()
                 if outcome is None:
                     with _within(lease):

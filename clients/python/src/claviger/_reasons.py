@@ -17,7 +17,7 @@ _MAX_CAUSES = 20  # Causes can form a cycle.
 _OMISSION = " ... "
 _BLANKS = ("Cc", "Cs", "Zs", "Zl", "Zp")
 
-_COLOR = r"\x1b\[[0-9;?]*[A-Za-z]"
+_COLOR = r"\x1b(?:\[[0-9;?]*|\()[A-Za-z]"
 _PEM_LABEL = "[ +%0-9A-Z]{1,64}-----"
 _PEM = rf"-----BEGIN{_PEM_LABEL}[^']*?(?:-----END{_PEM_LABEL}(?:\r\n|[\n-\r\x85\u2028\u2029])?|(?=')|\Z)"
 _PEM_OR_HANDLE_IN_BASE64 = r"(?:LS0tLS1CRUdJT|Y2xhdmlnZXItaGFuZGxl)[\w+/=\r\n]*"
@@ -54,18 +54,20 @@ def of_text(text: str) -> str:
 
 
 def _with_root_cause(failure: BaseException) -> str:
-    """Follows only `raise ... from`. The implicit context can be an unrelated exception, even one outside the task."""
+    """Follows `raise ... from` and groups. The implicit context can be an unrelated exception, even one outside the task."""
     root = failure
     for _ in range(_MAX_CAUSES - 1):
         if root.__cause__ is not None:
             root = root.__cause__
+        elif any(kind.__name__ == "BaseExceptionGroup" for kind in type(root).__mro__):
+            root = getattr(root, "exceptions", [root])[0]
     outer, inner = _described(failure), _described(root)
     return outer if inner in outer else f"{outer}; caused by {inner}"
 
 
 def _described(failure: BaseException) -> str:
     message = str(failure)
-    return f"{_type_of(failure)}: {_beginning(message)}" if message.strip() else _type_of(failure)
+    return f"{_type_of(failure)}: {of_text(message)}" if message.strip() else _type_of(failure)
 
 
 def _type_of(failure: BaseException) -> str:

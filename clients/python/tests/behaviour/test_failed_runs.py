@@ -1,5 +1,6 @@
 """The reason of a failed run, and the warnings about a task that ends in a misleading way."""
 
+import builtins
 import json
 import pickle
 import re
@@ -75,6 +76,12 @@ def test_O36_only_the_setting_adds_the_message_and_the_root_cause(client, name, 
     assert client.records.get(f".claviger/once/{name}/{KEY}").text.endswith("&reason=RuntimeError")
     fail(run, daily(client, name, record_error_messages=True), failure)
     assert recorded(client, name) == 2 * ["RuntimeError: no backup at s3://id:***@bucket; caused by OSError: disk full"]
+
+
+@pytest.mark.skipif(sys.version_info < (3, 11), reason="needs the groups of Python 3.11")
+def test_O36_a_group_with_a_long_message_keeps_its_first_cause():
+    group = builtins.ExceptionGroup(2000 * "word ", [OSError("disk full")])
+    assert _reasons.of(group, with_message=True).endswith("; caused by OSError: disk full")
 
 
 def test_O36_an_odd_exception_changes_no_outcome(client, name, run):

@@ -71,6 +71,7 @@ class ErrorLogTest {
             delimiterString = " => ",
             value = {
                 "true => none",
+                "dd if=/dev/zero count=1 >>log 2>/dev/null; printf a\\\\0b\\\\nclean >>log => clean",
                 "echo a >>log; echo b >>log => a | b",
                 "echo short >log => short",
                 "echo yesterday >log => yesterday",
@@ -85,7 +86,14 @@ class ErrorLogTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"rm -f log", "rm log; mkfifo log", "rm -r log; mkdir log", "printf 'a\\0b' >>log"})
+    @ValueSource(
+            strings = {
+                "rm -f log",
+                "mv log log.1; touch log",
+                "rm log; mkfifo log",
+                "rm -r log; mkdir log",
+                "printf 'a\\0b' >>log"
+            })
     void O36_anUnusableFileChangesNoResult(String script) throws Exception {
         assertThat(run(7, script)).contains("WARNING: no reason is recorded").hasLineCount(1);
         assertThat(reason()).isEqualTo("none");

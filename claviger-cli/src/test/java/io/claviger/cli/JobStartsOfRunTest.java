@@ -6,13 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.LockListener;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.Signals;
 import io.claviger.kv.Value;
+import io.claviger.spi.AcquireRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Queue;
 import java.util.UUID;
@@ -206,5 +209,24 @@ class JobStartsOfRunTest {
                 new String[] {claviger(0, "once ls"), claviger(0, "once ls --json"), claviger(1, "once check odd")}) {
             assertThat(printed).hasSizeLessThan(1_500).contains("hhh").doesNotContain("\u001b");
         }
+    }
+
+    @Test
+    void O21_anOutageDoesNotUseUpTheWait() throws Exception {
+        Queue<Duration> waits = new ConcurrentLinkedQueue<>();
+        LockListener listener = new LockListener() {
+            @Override
+            public Use requested(AcquireRequest request) {
+                waits.add(request.waitLimit().orElseThrow());
+                return new Use() {};
+            }
+        };
+        // The backoff alone takes a second.
+        failures.add(new UnavailableException("refused"));
+        InProcessCli start = InProcessCli.start(
+                connection -> opener.open(connection).withListener(listener),
+                "run --once v1 --wait 1s --outlast-outages job -- true".split(" "));
+        assertThat(start.status()).isZero();
+        assertThat(waits.remove()).isPositive();
     }
 }

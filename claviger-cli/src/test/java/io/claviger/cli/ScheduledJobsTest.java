@@ -138,7 +138,7 @@ class ScheduledJobsTest {
 
     @Test
     void O23_anExtraRunThatUsesUpTheComingRunPrintsTheRightCommand() throws Exception {
-        for (String name : List.of("job", "made-up")) {
+        for (String name : List.of("job", "secret", "made-up")) {
             Once monday = others.oncePer(name, CalendarPeriod.DAY)
                     .withClock(Clock.fixed(Instant.parse("2020-03-30T03:00:00Z"), ZoneOffset.UTC));
             try (Lease lease = monday.lock().acquire()) {
@@ -148,6 +148,9 @@ class ScheduledJobsTest {
         assertThat(claviger(0, "run --once-per day --tolerance=1h --again job -- test --once-per".split(" ")))
                 .contains("does not repeat the failed run '2020-03-30'", "claviger once forget job 2")
                 .endsWith("claviger run --once 2020-03-30 --again job -- test --once-per\n");
+        assertThat(claviger(0, "run --once-per day --again secret -- test db://u:pw@host".split(" ")))
+                .contains("the same command with --once 2020-03-30")
+                .doesNotContain("db://");
         assertThat(claviger(0, "run --once-per day --again job -- true".split(" ")))
                 .isEmpty();
         assertThat(claviger(0, "run --once 2020-03-30 --again made-up -- true".split(" ")))

@@ -19,7 +19,11 @@ public final class FailureReason {
 
     private static final String LINE_SEPARATOR = " | ";
     private static final String OMISSION = " ... ";
-    private static final String COLOR = "\\e\\[[0-9;?]*[A-Za-z]";
+    private static final String COLOR = "\\e(?:\\[[0-9;?]*|\\()[A-Za-z]";
+
+    /** Java and Node print the cause first, and then more lines than a reason has room for. */
+    private static final String STACK_FRAME = "\\s+(at \\S.*|\\.\\.\\. \\d+ .*)";
+
     private static final String BLANKS = "[\\p{Cc}\\p{Cs}\\p{Z}]+";
     private static final String SECRET_PARAMETER =
             "(?i)([?&;][\\w.-]{0,40}(?:key|token|secret|signature|sig|credential|pwd|passwd|password|pass|auth)=)[^\\s&'\"]+";
@@ -52,7 +56,7 @@ public final class FailureReason {
         return failure.getClass().getName()
                 + Optional.ofNullable(failure.getMessage())
                         .filter(message -> !message.isBlank())
-                        .map(message -> ": " + beginning(message))
+                        .map(message -> ": " + ofText(message))
                         .orElse("");
     }
 
@@ -68,9 +72,10 @@ public final class FailureReason {
      */
     public static String ofLog(String end, boolean isCut) {
         // The cut may have removed the start of a URL or of a key.
-        String whole = masked(isCut ? end.replaceFirst("^\\S+", "") : end)
+        String whole = masked(isCut ? end.replaceFirst("^[^\\s\"]+", "") : end)
                 .replaceFirst("(?s)^.*-----END[ 0-9A-Z]+-----", SecretMasker.HIDDEN);
         List<String> lines = whole.lines()
+                .filter(line -> !line.matches(STACK_FRAME))
                 .map(FailureReason::oneLine)
                 .filter(line -> !line.isEmpty())
                 .toList();
@@ -78,7 +83,9 @@ public final class FailureReason {
         while (first > 0 && joinedFrom(lines, first - 1).length() <= MAX_LENGTH) {
             first--;
         }
-        return shortened(joinedFrom(lines, first));
+        // A short last line, such as "Aborted", must not displace a long one with the cause.
+        boolean hasRoom = first > 0 && joinedFrom(lines, first).length() < MAX_LENGTH / 4;
+        return shortened(joinedFrom(lines, hasRoom ? first - 1 : first));
     }
 
     private static String joinedFrom(List<String> lines, int first) {

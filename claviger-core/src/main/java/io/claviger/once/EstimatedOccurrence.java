@@ -6,6 +6,7 @@ import java.time.ZoneId;
 import java.time.zone.ZoneRules;
 import java.util.List;
 import java.util.Optional;
+import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 import java.util.stream.Stream;
 
@@ -19,9 +20,13 @@ record EstimatedOccurrence(Occurrence estimate, Occurrence recorded) {
     private static final List<CronScheduleReader> READERS = loadReaders();
 
     private static List<CronScheduleReader> loadReaders() {
-        return ServiceLoader.load(CronScheduleReader.class, CronScheduleReader.class.getClassLoader()).stream()
-                .map(ServiceLoader.Provider::get)
-                .toList();
+        try {
+            return ServiceLoader.load(CronScheduleReader.class, CronScheduleReader.class.getClassLoader()).stream()
+                    .map(ServiceLoader.Provider::get)
+                    .toList();
+        } catch (ServiceConfigurationError removedByAMinimizer) {
+            return List.of();
+        }
     }
 
     /** Returns the occurrence with the next time of its cron schedule, or the estimate if no parser can read that. */

@@ -32,8 +32,16 @@ class FailureReasonTest {
 
     @Test
     void O36_aLogGivesItsLastWholeLines() {
-        assertThat(FailureReason.ofLog("x".repeat(250) + "\r\n\nwriting\rdisk full\n", false))
-                .isEqualTo("writing | disk full");
+        String half = "y".repeat(120);
+        assertThat(FailureReason.ofLog("x".repeat(250) + "\r\n\n" + half + "\rdisk full\n", false))
+                .isEqualTo(half + " | disk full");
+        assertThat(FailureReason.ofLog("x".repeat(250) + ": disk full\nAborted\n", false))
+                .hasSize(255)
+                .endsWith("disk full | Aborted");
+        assertThat(FailureReason.ofLog(
+                        "Error: disk full\n" + "\tat a.B.c(B.java:1)\n".repeat(30) + "\t... 3 more", false))
+                .isEqualTo("Error: disk full");
+        assertThat(FailureReason.ofLog("xx\",\"error\":\"ENOSPC\"}", true)).contains("ENOSPC");
         assertThat(FailureReason.ofLog(" \n", false)).isEmpty();
     }
 
@@ -57,5 +65,11 @@ class FailureReasonTest {
             }
         };
         assertThat(FailureReason.of(broken, true)).isEqualTo(broken.getClass().getName());
+    }
+
+    @Test
+    void O36_aLongMessageKeepsItsRootCause() {
+        assertThat(FailureReason.of(new Exception("word ".repeat(2_000), new IOException("disk full")), true))
+                .endsWith("caused by java.io.IOException: disk full");
     }
 }

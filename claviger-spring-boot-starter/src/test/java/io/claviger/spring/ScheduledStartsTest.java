@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.IndeterminateException;
+import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
@@ -298,5 +299,20 @@ class ScheduledStartsTest {
         client.once("monthly", "2025-02-28T03:00Z").run(attempt -> {});
         assertThat(runs.check("monthly", THREE).flatMap(JobStatus::overdueSince))
                 .contains(Instant.parse("2025-03-31T03:00:00Z"));
+    }
+
+    @Test
+    void O21_anOutageDoesNotUseUpMaxWait() {
+        Lease holder =
+                context.getBean(LockClient.class).lock("patient").tryAcquire().orElseThrow();
+        outage = Optional.of(new UnavailableException("refused"));
+        start("patient");
+        pass(Duration.ofMinutes(5));
+        outage = Optional.empty();
+        pass(Duration.ofSeconds(30));
+        assertThat(scheduler.errors).isEmpty();
+        holder.release();
+        endOutage();
+        assertThat(beans.calls).hasValue(1);
     }
 }

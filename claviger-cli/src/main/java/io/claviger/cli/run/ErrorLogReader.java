@@ -94,10 +94,17 @@ final class ErrorLogReader {
         // After logrotate's copytruncate, a writer that does not append leaves zeros before its lines.
         String text = StandardCharsets.UTF_8.decode(read(from, now.size())).toString();
         String lines = text.replaceFirst("^\\x00+", "");
-        if (lines.indexOf(0) >= 0) {
-            throw new IOException("it has binary data");
+        boolean isCut = from > firstNew && lines.equals(text);
+        String afterBinary = lines.replaceFirst("(?s)^.*\\x00[^\n]*", "");
+        if (afterBinary.isBlank() && !lines.isBlank()) {
+            throw new IOException("it ends with binary data");
         }
-        return FailureReason.ofLog(lines, from > firstNew && lines.equals(text));
+        if (now.size() == 0
+                && end.filter(before -> !Objects.equals(before.attributes().fileKey(), now.fileKey()))
+                        .isPresent()) {
+            throw new IOException("it was replaced during the attempt");
+        }
+        return FailureReason.ofLog(afterBinary, isCut);
     }
 
     /** A job with {@code 2>FILE} that fails as it did last time changes only the time of the file. */

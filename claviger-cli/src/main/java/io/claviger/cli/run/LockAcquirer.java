@@ -127,14 +127,16 @@ final class LockAcquirer implements AutoCloseable {
         context.signals().accept(kind -> events.add(new RunLoopEvent.SignalReceived(kind)));
         long start = System.nanoTime();
         int problems = 0;
+        Duration retried = Duration.ZERO;
         for (int requests = 1; ; requests++) {
             Duration elapsed = Duration.ofNanos(requests == 1 ? 0 : System.nanoTime() - start);
-            Optional<MultiLease> leases = request(selection.waitLimit().map(limit -> limit.minus(elapsed)));
+            Optional<MultiLease> leases = request(selection.waitLeft(elapsed, retried));
             if (leases.isPresent() && check.isEnough(leases.get())) {
                 return leases.get();
             }
             releaseUnused();
             if (backOffInOutage()) {
+                retried = Duration.ofNanos(System.nanoTime() - start);
                 continue;
             }
             String problem = isOnTable()

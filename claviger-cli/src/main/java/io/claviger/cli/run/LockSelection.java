@@ -80,6 +80,20 @@ public record LockSelection(
         return new LockSelection(names, shorter, skips && !isExtraRun, new RunOnceLock(job), options);
     }
 
+    /**
+     * Returns the rest of the wait. After an outage, a server still has the leases of dead holders, so {@code --wait} begins
+     * again. The next time of a job does not move.
+     *
+     * @param retried the time from the start until the last retry in an outage
+     */
+    Optional<Duration> waitLeft(Duration elapsed, Duration retried) {
+        return Stream.concat(
+                        waitLimit.map(retried::plus).stream(),
+                        job().flatMap(started -> started.plan().waitLimit()).stream())
+                .min(Comparator.naturalOrder())
+                .map(limit -> limit.minus(elapsed));
+    }
+
     /** Returns whether the wait ends because the next run of a job is due. */
     boolean waitsUntilNextRun() {
         return kind instanceof RunOnceLock once

@@ -47,6 +47,11 @@ record RepairCommands(RunOncePlan plan, Optional<String> url, List<String> argum
         }
         words.addAll(words.indexOf("run") + 1, List.of("--once", key));
         words.addAll(arguments.subList(separator, arguments.size()));
-        return words.stream().map(SecretMasker::hideAll).map(ShellWords::word).collect(Collectors.joining(" "));
+        if (words.stream().anyMatch(word -> !SecretMasker.hideAll(word).equals(word))) {
+            // A pasted command would run with the mask in place of the secret.
+            return "use the same command with --once " + ShellWords.word(key)
+                    + " in place of --once-per and --tolerance";
+        }
+        return words.stream().map(ShellWords::word).collect(Collectors.joining(" "));
     }
 }

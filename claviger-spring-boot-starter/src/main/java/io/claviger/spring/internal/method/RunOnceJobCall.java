@@ -112,7 +112,7 @@ public final class RunOnceJobCall {
      * Returns the time until shortly before the next scheduled run; empty without a schedule. Spring plans a call when the
      * previous one has ended, so a caller that blocks a scheduled task for longer would skip that run.
      */
-    Optional<Duration> waitLimit() {
+    public Optional<Duration> waitLimit() {
         return job.waitLimit().map(left -> left.minus(Collections.min(List.of(MAX_LEAD, left.dividedBy(4)))));
     }
 

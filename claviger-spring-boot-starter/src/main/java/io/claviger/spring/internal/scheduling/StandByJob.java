@@ -13,6 +13,7 @@ import io.claviger.spring.internal.method.LockedMethod;
 import io.claviger.spring.internal.method.MethodLockRequest;
 import io.claviger.spring.internal.method.RunOnceJobCall;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +49,11 @@ public final class StandByJob {
     private final StandByRegistry standBys;
     private final Consumer<StandByJob> scheduler;
     private final Optional<Duration> maxWait;
+    private final Optional<Duration> untilNext;
     private final long startNanos;
+
+    /** The time from the start until the last retry. {@code maxWait} begins again then, since a dead holder's lease does too. */
+    private volatile Duration retried = Duration.ZERO;
 
     /** Whether a shutdown ends this call. An earlier start that finds its lock free is running work, and goes on. */
     private volatile boolean endsAtShutdown;
@@ -76,7 +81,8 @@ public final class StandByJob {
         this.backend = request.client().backend();
         this.standBys = standBys;
         this.scheduler = scheduler;
-        this.maxWait = request.method().maxWait(Optional.of(job));
+        this.maxWait = request.method().maxWait(Optional.empty());
+        this.untilNext = job.waitLimit();
         this.startNanos = backend.time().nanoTime();
         this.endsAtShutdown = isInShutdown;
     }
@@ -239,6 +245,7 @@ public final class StandByJob {
             withdraw();
             return;
         }
+        retried = elapsed();
         try {
             await(request.lock(), timeLeft());
         } catch (RuntimeException refused) {
@@ -251,7 +258,10 @@ public final class StandByJob {
     }
 
     private Optional<Duration> timeLeft() {
-        return maxWait.map(limit -> limit.minus(elapsed())).map(left -> left.isNegative() ? Duration.ZERO : left);
+        return Stream.concat(maxWait.map(retried::plus).stream(), untilNext.stream())
+                .min(Comparator.naturalOrder())
+                .map(limit -> limit.minus(elapsed()))
+                .map(left -> left.isNegative() ? Duration.ZERO : left);
     }
 
     private <T> CompletableFuture<T> cancellable(CompletableFuture<T> future) {
