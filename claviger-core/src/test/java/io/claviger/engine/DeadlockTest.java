@@ -383,6 +383,17 @@ class DeadlockTest {
         assertThat(bench.machine().suspectedCycle("x")).isEqualTo(waits("client 1", "y", "client 2", "x"));
     }
 
+    @Test
+    void aSuspectedCycleLeavesOutThreadsThatWaitForTheirOwnProgram() {
+        bench.acquire(1, "x", 10);
+        bench.acquire(1, "x", 11);
+        bench.acquire(2, "y", 20);
+        bench.acquire(1, "y", 12);
+        bench.acquire(2, "x", 21);
+        pass(Duration.ofMinutes(2));
+        assertThat(bench.machine().suspectedCycle("x")).isEqualTo(waits("client 2", "x", "client 1", "y"));
+    }
+
     private void pass(Duration time) {
         bench.advance(time);
         bench.tick();
