@@ -143,13 +143,15 @@ const isCliSchedule = schedule => PERIODS.includes(schedule) || schedule.split('
  * Returns a sentence, and a command that repeats the job. The record does not have the job's own command.
  * A repetition records when the next run is overdue, so "claviger run" serves only if it can record the same.
  */
-function rerunCommand({name, schedule, zone, watched, configured_tolerance_seconds: tolerance, last_run: run}) {
+function rerunCommand({name, state: word, schedule, zone, watched, configured_tolerance_seconds: tolerance, last_run: run}) {
   if (![name, schedule ?? '', zone ?? '', run.key].every(isWord)) return [];
   if (schedule != null && !(watched && tolerance != null && isCliSchedule(schedule))) {
     return run.attempts ? ['Let its program repeat the last run:', `claviger once forget${url()} ${quote(name)} ${quote(run.key)}`] : [];
   }
-  const once = schedule == null ? `--once ${quote(run.key)}` : `--once-per ${quote(schedule)}`;
-  const late = tolerance ? ` --tolerance ${option(Math.round(tolerance * 1000))}` : '';
+  // With the period, a repetition on the next day would use up that day's run.
+  const byKey = schedule == null || (PERIODS.includes(schedule) && word === 'failed');
+  const once = byKey ? `--once ${quote(run.key)}` : `--once-per ${quote(schedule)}`;
+  const late = tolerance && !byKey ? ` --tolerance ${option(Math.round(tolerance * 1000))}` : '';
   return ['Repeat it, with its own COMMAND:',
     `${zone ? `TZ=${quote(zone)} ` : ''}claviger run${url()} --again ${once}${late} ${quote(name)} -- COMMAND`];
 }

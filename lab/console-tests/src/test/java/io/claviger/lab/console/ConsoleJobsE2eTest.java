@@ -316,4 +316,15 @@ class ConsoleJobsE2eTest extends BrowserTest {
         shoot(name + "-narrow");
         page.setViewportSize(1280, 860);
     }
+
+    @Test
+    void O23_aFailedRunOfAPeriodIsRepeatedByItsKey() {
+        JobRuns runs = JobRuns.of(client("cron", "web1"));
+        shell("! claviger run --url " + server.url() + " --once-per day --tolerance 1h report -- false");
+        visit("job/report");
+        String advice = page.locator("aside .cmd code").first().textContent();
+        assertThat(advice).contains("--again --once 2");
+        shell(advice.replace("COMMAND", "true"));
+        assertThat(runs.last("report", 9)).hasSize(1).allMatch(run -> run.attempts() == 2);
+    }
 }
