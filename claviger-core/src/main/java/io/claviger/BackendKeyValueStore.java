@@ -139,7 +139,8 @@ final class BackendKeyValueStore implements KeyValueStore {
     public Iterable<Entry> entries(String prefix, ListOptions options) {
         prefix(prefix);
         checkOptions(options);
-        return () -> new PagedEntryIterator(pageOptions -> list(prefix, pageOptions), options);
+        return () ->
+                new PagedEntryIterator(page -> UserCallbacks.join(backend.listForIteration(prefix, page)), options);
     }
 
     @Override
@@ -164,7 +165,7 @@ final class BackendKeyValueStore implements KeyValueStore {
      */
     private void readPages(
             String prefix, ListOptions options, Consumer<? super Entry> action, CompletableFuture<Void> end) {
-        UserCallbacks.whenDone(executor, backend.list(prefix, options), (page, failure) -> {
+        UserCallbacks.whenDone(executor, backend.listForIteration(prefix, options), (page, failure) -> {
             if (failure != null) {
                 end.completeExceptionally(failure);
                 return;

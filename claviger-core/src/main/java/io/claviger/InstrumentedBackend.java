@@ -109,6 +109,11 @@ final class InstrumentedBackend implements LockBackend {
     }
 
     @Override
+    public boolean hasPools() {
+        return backend.hasPools();
+    }
+
+    @Override
     public Set<Capability> capabilities() {
         return backend.capabilities();
     }

@@ -143,8 +143,8 @@ public interface LockClient extends AutoCloseable {
      *
      * @param options how an item is held
      * @throws IllegalArgumentException if the name or the items are not allowed; see {@link Pool#check}
-     * @throws UnsupportedOperationException if the backend lacks {@link Capability#FIFO_QUEUE},
-     *     {@link Capability#SEMAPHORES} or {@link Capability#KEY_VALUE}
+     * @throws UnsupportedOperationException if the backend has no pools, such as a DynamoDB table in the layout of lynk
+     *     or dynalock
      */
     default Pool pool(String name, Collection<String> items, LockOptions options) {
         return new Pool(this, name, items, options);

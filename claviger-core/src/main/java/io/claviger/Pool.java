@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A pool of named items, such as GPUs or test accounts. Callers wait in order, and each gets one item (SPEC I1 to I4).
- * Example:
+ * On DynamoDB, the callers of different clients are served in any order. Example:
  *
  * <pre>{@code
  * try (PoolLease gpu = client.pool("gpus", List.of("gpu0", "gpu1")).acquire()) {
@@ -41,9 +41,6 @@ public final class Pool {
     /** The maximum length of a pool's name: 1,009 characters. */
     public static final int MAX_NAME_LENGTH = KeyValueStore.MAX_KEY_LENGTH - JobAndPoolNames.POOL_PREFIX.length();
 
-    private static final Set<Capability> REQUIRED_CAPABILITIES =
-            Set.of(Capability.FIFO_QUEUE, Capability.SEMAPHORES, Capability.KEY_VALUE);
-
     private final LockClient client;
     private final String name;
     private final List<String> items;
@@ -54,9 +51,9 @@ public final class Pool {
         this.name = name;
         this.items = List.copyOf(items);
         check(name, this.items);
-        if (!client.capabilities().containsAll(REQUIRED_CAPABILITIES)) {
-            throw new UnsupportedOperationException("this backend has no pools, which need a queue, semaphores and"
-                    + " records. A Claviger server, PostgreSQL, MySQL, MariaDB and local: have them");
+        if (!client.backend().hasPools()) {
+            throw new UnsupportedOperationException("this backend has no pools. A Claviger server, PostgreSQL, MySQL,"
+                    + " MariaDB, local: and DynamoDB in the layout native have them");
         }
         this.lock = new AbstractDistributedLock(client.backend().executor(), name) {
             @Override

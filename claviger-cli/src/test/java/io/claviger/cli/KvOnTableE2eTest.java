@@ -68,7 +68,7 @@ class KvOnTableE2eTest {
     }
 
     @Test
-    void O1_aJobSucceedsOnce_andTheOtherLayoutNamesThisOne() throws Exception {
+    void O1_aJobSucceedsOnce_andTheLayoutWithoutRecordsNamesAnother() throws Exception {
         assertThat(kv("run", "--once", "v1", "job", "--", "false").status()).isEqualTo(1);
         assertDone(kv("run", "--once", "v1", "job", "--", "true"));
         assertDone(kv("run", "--once", "v1", "job", "--", "false"));
@@ -76,12 +76,17 @@ class KvOnTableE2eTest {
         assertDone(kv("once", "forget", "job", "v1"));
         assertThat(kv("run", "--one-of", "a,b", "gpus", "--", "true").err()).contains("A Claviger server");
         InProcessCli create = InProcessCli.start(
-                new BackendClientFactory(), DynamoTestSettings.here(), "table", "create", table + "-native");
+                new BackendClientFactory(),
+                DynamoTestSettings.here(),
+                "table",
+                "create",
+                "--layout=lynk",
+                table + "-lynk");
         assertDone(create);
-        url = DynamoTestSettings.url(table + "-native");
+        url = DynamoTestSettings.url(table + "-lynk") + "&layout=lynk";
         for (InProcessCli refused : List.of(kv("run", "--once", "v1", "job", "--", "true"), kv("once", "ls"))) {
             assertThat(refused.status()).isEqualTo(2);
-            assertThat(refused.err()).contains("the layout dynalock has them");
+            assertThat(refused.err()).contains("the layout native has them");
         }
     }
 

@@ -255,13 +255,22 @@ class RunOnTableE2eTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ls", "sessions", "status", "why n", "show n", "unlock n --all", "bench"})
-    void commandsThatNeedAServer_saySo(String words) throws Exception {
+    @CsvSource({
+        "ls,?layout=lynk",
+        "sessions,''",
+        "status,''",
+        "why n,?layout=dynalock",
+        "show n,?layout=lynk",
+        "unlock n --all,?layout=dynalock",
+        "bench,''"
+    })
+    void commandsThatNeedAServer_saySo(String words, String options) throws Exception {
         String command = words.split(" ", 2)[0];
         assertRefused(
-                here("dynamodb:" + table, words.split(" ", -1)),
+                here("dynamodb:" + table + options, words.split(" ", -1)),
                 2,
-                "claviger " + command + ": --url 'dynamodb:" + table + "' is a DynamoDB table, but claviger " + command
+                "claviger " + command + ": --url 'dynamodb:" + table + options + "' is a DynamoDB table, but claviger "
+                        + command
                         + " needs a server. To inspect or delete a lock in a table, see reference/dynamodb-details.md in the manual (environment variable CLAVIGER_URL)");
     }
 

@@ -1,5 +1,6 @@
 package io.claviger.client;
 
+import io.claviger.engine.LockView;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
 
@@ -15,5 +16,10 @@ public final class ConnectorClientFactory {
     /** Opens an administrator's connection, as {@link RemoteConfig#connectAdmin()} does. */
     public static RemoteAdmin admin(RemoteConfig config, Connector connector) {
         return RemoteAdmin.connect(config.settings(), connector);
+    }
+
+    /** Converts a lock for a backend that is administered without a connection. */
+    public static RemoteAdmin.Lock lockOf(LockView view) {
+        return RemoteAdmin.lockOf(view);
     }
 }

@@ -566,7 +566,7 @@ public final class RemoteAdmin implements AutoCloseable {
                 state.heapMax());
     }
 
-    private static Lock lockOf(LockView view) {
+    static Lock lockOf(LockView view) {
         return new Lock(
                 view.name(),
                 view.capacity(),

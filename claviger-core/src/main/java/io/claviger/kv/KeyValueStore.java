@@ -198,7 +198,8 @@ public interface KeyValueStore {
      *
      * <p><b>Blocks</b> and fails like {@link #get(String, ReadConsistency)}. <b>Page size.</b> The size of a page in
      * bytes is limited as well. A page may therefore have fewer records than the limit although more records follow;
-     * check {@link Page#next()}.
+     * check {@link Page#next()}. In the default layout of DynamoDB, each call reads the whole table, so use
+     * {@link #entries(String)} to read all pages.
      *
      * @param prefix up to {@link #MAX_KEY_LENGTH} characters; empty for all records
      */

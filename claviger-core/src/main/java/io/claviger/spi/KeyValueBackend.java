@@ -58,4 +58,12 @@ public interface KeyValueBackend {
     default boolean listsByScanning() {
         return false;
     }
+
+    /**
+     * Like {@link #list}, for a caller that reads all pages. The page may have more records than the limit, so that a
+     * backend that {@linkplain #listsByScanning scans} need not do so again for each page.
+     */
+    default CompletableFuture<Page> listForIteration(String prefix, ListOptions options) {
+        return list(prefix, options);
+    }
 }

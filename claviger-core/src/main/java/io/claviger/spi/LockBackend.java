@@ -21,6 +21,14 @@ public interface LockBackend extends AutoCloseable {
     /** Returns the features that this backend supports. */
     Set<Capability> capabilities();
 
+    /**
+     * Returns whether this backend has pools, which need semaphores and records. The default also requires a queue. A
+     * backend without one can override it, and then serves the callers of a pool in any order.
+     */
+    default boolean hasPools() {
+        return capabilities().containsAll(Set.of(Capability.FIFO_QUEUE, Capability.SEMAPHORES, Capability.KEY_VALUE));
+    }
+
     /** Returns the executor for the listeners and dependent stages of users. */
     Executor executor();
 

@@ -124,7 +124,7 @@ public final class PollingChangeFeed<C> implements ChangeFeed<C> {
 
     private static CompletableFuture<List<Entry>> list(
             KeyValueBackend store, String prefix, String after, List<Entry> entries, WatchSnapshotLimiter size) {
-        return store.list(prefix, new ListOptions(after, ListOptions.MAX_LIMIT, ReadConsistency.CONSISTENT))
+        return store.listForIteration(prefix, new ListOptions(after, ListOptions.MAX_LIMIT, ReadConsistency.CONSISTENT))
                 .thenCompose(page -> {
                     page.entries().forEach(entry -> count(size, SnapshotSizeMonitor.lengthOf(entry)));
                     entries.addAll(page.entries());

@@ -8,6 +8,7 @@ import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
+import io.claviger.dynamodb.records.DynalockKeyValueBackend;
 import io.claviger.dynamodb.records.DynalockPayloadCodec;
 import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.records.RecordMutation;
@@ -89,7 +90,7 @@ public final class Dynalock implements AutoCloseable {
     }
 
     static Dynalock over(DynamoBackend backend, String partition) {
-        return new Dynalock(backend, DynamoKeyValueBackend.tableOf(backend), partition);
+        return new Dynalock(backend, DynalockKeyValueBackend.tableOf(backend), partition);
     }
 
     // ------------------------------------------------------------------------------------------ options
@@ -307,14 +308,14 @@ public final class Dynalock implements AutoCloseable {
 
     private OptionalLong write(String key, OptionalLong expected, RecordMutation change) {
         requireOpen();
-        DynamoKeyValueBackend.checkKey(key);
+        DynalockKeyValueBackend.checkKey(key);
         return UserCallbacks.join(
                 new RetryingRecordWrite(table, backend, key, expected, change, Optional.empty()).begin());
     }
 
     private Optional<KVPair> find(String key, ReadOption... options) {
         requireOpen();
-        DynamoKeyValueBackend.checkKey(key);
+        DynalockKeyValueBackend.checkKey(key);
         DynamoOutcome outcome = UserCallbacks.join(table.read(key, consistency(options), backend.queryNanos()));
         return ((DynamoOutcome.Success) requireSuccess(key, outcome)).item().flatMap(item -> pair(key, item));
     }

@@ -12,7 +12,7 @@ import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoGrant;
-import io.claviger.dynamodb.records.DynamoKeyValueBackend;
+import io.claviger.dynamodb.records.DynalockKeyValueBackend;
 import io.claviger.spi.BackendLease;
 import java.time.Duration;
 import java.util.Base64;
@@ -213,7 +213,7 @@ public final class DynalockLocker {
                 key,
                 List.of(AttributeChange.set(DynalockRecord.PAYLOAD, payload)),
                 DynalockItemLayout.isHeld(lease.key()));
-        DynamoOutcome outcome = DynamoKeyValueBackend.tableOf(backend)
+        DynamoOutcome outcome = DynalockKeyValueBackend.tableOf(backend)
                 .write(write, backend.queryNanos())
                 .join();
         if (!(outcome instanceof DynamoOutcome.Success)) {

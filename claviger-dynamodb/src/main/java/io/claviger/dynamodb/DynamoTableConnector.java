@@ -8,7 +8,6 @@ import io.claviger.dynamodb.aws.AwsOptions;
 import io.claviger.dynamodb.aws.AwsSetting;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
@@ -18,16 +17,19 @@ import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
-import io.claviger.dynamodb.records.DynamoKeyValueBackend;
+import io.claviger.dynamodb.records.DynalockKeyValueBackend;
+import io.claviger.dynamodb.records.NativeKeyValueBackend;
 import io.claviger.dynamodb.sdk.NetworkErrorFormatter;
 import io.claviger.dynamodb.sdk.SdkExceptionClassifier;
 import io.claviger.dynamodb.sdk.SdkKeyValueTable;
 import io.claviger.dynamodb.sdk.SdkLockTable;
 import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.SendTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -82,9 +84,6 @@ final class DynamoTableConnector {
                 config.executor(),
                 config.prefixWatchInterval(),
                 config.warnings());
-        Optional<KeyValueTable> records = config.layout() == DynamoLayout.DYNALOCK
-                ? Optional.of(new SdkKeyValueTable(table, config.table(), config.partition()))
-                : Optional.empty();
         DynamoBackend backend = new DynamoBackend(
                 settings,
                 table,
@@ -92,9 +91,20 @@ final class DynamoTableConnector {
                 SystemTimeSource.INSTANCE,
                 new DaemonThreadEventLoop(),
                 RandomSource.REAL,
-                records.map(DynamoKeyValueBackend::over));
+                records(config, table));
         backend.serviceClock().addSample(SdkLockTable.serviceMillis(described.sdkHttpResponse()), sent);
         return backend;
+    }
+
+    private static Optional<Function<DynamoBackend, KeyValueBackend>> records(DynamoConfig config, SdkLockTable table) {
+        return switch (config.layout()) {
+            case NATIVE ->
+                Optional.of(NativeKeyValueBackend.over(SdkKeyValueTable.withoutPartition(table, config.table())));
+            case LYNK -> Optional.empty();
+            case DYNALOCK ->
+                Optional.of(
+                        DynalockKeyValueBackend.over(new SdkKeyValueTable(table, config.table(), config.partition())));
+        };
     }
 
     private static void checkRegion(String table, DynamoDbAsyncClient own) {

@@ -1,11 +1,16 @@
 package io.claviger.dynamodb;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.claviger.ClavigerException;
+import io.claviger.Lease;
+import io.claviger.LockClient;
 import io.claviger.dynamodb.aws.AwsOptions;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
+import io.claviger.kv.Value;
 import io.claviger.local.SystemTimeSource;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
@@ -22,7 +27,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -87,8 +95,8 @@ final class AccountContract {
     private boolean agrees() throws IOException {
         DynamoDbServiceClientConfiguration settings = sdk.client().serviceClientConfiguration();
         AwsCredentials credentials = sdk.credentials().provider().resolveCredentials();
-        System.out.println(
-                "This creates three tables " + prefix + "*, tests locks on them for some minutes, and deletes them.");
+        System.out.println("This creates three tables " + prefix
+                + "*, tests locks and records on them for some minutes, and deletes them.");
         System.out.println(
                 "  account:  " + credentials.accountId().orElse("that of the key " + credentials.accessKeyId()));
         System.out.println("  region:   " + settings.region());
@@ -123,7 +131,7 @@ final class AccountContract {
                 .execute(
                         LauncherDiscoveryRequestBuilder.request()
                                 .selectors(DiscoverySelectors.selectClasses(
-                                        NativeTable.class, LynkTable.class, DynalockTable.class))
+                                        NativeTable.class, LynkTable.class, DynalockTable.class, BusySemaphore.class))
                                 .configurationParameter(parallel + "enabled", "true")
                                 .configurationParameter(parallel + "mode.default", "concurrent")
                                 .configurationParameter(parallel + "config.strategy", "fixed")
@@ -199,6 +207,38 @@ final class AccountContract {
         @Override
         protected ContractBackend openBackend() {
             return space(DynamoLayout.DYNALOCK, new DynalockItemLayout(SystemTimeSource.INSTANCE, true));
+        }
+    }
+
+    /** An emulator never lets transactions conflict, so this test matters most in an account. */
+    static final class BusySemaphore {
+        private static final int HOLDERS = 8;
+        private static final int ROUNDS = 20;
+
+        @Test
+        void holdersKeepTheirPermitsWhileTheOthersWrite() {
+            ContractBackend space = space(DynamoLayout.NATIVE, new NativeItemLayout(SystemTimeSource.INSTANCE));
+            List<LockClient> clients =
+                    Stream.generate(space::open).limit(HOLDERS).toList();
+            try {
+                List<CompletableFuture<Void>> holders = clients.stream()
+                        .map(client -> CompletableFuture.runAsync(
+                                () -> writeAndRenew(client), task -> new Thread(task).start()))
+                        .toList();
+                holders.forEach(CompletableFuture::join);
+                assertThat(clients.get(0).keyValues().entries("busy/")).hasSize(HOLDERS * ROUNDS);
+            } finally {
+                clients.forEach(LockClient::close);
+            }
+        }
+
+        private static void writeAndRenew(LockClient client) {
+            Lease lease = client.semaphore("busy", HOLDERS).acquireAsync().join();
+            for (int i = 0; i < ROUNDS; i++) {
+                client.keyValues().ifHolding(lease).put("busy/" + lease.token().value() + "/" + i, Value.text("x"));
+                lease.renew();
+            }
+            lease.release();
         }
     }
 }

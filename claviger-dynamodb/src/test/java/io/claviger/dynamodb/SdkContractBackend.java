@@ -5,17 +5,19 @@ import static io.claviger.fixtures.Await.await;
 import io.claviger.Capability;
 import io.claviger.LockClient;
 import io.claviger.dynamodb.items.DynalockItemLayout;
-import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.items.PrimaryKeyMapper;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.RandomSource;
-import io.claviger.dynamodb.records.DynamoKeyValueBackend;
+import io.claviger.dynamodb.locks.TableFeatures;
+import io.claviger.dynamodb.records.NativeKeyValueBackend;
 import io.claviger.dynamodb.sdk.SdkKeyValueTable;
 import io.claviger.dynamodb.sdk.SdkLockTable;
 import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.KeyValueBackend;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.CountingExecutor;
 import java.time.Duration;
@@ -24,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
 /** A table of the emulator or of an account, and the clients that a test opens for it over the wire. */
@@ -61,8 +64,9 @@ class SdkContractBackend implements ContractBackend {
         PrimaryKeyMapper keys = dynalock ? PrimaryKeyMapper.locks(PARTITION) : PrimaryKeyMapper.singleAttribute();
         SdkLockTable inner = new SdkLockTable(sdk, table, keys, () -> {});
         CountingTable counting = new CountingTable(inner);
-        Optional<KeyValueTable> records =
-                dynalock ? Optional.of(new SdkKeyValueTable(inner, table, PARTITION)) : Optional.empty();
+        Optional<Function<DynamoBackend, KeyValueBackend>> records = layout instanceof NativeItemLayout
+                ? Optional.of(NativeKeyValueBackend.over(SdkKeyValueTable.withoutPartition(inner, table)))
+                : TableFeatures.records(layout, new SdkKeyValueTable(inner, table, PARTITION));
         DynamoSettings settings =
                 new DynamoSettings("client", lease().toNanos(), DynamoConfig.DEFAULT_REQUESTS_PER_SECOND, executor);
         DynamoBackend backend = new DynamoBackend(
@@ -72,14 +76,24 @@ class SdkContractBackend implements ContractBackend {
                 SystemTimeSource.INSTANCE,
                 new DaemonThreadEventLoop(),
                 RandomSource.REAL,
-                records.map(DynamoKeyValueBackend::over));
+                records);
         clients.add(new Client(backend, counting));
         return LockClient.over(backend);
     }
 
     @Override
     public int maxKeyBytes() {
-        return DynalockItemLayout.MAX_NAME_BYTES;
+        return TableFeatures.maxKeyBytes(layout);
+    }
+
+    @Override
+    public boolean hasPools() {
+        return layout instanceof NativeItemLayout;
+    }
+
+    @Override
+    public void revoke(String name) {
+        TableFeatures.revoke(clients.stream().map(Client::backend).toList(), name);
     }
 
     @Override

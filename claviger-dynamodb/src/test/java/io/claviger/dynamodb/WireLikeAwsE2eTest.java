@@ -124,4 +124,15 @@ class WireLikeAwsE2eTest {
             assertThat(wire.faults.incidents()).hasSizeGreaterThan(64).allMatch(FaultyHttpClient.Incident::isApplied);
         }
     }
+
+    @Test
+    void aSlowScanIsNotSentTwice() {
+        try (FaultyEmulatorTable wire = new FaultyEmulatorTable(DynamoLayout.NATIVE, LEASE)) {
+            KeyValueStore store = wire.rough("reader").keyValues();
+            wire.faults.always(operation -> DynamoFault.slowAnswer(Duration.ofSeconds(2)));
+
+            assertThat(store.list("").entries()).isEmpty();
+            assertThat(wire.faults.incidents()).hasSize(1);
+        }
+    }
 }

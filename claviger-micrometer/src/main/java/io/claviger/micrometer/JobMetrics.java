@@ -54,7 +54,8 @@ public final class JobMetrics implements MeterBinder, AutoCloseable {
     /**
      * Creates the metrics of a client's jobs.
      *
-     * @param interval the time between two readings. Each one lists the records of all runs
+     * @param interval the time between two readings. Each one lists the records of all runs, which reads the whole
+     *     table in the default layout of DynamoDB
      * @throws IllegalArgumentException if the interval is shorter than a millisecond
      * @throws UnsupportedOperationException if the backend has no records
      */

@@ -16,6 +16,11 @@ public interface ContractBackend extends AutoCloseable {
     /** Returns the backend's capabilities. Tests that need another capability are skipped, with a message that names it. */
     Set<Capability> capabilities();
 
+    /** Returns whether pools are tested. Override it together with {@link io.claviger.spi.LockBackend#hasPools}. */
+    default boolean hasPools() {
+        return capabilities().containsAll(Set.of(Capability.FIFO_QUEUE, Capability.SEMAPHORES, Capability.KEY_VALUE));
+    }
+
     /**
      * Lets time pass, for clients and for the server or table that stores the locks: advances a {@link io.claviger.test.VirtualTime}, or sleeps. Without
      * this method, the tests that need it are skipped. The whole suite lets 64 leases pass. It checks locks at 90 and at 120 percent of a

@@ -114,6 +114,11 @@ abstract class GuardedWriteContract extends KeyValueContract {
     final void K3_guardIsOneGrantOfOneName() {
         Lease lease = take(a.lock(name()));
         Lease other = take(a.lock(name("other")));
+        if (other.token().equals(lease.token())) {
+            // A backend may count the tokens of each name separately.
+            other.release();
+            other = take(a.lock(name("other")));
+        }
         KeyValueStore mixed = store(a).ifHolding(name("other"), lease.token());
         assertThatThrownBy(() -> mixed.put(name("key"), text("x"))).isInstanceOf(NotHoldingException.class);
         KeyValueStore free = store(a).ifHolding(name("free"), other.token());

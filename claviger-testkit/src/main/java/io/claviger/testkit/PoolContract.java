@@ -28,7 +28,9 @@ abstract class PoolContract extends OnceContract {
     }
 
     private Pool pool(LockClient client, LockOptions options, String... items) {
-        PARTS.stream().sorted().forEach(this::assumeCapability);
+        if (!backend.hasPools()) {
+            PARTS.stream().sorted().forEach(this::assumeCapability);
+        }
         return client.pool(name(), List.of(items), options);
     }
 
@@ -79,7 +81,7 @@ abstract class PoolContract extends OnceContract {
 
     @Test
     final void I1_aBackendWithoutThePartsNamesOneThatHasThem() {
-        if (backend.capabilities().containsAll(PARTS)) {
+        if (backend.hasPools()) {
             assertThat(pool(a, "x").items()).containsExactly("x");
         } else {
             assertThatThrownBy(() -> a.pool(name(), List.of("x")))
@@ -92,6 +94,7 @@ abstract class PoolContract extends OnceContract {
 
     @Test
     final void I2_callersAreServedInOrder() {
+        assumeCapability(Capability.FIFO_QUEUE);
         PoolLease x = take(pool(a, "x", "y"));
         PoolLease y = take(pool(a, "x", "y"));
         CompletableFuture<PoolLease> cancelled = queue(pool(c, "x", "y"));

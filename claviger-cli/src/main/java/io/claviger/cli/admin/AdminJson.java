@@ -1,6 +1,7 @@
 package io.claviger.cli.admin;
 
 import com.google.gson.JsonArray;
+import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import io.claviger.cli.output.JsonPrinter;
 import io.claviger.cli.output.LimitUsage;
@@ -91,6 +92,21 @@ final class AdminJson {
             pool.add("items", list);
         }
         return pool;
+    }
+
+    /** Sets the fields of a lock or holder to null that a DynamoDB table cannot know, and returns the same object. */
+    static JsonObject inTable(JsonObject json) {
+        for (String unknown : List.of("waiting", "waiters", "suspected_cycle", "session", "held_seconds")) {
+            if (json.has(unknown)) {
+                json.add(unknown, JsonNull.INSTANCE);
+            }
+        }
+        for (String list : List.of("holders", "items")) {
+            if (json.has(list)) {
+                json.getAsJsonArray(list).forEach(holder -> inTable(holder.getAsJsonObject()));
+            }
+        }
+        return json;
     }
 
     static JsonObject session(Session session) {

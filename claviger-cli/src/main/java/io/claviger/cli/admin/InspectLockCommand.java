@@ -5,6 +5,7 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.command.LockNameValidator;
+import io.claviger.cli.command.TableAdmin;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.JsonPrinter;
@@ -49,6 +50,10 @@ abstract class InspectLockCommand extends AdminCommand {
     @Override
     protected final int run() {
         LockNameValidator.check(List.of(lock));
+        if (backend().isTable()) {
+            inspectTable();
+            return 0;
+        }
         try (RemoteAdmin admin = open()) {
             Optional<Report> report = admin.lock(lock);
             List<PoolItemFinder.TakenItem> items = PoolItemFinder.of(admin, lock);
@@ -66,6 +71,20 @@ abstract class InspectLockCommand extends AdminCommand {
                 report.ifPresentOrElse(this::print, this::printFree);
             }
             return 0;
+        }
+    }
+
+    private void inspectTable() {
+        try (TableAdmin admin = openTable()) {
+            TableLockReport report = TableLockReport.read(admin, lock);
+            if (report.locks().isEmpty()) {
+                literal.check(lock);
+            }
+            if (format.json) {
+                JsonPrinter.print(out(), report.json());
+            } else {
+                report.lines(serverOption()).forEach(out()::println);
+            }
         }
     }
 }

@@ -5,6 +5,7 @@ import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralNameOption;
+import io.claviger.cli.command.TableAdmin;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
@@ -18,6 +19,7 @@ import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.LockPage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /** {@code claviger ls}: lists the locks in use. */
@@ -87,6 +89,10 @@ public final class ListLocksCommand extends AdminCommand {
 
     @Override
     protected int run() {
+        if (backend().isTable()) {
+            listTable();
+            return 0;
+        }
         try (RemoteAdmin admin = open()) {
             literal.checkPrefix(prefix, () -> hasLocks(admin));
             if (format.json) {
@@ -96,11 +102,36 @@ public final class ListLocksCommand extends AdminCommand {
             }
             TablePrinter table = table(columns());
             forEachLock(admin, lock -> table.add(out(), row(lock)));
-            if (!table.finish(out())) {
-                printError("no lock is in use"
-                        + (prefix.isEmpty() ? "" : " whose name begins with " + LockFormatter.quoted(prefix)));
-            }
+            finish(table);
             return 0;
+        }
+    }
+
+    private void listTable() {
+        try (TableAdmin admin = openTable()) {
+            literal.checkPrefix(prefix, () -> {
+                AtomicBoolean found = new AtomicBoolean();
+                admin.forEachLock(prefix, lock -> found.set(true));
+                return found.get();
+            });
+            if (format.json) {
+                JsonPrinter.printList(
+                        out(),
+                        "locks",
+                        list -> admin.forEachLock(
+                                prefix, lock -> list.accept(AdminJson.inTable(AdminJson.lock(lock)))));
+                return;
+            }
+            TablePrinter table = new TablePrinter(COLUMNS.subList(0, 2), columns());
+            admin.forEachLock(prefix, lock -> table.add(out(), List.of(lock.name(), LockFormatter.holders(lock))));
+            finish(table);
+        }
+    }
+
+    private void finish(TablePrinter table) {
+        if (!table.finish(out())) {
+            printError("no lock is in use"
+                    + (prefix.isEmpty() ? "" : " whose name begins with " + LockFormatter.quoted(prefix)));
         }
     }
 }

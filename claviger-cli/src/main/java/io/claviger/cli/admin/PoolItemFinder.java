@@ -1,12 +1,15 @@
 package io.claviger.cli.admin;
 
 import io.claviger.Pool;
+import io.claviger.cli.command.TableAdmin;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.internal.JobAndPoolNames;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** Finds the taken items of a pool. Each item is a lock of its own, beside the semaphore with the pool's name. */
 final class PoolItemFinder {
@@ -17,9 +20,18 @@ final class PoolItemFinder {
 
     /** Returns the taken items, in the order of their names; empty if the name is not that of a pool in use. */
     static List<TakenItem> of(RemoteAdmin admin, String name) {
+        return find(admin::forEachLock, name);
+    }
+
+    /** Like the other method, but scans the table only for the name of a pool. */
+    static List<TakenItem> of(TableAdmin table, String name) {
+        return table.isPool(name) ? find(table::forEachLock, name) : List.of();
+    }
+
+    private static List<TakenItem> find(BiConsumer<String, Consumer<Lock>> forEachLock, String name) {
         List<TakenItem> taken = new ArrayList<>();
         if (name.length() <= Pool.MAX_NAME_LENGTH) {
-            admin.forEachLock(
+            forEachLock.accept(
                     JobAndPoolNames.itemLock(name, ""),
                     lock -> JobAndPoolNames.ofItemLock(lock.name())
                             .filter(parts -> parts.name().equals(name))

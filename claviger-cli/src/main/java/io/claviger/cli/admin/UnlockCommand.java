@@ -4,6 +4,7 @@ import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.command.LockNameValidator;
+import io.claviger.cli.command.TableAdmin;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
@@ -82,20 +83,17 @@ public final class UnlockCommand extends AdminCommand {
     protected int run() throws InterruptedException {
         LockNameValidator.check(List.of(lock));
         GrantSelection selection = selection();
+        if (backend().isTable()) {
+            return unlockInTable(selection);
+        }
         try (RemoteAdmin admin = open()) {
             int count = revoke(admin, selection.grants());
             if (count == 0) {
                 boolean inUse = admin.lock(lock).isPresent()
                         || !PoolItemFinder.of(admin, lock).isEmpty();
-                if (!inUse) {
-                    literal.check(lock);
-                }
-                printError(
-                        TerminalText.of(lock) + (inUse ? " is in use, but " + selection.absent() : " is free already"));
-                return NOTHING;
+                return reportNothing(inUse, selection);
             }
-            String outcome = "revoked " + TerminalText.of(lock) + " from " + LockFormatter.counted(count, "holder")
-                    + ". It is free ";
+            String outcome = outcome(count);
             if (now) {
                 out().println(outcome + "now");
                 return 0;
@@ -104,6 +102,39 @@ public final class UnlockCommand extends AdminCommand {
             held.ifPresentOrElse(still -> explainDelay(outcome, still), () -> out().println(outcome + "now"));
             return held.isEmpty() || wait.isZero() ? 0 : NOTHING;
         }
+    }
+
+    private int unlockInTable(GrantSelection selection) throws InterruptedException {
+        if (key.isPresent()) {
+            throw new BadOptionException("--key", "does not work on a DynamoDB table. Use --token, see claviger show");
+        }
+        try (TableAdmin admin = openTable()) {
+            TableUnlocker unlocker = new TableUnlocker(admin, lock, token);
+            int count = unlocker.revoke(now ? Urgency.NOW : Urgency.WHEN_SAFE);
+            if (count == 0) {
+                return reportNothing(unlocker.wasInUse(), selection);
+            }
+            if (unlocker.awaitEnd(wait)) {
+                out().println(outcome(count) + "now");
+                return 0;
+            }
+            out().println(outcome(count) + "when the holder confirms, or when its lease ends");
+            out().println(
+                            "The holder notices at its next renewal. If it is older than 0.6.0, it then kills its command at once");
+            return wait.isZero() ? 0 : NOTHING;
+        }
+    }
+
+    private int reportNothing(boolean inUse, GrantSelection selection) {
+        if (!inUse) {
+            literal.check(lock);
+        }
+        printError(TerminalText.of(lock) + (inUse ? " is in use, but " + selection.absent() : " is free already"));
+        return NOTHING;
+    }
+
+    private String outcome(int count) {
+        return "revoked " + TerminalText.of(lock) + " from " + LockFormatter.counted(count, "holder") + ". It is free ";
     }
 
     private void explainDelay(String outcome, Lock held) {

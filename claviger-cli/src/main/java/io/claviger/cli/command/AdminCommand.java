@@ -18,6 +18,11 @@ public abstract class AdminCommand extends CliCommand {
         return backend().openAdmin(connectionSettings());
     }
 
+    /** Connects to a backend that {@linkplain Backend#isTable is a table}. <b>Blocks</b> until it responds. */
+    protected final TableAdmin openTable() {
+        return ((TableBackend) backend()).openTableAdmin(connectionSettings());
+    }
+
     /** Returns the backend that {@code --url} names. */
     protected final Backend backend() {
         return connectionSettings().backend();

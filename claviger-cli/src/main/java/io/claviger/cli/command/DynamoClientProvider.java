@@ -26,4 +26,14 @@ public interface DynamoClientProvider {
             Optional<String> label,
             Optional<Duration> connectTimeout,
             Optional<Duration> lease);
+
+    /**
+     * Returns whether a URL has the layout native.
+     *
+     * @throws IllegalArgumentException if the URL is invalid
+     */
+    boolean isNative(String url);
+
+    /** Administers the table of a client in the layout native. Closing the result closes the client. */
+    TableAdmin administer(LockClient client);
 }

@@ -5,6 +5,7 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LibraryLogSilencer;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.dynamodb.DynamoConfig;
+import io.claviger.dynamodb.DynamoLayout;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.time.Duration;
@@ -49,5 +50,15 @@ public final class DynamoLibrary implements DynamoClientProvider {
         }
         lease.ifPresent(builder::lease);
         return builder.build().connect();
+    }
+
+    @Override
+    public boolean isNative(String url) {
+        return DynamoConfig.parse(url).layout() == DynamoLayout.NATIVE;
+    }
+
+    @Override
+    public TableAdmin administer(LockClient client) {
+        return new DynamoLibraryAdmin(client);
     }
 }

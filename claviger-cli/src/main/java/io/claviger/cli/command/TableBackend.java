@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** A DynamoDB table. */
 final class TableBackend extends Backend {
@@ -40,26 +41,48 @@ final class TableBackend extends Backend {
 
     @Override
     public RemoteAdmin openAdmin(ConnectionSettings connection) {
-        throw badUrl("is a DynamoDB table, but " + connection.program() + " needs a server."
+        throw needsServer(connection);
+    }
+
+    /** Connects for the commands that inspect or revoke locks. <b>Blocks</b> until the table responds. */
+    TableAdmin openTableAdmin(ConnectionSettings connection) {
+        DynamoClientProvider tables = TableLibraryLoader.LIBRARY;
+        if (!parse(tables::isNative)) {
+            throw needsServer(connection);
+        }
+        return tables.administer(openReader(connection));
+    }
+
+    private BadOptionException needsServer(ConnectionSettings connection) {
+        return badUrl("is a DynamoDB table, but " + connection.program() + " needs a server."
                 + " To inspect or delete a lock in a table, see reference/dynamodb-details.md in the manual");
+    }
+
+    /** Keeps the options, because the same name is another table in another region. */
+    @Override
+    String printedUrl() {
+        return url();
     }
 
     @Override
     public BadOptionException noRecords() {
-        return badUrl(
-                "has no records. Only tables with layout=dynalock have them. Create another table (claviger table create NAME --layout dynalock), and use the address dynamodb:NAME?layout=dynalock");
+        return badUrl("has no records, because the layout lynk has none. Create another table"
+                + " (claviger table create NAME), and use the address dynamodb:NAME");
+    }
+
+    private <T> T parse(Function<String, T> reader) {
+        try {
+            return reader.apply(url());
+        } catch (IllegalArgumentException e) {
+            throw badUrl("is not a valid URL: " + e.getMessage());
+        }
     }
 
     @Override
     LockClient open(ConnectionSettings connection, Consumer<String> refusals) {
         refuseOptionsOfServers(connection);
         DynamoClientProvider tables = TableLibraryLoader.LIBRARY;
-        Optional<Duration> inUrl;
-        try {
-            inUrl = tables.lease(url());
-        } catch (IllegalArgumentException e) {
-            throw badUrl("is not a valid URL: " + e.getMessage());
-        }
+        Optional<Duration> inUrl = parse(tables::lease);
         Optional<Duration> lease =
                 connection.lease().isPresent() ? Optional.empty() : Optional.of(lease(connection, inUrl));
         ConnectionOptions options = connection.options();

@@ -27,6 +27,11 @@ public interface DynamoLockTable extends AutoCloseable {
         throw new UnsupportedOperationException("this table cannot list its locks");
     }
 
+    /** Like {@link #list}, but never sends a copy of a slow request. A page is slow for its size, and each copy is billed. */
+    default CompletableFuture<DynamoOutcome> scan(String prefix, String after, long timeoutNanos) {
+        return list(prefix, after, timeoutNanos);
+    }
+
     @Override
     void close();
 }

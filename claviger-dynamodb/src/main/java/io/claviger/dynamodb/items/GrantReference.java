@@ -17,4 +17,11 @@ public record GrantReference(String slot, List<String> versions) {
     public boolean matches(StoredGrant grant) {
         return slot.equals(grant.slot()) && versions.contains(grant.version());
     }
+
+    /** Returns the same grant after a revocation. */
+    public GrantReference revoked() {
+        return new GrantReference(
+                slot,
+                versions.stream().map(version -> StoredGrant.REVOKED + version).toList());
+    }
 }

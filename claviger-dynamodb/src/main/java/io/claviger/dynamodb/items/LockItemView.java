@@ -44,4 +44,10 @@ public record LockItemView(ItemKind kind, String version, int capacity, long tok
     public boolean has(GrantReference grantRef) {
         return grants.stream().anyMatch(grantRef::matches);
     }
+
+    /** Whether the item has this grant as a revoked one, or its last change was an administrator's removal of it. */
+    public boolean showsRevocationOf(GrantReference grantRef) {
+        GrantReference revoked = grantRef.revoked();
+        return has(revoked) || revoked.versions().contains(version);
+    }
 }

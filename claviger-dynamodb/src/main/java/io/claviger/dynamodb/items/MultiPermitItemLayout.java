@@ -23,11 +23,11 @@ public final class MultiPermitItemLayout {
     public static final String GRANTS = "grants";
     static final List<String> ATTRIBUTES = List.of(CAPACITY, GRANTS);
 
-    private static final String VERSION = "version";
-    private static final String LEASE = "lease";
+    static final String VERSION = "version";
+    static final String LEASE = "lease";
     private static final String PERMITS = "permits";
-    private static final String TOKEN = "token";
-    private static final String HOST = "host";
+    static final String TOKEN = "token";
+    static final String HOST = "host";
     private static final String ACTOR = "actor";
 
     /** The size of the attribute names, numbers and versions of an item, and of each grant in it. */
@@ -105,7 +105,7 @@ public final class MultiPermitItemLayout {
                 grant.text(ACTOR, ""),
                 grant.longValue(NativeItemLayout.TAKEN_UNTIL, 0),
                 grant.longValue(NativeItemLayout.LEASE_ENDS, 0),
-                /* guardsWrites= */ false);
+                NativeItemLayout.mayGuardWrites(lease, version));
     }
 
     ConditionalItemWrite acquire(

@@ -68,7 +68,8 @@ public final class NativeItemLayout implements LockItemLayout {
 
     @Override
     public Set<Capability> capabilities() {
-        return EnumSet.of(Capability.SEMAPHORES, Capability.READ_WRITE_LOCKS, Capability.HAND_OFF);
+        return EnumSet.of(
+                Capability.SEMAPHORES, Capability.READ_WRITE_LOCKS, Capability.HAND_OFF, Capability.KEY_VALUE);
     }
 
     @Override
@@ -107,7 +108,7 @@ public final class NativeItemLayout implements LockItemLayout {
                         item.text(ACTOR, ""),
                         item.longValue(TAKEN_UNTIL, 0),
                         item.longValue(LEASE_ENDS, 0),
-                        /* guardsWrites= */ false));
+                        mayGuardWrites(lease, version)));
         return new LockItemView(LockItemView.ItemKind.SINGLE, version, 1, token, grants);
     }
 
@@ -315,6 +316,48 @@ public final class NativeItemLayout implements LockItemLayout {
         }
         return ConditionalItemWrite.update(
                 claim.name(), grantChanges(claim), WriteCondition.in(AttributePath.of(VERSION), parked.versions()));
+    }
+
+    /** A handed-off grant counts too, because it looks like the grant of a holder with an empty label. */
+    static boolean mayGuardWrites(BigDecimal lease, String version) {
+        return lease.signum() > 0 && !version.startsWith(StoredGrant.REVOKED);
+    }
+
+    /**
+     * Requires that a grant is still held (K3). A takeover or an adoption changes its token, a release its lease, a
+     * hand-off its label, and a revocation the start of its version. A renewal passes all four checks.
+     */
+    public static WriteCondition isHeld(String slot, long token, String label) {
+        return WriteCondition.all(
+                new WriteCondition.EqualTo(path(slot, TOKEN, MultiPermitItemLayout.TOKEN), BigDecimal.valueOf(token)),
+                new WriteCondition.GreaterThan(path(slot, LEASE, MultiPermitItemLayout.LEASE), 0),
+                new WriteCondition.EqualTo(path(slot, HOST, MultiPermitItemLayout.HOST), label),
+                new WriteCondition.LacksPrefix(
+                        path(slot, VERSION, MultiPermitItemLayout.VERSION), StoredGrant.REVOKED));
+    }
+
+    /**
+     * Revokes a grant, and ends its minimum hold time. The holder cannot renew the new version, while all other clients
+     * respect the unchanged lease (S7). The mark is part of the version, because clients before 0.6.0 would leave a
+     * separate attribute in place when they take the lock.
+     */
+    public static ConditionalItemWrite revoke(String name, StoredGrant grant) {
+        AttributePath version = path(grant.slot(), VERSION, MultiPermitItemLayout.VERSION);
+        return ConditionalItemWrite.update(
+                name,
+                List.of(
+                        new AttributeChange.Set(version, StoredGrant.REVOKED + grant.version()),
+                        new AttributeChange.Remove(path(grant.slot(), TAKEN_UNTIL, TAKEN_UNTIL))),
+                new WriteCondition.EqualTo(version, grant.version()));
+    }
+
+    /** Revokes a grant, and frees its permits at once. */
+    public ConditionalItemWrite revokeNow(String name, LockItemView lastView, StoredGrant grant) {
+        return release(name, lastView, List.of(grant.reference()), StoredGrant.REVOKED + grant.version());
+    }
+
+    private static AttributePath path(String slot, String inItem, String inSlot) {
+        return slot.isEmpty() ? AttributePath.of(inItem) : AttributePath.of(MultiPermitItemLayout.GRANTS, slot, inSlot);
     }
 
     /** Returns the time from which the table may delete an item that is released now. */

@@ -1,5 +1,7 @@
 package io.claviger.dynamodb.items;
 
+import java.util.List;
+
 /**
  * A grant as it is stored in an item.
  *
@@ -26,6 +28,9 @@ public record StoredGrant(
         long leaseEndsMillis,
         boolean guardsWrites) {
 
+    /** Begins the version of a revoked grant. Its previous version follows; see {@link NativeItemLayout#revoke}. */
+    static final String REVOKED = "revoked:";
+
     public StoredGrant {
         takenUntilMillis = Math.max(0, takenUntilMillis);
         leaseEndsMillis = Math.max(0, leaseEndsMillis);
@@ -41,5 +46,14 @@ public record StoredGrant(
     public StoredGrant withVersion(String other) {
         return new StoredGrant(
                 slot, other, leaseNanos, permits, token, label, actor, takenUntilMillis, 0, guardsWrites);
+    }
+
+    public boolean isRevoked() {
+        return version.startsWith(REVOKED);
+    }
+
+    /** Returns a reference to this version of the grant. */
+    public GrantReference reference() {
+        return new GrantReference(slot, List.of(version));
     }
 }

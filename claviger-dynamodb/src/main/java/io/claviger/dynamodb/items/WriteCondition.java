@@ -27,6 +27,9 @@ public sealed interface WriteCondition {
         }
     }
 
+    /** The attribute is not a text with this prefix. */
+    record LacksPrefix(AttributePath path, String prefix) implements WriteCondition {}
+
     /** Both attributes exist and have the same value. */
     record AttributesEqual(AttributePath path, AttributePath other) implements WriteCondition {}
 

@@ -11,6 +11,7 @@ import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.GrantVersionCodec;
 import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.ChangeFeed;
@@ -91,6 +92,8 @@ public final class DynamoBackend implements LockBackend {
     /** How long the table took for its last response. */
     private volatile long responseNanos;
 
+    private volatile boolean recordsRequested;
+
     /** The queues in use, by name. This map and {@code idle} are used on the loop only. */
     private final Map<String, LockQueue> queues = new HashMap<>();
 
@@ -147,7 +150,13 @@ public final class DynamoBackend implements LockBackend {
     }
 
     @Override
+    public boolean hasPools() {
+        return layout instanceof NativeItemLayout;
+    }
+
+    @Override
     public KeyValueBackend keyValues() {
+        recordsRequested = true;
         return keyValues.orElseThrow(() -> new UnsupportedOperationException(lacks(Capability.KEY_VALUE)));
     }
 
@@ -157,7 +166,7 @@ public final class DynamoBackend implements LockBackend {
         return switch (capability) {
             case SEMAPHORES -> prefix + "semaphores" + otherTable("native");
             case READ_WRITE_LOCKS -> prefix + "reader-writer locks" + otherTable("native");
-            case KEY_VALUE -> prefix + "records" + otherTable("dynalock");
+            case KEY_VALUE -> prefix + "records" + otherTable("native");
             default -> "a table of DynamoDB's has no " + capability;
         };
     }
@@ -280,7 +289,7 @@ public final class DynamoBackend implements LockBackend {
     }
 
     /** Returns the reason why a name cannot be locked in this layout; empty = it can. */
-    private Optional<String> nameError(String name) {
+    Optional<String> nameError(String name) {
         int bytes = name.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > layout.maxNameBytes()) {
             return Optional.of("a name has at most " + layout.maxNameBytes()
@@ -397,6 +406,36 @@ public final class DynamoBackend implements LockBackend {
     /** Reads an item. The future completes on any thread. */
     public CompletableFuture<DynamoOutcome> read(String key, long timeoutNanos) {
         return table.read(key, timeoutNanos);
+    }
+
+    /** Reads a page of a scan. Its duration says nothing about other requests, so it is not measured. */
+    CompletableFuture<DynamoOutcome> scan(String prefix, String after) {
+        return table.scan(prefix, after, MAX_CALL_NANOS);
+    }
+
+    /**
+     * Whether this client waits for the last write of a job after an outage (O28). In the layout native, a program that
+     * only locks cannot repeat a job, and so is not delayed.
+     */
+    boolean waitsForLastWrites() {
+        return recordsRequested || !(layout instanceof NativeItemLayout);
+    }
+
+    /**
+     * Whether lists of holders leave out expired grants. Jobs and pools need that in the layout native, where the time to
+     * live never deletes the grant of a crashed holder. A program that only locks sees the grants as they are stored.
+     */
+    boolean hidesExpiredGrants() {
+        return recordsRequested && layout instanceof NativeItemLayout;
+    }
+
+    /** Whether this client has got a grant, and has neither released it nor handed it off. */
+    public boolean hasGrant(String name, long token) {
+        return grantsOf(name).stream().anyMatch(grant -> grant.token() == token);
+    }
+
+    List<DynamoGrant> grantsOf(String name) {
+        return leases.stream().filter(grant -> grant.name().equals(name)).toList();
     }
 
     void register(DynamoGrant lease) {

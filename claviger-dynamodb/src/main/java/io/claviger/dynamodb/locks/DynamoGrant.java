@@ -44,10 +44,11 @@ public final class DynamoGrant implements Grant {
     /** The caller's lease; null until the caller gets it. */
     private volatile @Nullable BackendLease lease;
 
-    /** This field and the next two are used on the loop only. */
-    private long token;
+    private volatile long token;
 
+    /** This field and the next one are used on the loop only. */
     private @Nullable CompletableFuture<ReleaseResult> releaseResult;
+
     private String parkingFailure = "";
 
     /**
@@ -93,8 +94,12 @@ public final class DynamoGrant implements Grant {
     }
 
     /** Returns the grant as it was first written, but with the newest length of its lease. */
-    DynamoLockClaim claim() {
+    public DynamoLockClaim claim() {
         return claim;
+    }
+
+    long token() {
+        return token;
     }
 
     /** Sets the token that was allocated for this grant. */
@@ -261,6 +266,16 @@ public final class DynamoGrant implements Grant {
         backend.unregister(this);
         releaseResult = CompletableFuture.completedFuture(ReleaseResult.WAS_LOST);
         queue.drop(this);
+    }
+
+    /**
+     * Ends the lease after a revocation. The holder may work until its validity would have ended, so the grant stays
+     * until its release or the end of its lease, also for the waiters of this client (S7). Called on the loop.
+     */
+    void onRevoked() {
+        lose(LossReason.REVOKED);
+        renewer.stop();
+        scope().onLoopAfter(this::releaseAfterLoss, Math.max(0, validity.lengthNanos() - elapsedNanos()));
     }
 
     /** Notifies the holder that the client is closed. The grant is released afterwards. */

@@ -7,7 +7,6 @@ import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
 import io.claviger.dynamodb.items.GrantReference;
 import io.claviger.dynamodb.items.LockItemView;
-import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.Validity;
@@ -244,18 +243,23 @@ final class DynamoLeaseRenewer {
     }
 
     /**
-     * Ends the lease after a refused renewal, since another client has removed the grant. If the item still has the
-     * grant, an earlier copy of a renewal has caused the refusal.
+     * Ends the lease after a refused renewal, since another client has revoked or removed the grant. If the item still
+     * has the grant, an earlier copy of a renewal has caused the refusal.
      */
     private void refused(LockItemView view) {
         if (view.has(reference())) {
             retry();
             return;
         }
-        Optional<StoredGrant> other = view.grants().stream()
-                .filter(grant -> grant.slot().equals(slot))
-                .findFirst();
-        grant.onRemoved(other.isPresent() ? LossReason.EXPIRED : LossReason.RELEASED);
+        if (view.has(reference().revoked())) {
+            grant.onRevoked();
+        } else if (view.showsRevocationOf(reference())) {
+            grant.onRemoved(LossReason.REVOKED);
+        } else {
+            boolean replaced =
+                    view.grants().stream().anyMatch(other -> other.slot().equals(slot));
+            grant.onRemoved(replaced ? LossReason.EXPIRED : LossReason.RELEASED);
+        }
         failWaitingCalls();
     }
 

@@ -33,6 +33,9 @@ final class DynamoLockRequest {
     /** Whether a transaction was using the item at the last write. Then a read finds out who holds the lock. */
     boolean conflicted;
 
+    /** How many of its writes for a shared item have met a transaction. With the read that follows, each is two operations. */
+    int sharedConflicts;
+
     /** The reason why the last grant was released unused; empty = none was, or the lock was taken since. */
     String unusedGrantReason = "";
 

@@ -4,6 +4,7 @@ import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynamoLockClaim;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.GrantReference;
+import io.claviger.dynamodb.items.LockItemView;
 import io.claviger.dynamodb.locks.PendingRelease.ReleaseResult;
 import java.util.concurrent.CompletableFuture;
 
@@ -56,12 +57,24 @@ final class HandOffWriter {
         queue.scope().write(write, backend.callNanos(lease.leaseNanos()), outcome -> {
             if (outcome instanceof DynamoOutcome.Success || wasAppliedByCopy(outcome)) {
                 end(ReleaseResult.REMOVED);
-            } else if (outcome instanceof DynamoOutcome.ConditionFailed) {
-                end(ReleaseResult.WAS_LOST);
+            } else if (outcome instanceof DynamoOutcome.ConditionFailed refused) {
+                onRefused(backend.layout().view(refused.item()));
             } else {
                 failed((DynamoOutcome.Failed) outcome);
             }
         });
+    }
+
+    /** A revoked grant can neither be handed off nor kept. Its holder has stopped, so it is released instead. */
+    private void onRefused(LockItemView view) {
+        if (view.has(held.revoked())) {
+            queue.scope()
+                    .whenDone(
+                            queue.release(lease, 0).done,
+                            released -> end(parked.leaseNanos() == 0 ? released : ReleaseResult.WAS_LOST));
+        } else {
+            end(ReleaseResult.WAS_LOST);
+        }
     }
 
     private boolean wasAppliedByCopy(DynamoOutcome outcome) {
@@ -71,7 +84,10 @@ final class HandOffWriter {
 
     private void failed(DynamoOutcome.Failed why) {
         failure = why.message();
-        long backoff = PollRateLimiter.backoffNanos(++failures, backend.random());
+        // A longer backoff does not help against the guarded writes of other holders.
+        boolean conflict = why.cause() == DynamoOutcome.FailureCause.CONFLICT
+                && !held.slot().isEmpty();
+        long backoff = PollRateLimiter.backoffNanos(conflict ? 1 : ++failures, backend.random());
         boolean inTime = backend.time().nanoTime() + backoff - deadlineNanos < 0;
         if (why.effect() != DynamoOutcome.WriteEffect.HOPELESS && inTime) {
             queue.scope().onLoopAfter(this::send, backoff);

@@ -112,7 +112,7 @@ final class HoldersQuery {
 
     private List<Holder> holders(LockItemView view, long newestToken) {
         return view.grants().stream()
-                .filter(grant -> grant.leaseNanos() > 0
+                .filter(grant -> isLeased(grant)
                         || grant.takenUntilMillis() > backend.time().wallMillis())
                 .sorted(Comparator.comparingLong(StoredGrant::token))
                 .limit(EngineLimits.MAX_HOLDERS_REPORTED)
@@ -122,5 +122,9 @@ final class HoldersQuery {
                         Optional.of(grant.actor()).filter(actor -> !actor.isEmpty()),
                         grant.label()))
                 .toList();
+    }
+
+    private boolean isLeased(StoredGrant grant) {
+        return (backend.hidesExpiredGrants() ? backend.serviceClock().leftNanos(grant) : grant.leaseNanos()) > 0;
     }
 }

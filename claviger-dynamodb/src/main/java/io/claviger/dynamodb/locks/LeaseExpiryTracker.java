@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Outages.</b> If this client was cut off from the table when a lease ended, the holder probably was too, and may
  * still have to record the success of a job (SPEC O28). So that grant gets a grace period from the next response, as long
  * as the outage but at most {@link #MAX_GRACE_NANOS}. It gets only one, so that repeated failures cannot keep it for ever.
- * A grant that was released or handed off gets none, and neither does one in a layout without records (SPEC S22).
+ * A grant that cannot {@linkplain StoredGrant#guardsWrites guard writes} gets none (SPEC S22).
  */
 final class LeaseExpiryTracker {
     /** The longest grace period: 5 s. In an outage, a holder repeats its write every one to three seconds. */
@@ -47,13 +48,15 @@ final class LeaseExpiryTracker {
 
     private final TimeSource time;
     private final DynamoClockEstimator serviceClock;
+    private final BooleanSupplier givesGrace;
     private final List<GrantReference> abandoned = new ArrayList<>();
 
     private Map<GrantReference, Expiry> expiries = Map.of();
     private @Nullable LockItemView view;
     private @Nullable Outage outage;
 
-    LeaseExpiryTracker(TimeSource time, DynamoClockEstimator serviceClock) {
+    LeaseExpiryTracker(TimeSource time, DynamoClockEstimator serviceClock, BooleanSupplier givesGrace) {
+        this.givesGrace = givesGrace;
         this.time = time;
         this.serviceClock = serviceClock;
     }
@@ -71,7 +74,7 @@ final class LeaseExpiryTracker {
     void updateView(LockItemView now, long nowNanos) {
         Map<GrantReference, Expiry> updated = new HashMap<>();
         for (StoredGrant grant : now.grants()) {
-            GrantReference key = key(grant);
+            GrantReference key = grant.reference();
             long left = serviceClock.leftNanos(grant);
             Expiry before = expiries.get(key);
             Expiry expiry = before == null
@@ -109,6 +112,7 @@ final class LeaseExpiryTracker {
     /** Returns the grace period that a grant would get if the outage ended now; 0 = none. */
     private long graceNanos(StoredGrant grant, Expiry expiry, long nowNanos) {
         return outage == null
+                        || !givesGrace.getAsBoolean()
                         || !grant.guardsWrites()
                         || expiry.graceEndNanos().isPresent()
                         || expiry.endNanos() - outage.startNanos() <= 0
@@ -131,7 +135,7 @@ final class LeaseExpiryTracker {
     List<GrantReference> expiredGrants(long nowNanos, Predicate<StoredGrant> except) {
         return grants().stream()
                 .filter(grant -> !except.test(grant) && leftNanos(grant, nowNanos) <= 0)
-                .map(LeaseExpiryTracker::key)
+                .map(StoredGrant::reference)
                 .toList();
     }
 
@@ -161,13 +165,9 @@ final class LeaseExpiryTracker {
         if (abandoned.stream().anyMatch(grantRef -> grantRef.matches(grant))) {
             return 0;
         }
-        Expiry expiry = Objects.requireNonNull(expiries.get(key(grant)), "each grant of the view has an end");
+        Expiry expiry = Objects.requireNonNull(expiries.get(grant.reference()), "each grant of the view has an end");
         long end = expiry.graceEndNanos().orElse(expiry.endNanos());
         long minimum = TimeUnit.MILLISECONDS.toNanos(grant.takenUntilMillis() - time.wallMillis());
         return Math.max(Math.max(end - nowNanos, graceNanos(grant, expiry, nowNanos)), minimum);
-    }
-
-    private static GrantReference key(StoredGrant grant) {
-        return new GrantReference(grant.slot(), List.of(grant.version()));
     }
 }

@@ -151,6 +151,9 @@ final class LockItemRequestSender {
 
     void failed(DynamoOutcome.Failed why) {
         polls.failed(why.message(), now());
+        if (why.cause() == DynamoOutcome.FailureCause.CONFLICT && lastView().kind() == LockItemView.ItemKind.SHARED) {
+            polls.shortenBackoff(now());
+        }
         onFailure.accept(why);
     }
 

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * a grant may be removed (see {@link LeaseExpiryTracker}).
  */
 final class LockQueue {
-    /** How many requests to the table a try may take while transactions use its item. */
+    /** How many requests to the table a try of a mutex may take while transactions use its item. */
     private static final int MAX_REQUESTS_PER_TRY = 10;
 
     /** How many it may take while it loses races for free permits. Each race has a winner, so this many hosts can start together. */
@@ -79,7 +79,8 @@ final class LockQueue {
                 why -> new IndeterminateException("the call for '" + name
                         + "' has perhaps taken effect; a grant without a holder ends with its lease: " + why),
                 this::abandon);
-        this.expiryTracker = new LeaseExpiryTracker(backend.time(), backend.serviceClock());
+        this.expiryTracker =
+                new LeaseExpiryTracker(backend.time(), backend.serviceClock(), backend::waitsForLastWrites);
         this.polls = new PollSchedule(backend.settings().requestsPerSecond(), backend.random(), now());
         this.sender = new LockItemRequestSender(
                 backend, scope, name, expiryTracker, releases, polls, this::failed, this::onRequestEnded);
@@ -522,7 +523,7 @@ final class LockQueue {
     private void onLostRace(DynamoLockRequest head) {
         head.lostRaces++;
         head.unusedGrantReason = "";
-        if (head.isTry() && head.sent >= MAX_RACES_PER_TRY && waiting.remove(head)) {
+        if (head.isTry() && head.sent - 2 * head.sharedConflicts >= MAX_RACES_PER_TRY && waiting.remove(head)) {
             head.fail(unavailable("other clients have changed it before each of " + MAX_RACES_PER_TRY
                     + " writes; try again, or wait for it with a timeout"));
         }
@@ -540,9 +541,11 @@ final class LockQueue {
                     operation));
         }
         head.conflicted = failed.cause() == DynamoOutcome.FailureCause.CONFLICT;
+        // Each caller of a pool sends a transaction, so conflicts on a shared item are as usual as races.
+        head.sharedConflicts += head.conflicted && !head.isMutex() ? 1 : 0;
         boolean readsNext = head.conflicted
                 && failed.effect() == DynamoOutcome.WriteEffect.NOT_DONE
-                && head.sent < MAX_REQUESTS_PER_TRY;
+                && (head.isMutex() ? head.sent < MAX_REQUESTS_PER_TRY : head.sharedConflicts < MAX_RACES_PER_TRY);
         if (head.isTry() && !readsNext && waiting.remove(head)) {
             head.fail(
                     failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE

@@ -21,7 +21,8 @@ public final class PendingRelease {
         UNKNOWN
     }
 
-    final GrantReference grantRef;
+    /** Changes if the grant turns out to be revoked. */
+    GrantReference grantRef;
 
     /** Completes when the grant is removed, or when the client gives up. */
     final CompletableFuture<ReleaseResult> done = new CompletableFuture<>();

@@ -76,7 +76,10 @@ public final class PendingReleaseTracker {
      */
     void settle(LockItemView view, long operation, RemovalCause cause, long nowNanos) {
         for (PendingRelease pending : List.copyOf(all)) {
-            if (pending.createdAtOperation < operation && !view.has(pending.grantRef)) {
+            if (view.has(pending.grantRef.revoked())) {
+                // The next write confirms the revocation, so that waiters need not wait for the end of the lease.
+                pending.grantRef = pending.grantRef.revoked();
+            } else if (pending.createdAtOperation < operation && !view.has(pending.grantRef)) {
                 // No other client removes a grant before its lease expires. So an earlier copy of this client's write
                 // removed it.
                 boolean copy = (cause == RemovalCause.PERHAPS_COPY || pending.writes > 1)

@@ -77,6 +77,11 @@ final class PollSchedule {
         notBeforeNanos = nowNanos + PollRateLimiter.backoffNanos(failures, random);
     }
 
+    /** Keeps the backoff short. A longer one does not help against the guarded writes of other holders. */
+    void shortenBackoff(long nowNanos) {
+        notBeforeNanos = nowNanos + PollRateLimiter.backoffNanos(1, random);
+    }
+
     /** Returns the reason why the last request failed; empty = it succeeded. */
     String failureReason() {
         return failures == 0 ? "" : failure;

@@ -8,11 +8,10 @@ import io.claviger.UnavailableException;
 import io.claviger.dynamodb.items.AttributeChange;
 import io.claviger.dynamodb.items.AttributePath;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
-import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.items.KeyValueTable;
+import io.claviger.dynamodb.items.RecordTable;
 import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.dynamodb.locks.CallScope;
 import io.claviger.dynamodb.locks.DynamoBackend;
@@ -47,7 +46,7 @@ public final class RetryingRecordWrite {
     private static final int RETRY_TIMEOUT_CALLS = 2;
 
     private final CompletableFuture<OptionalLong> outcome = new CompletableFuture<>();
-    private final KeyValueTable table;
+    private final RecordTable table;
     private final TimeSource time;
     private final CallScope scope;
     private final RandomSource random;
@@ -69,19 +68,19 @@ public final class RetryingRecordWrite {
      * The lock that must be held for the write to take effect.
      *
      * @param name the name of the lock
-     * @param grant the first version of the grant
+     * @param isHeld the condition for the lock's item
      * @param mayBeHeld false if this client knows that the grant has ended
      * @param refused creates the exception for a lock that is not held
      */
     record LockGuard(
             String name,
-            String grant,
+            WriteCondition isHeld,
             GuardedWriteQueue.TransactionSender sender,
             BooleanSupplier mayBeHeld,
             Supplier<? extends RejectedException> refused) {}
 
     public RetryingRecordWrite(
-            KeyValueTable table,
+            RecordTable table,
             DynamoBackend backend,
             String key,
             OptionalLong expected,
@@ -150,7 +149,9 @@ public final class RetryingRecordWrite {
     }
 
     private void create() {
-        send(Math.max(1, time.wallMillis()), new WriteCondition.AttributeAbsent(AttributePath.of(DynalockRecord.ID)));
+        send(
+                Math.max(1, time.wallMillis()),
+                new WriteCondition.AttributeAbsent(AttributePath.of(table.keyAttribute())));
     }
 
     /** Requires that the record has this version and has not expired. */
@@ -189,7 +190,7 @@ public final class RetryingRecordWrite {
             deadlineNanos += time.nanoTime() - queuedNanos;
             // Only the table can show whether a copy without a response has taken effect.
             return mayHaveApplied || lock.mayBeHeld().getAsBoolean()
-                    ? table.writeIf(lock.name(), DynalockItemLayout.isHeld(lock.grant()), write, callNanos)
+                    ? table.writeIf(lock.name(), lock.isHeld(), write, callNanos)
                     : CompletableFuture.completedFuture(new DynamoOutcome.GuardFailed(Optional.empty()));
         });
     }

@@ -1,5 +1,6 @@
 /**
- * The key-value store in the layout dynalock. Start with {@link io.claviger.dynamodb.records.DynamoKeyValueBackend}.
+ * The key-value store in the layouts native and dynalock. Start with
+ * {@link io.claviger.dynamodb.records.DynamoKeyValueBackend}.
  *
  * <p>Internal; may change in any release.
  */

@@ -45,6 +45,8 @@ public final class DynamoExpressionBuilder {
             String path = path(differ.path());
             String other = path(differ.other());
             return "attribute_exists(" + path + ") AND attribute_exists(" + other + ") AND " + path + " <> " + other;
+        } else if (condition instanceof WriteCondition.LacksPrefix lacks) {
+            return "NOT begins_with(" + path(lacks.path()) + ", " + value(lacks.prefix()) + ")";
         } else if (condition instanceof WriteCondition.GreaterThan greaterThan) {
             return path(greaterThan.path()) + " > " + value(BigDecimal.valueOf(greaterThan.number()));
         } else if (condition instanceof WriteCondition.LessThan lessThan) {

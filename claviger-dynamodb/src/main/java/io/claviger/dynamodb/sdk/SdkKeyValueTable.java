@@ -6,6 +6,7 @@ import io.claviger.dynamodb.items.DynamoItem;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.PrimaryKeyMapper;
+import io.claviger.dynamodb.items.RecordTable;
 import io.claviger.dynamodb.items.WriteCondition;
 import io.claviger.kv.ReadConsistency;
 import java.util.List;
@@ -36,10 +37,19 @@ public final class SdkKeyValueTable implements KeyValueTable {
     private final PrimaryKeyMapper keys;
 
     public SdkKeyValueTable(SdkLockTable table, String name, String partition) {
+        this(table, name, partition, PrimaryKeyMapper.records(partition));
+    }
+
+    /** Returns the items of a table that has no sort key, and so no partition to list. */
+    public static RecordTable withoutPartition(SdkLockTable table, String name) {
+        return new SdkKeyValueTable(table, name, "", PrimaryKeyMapper.singleAttribute());
+    }
+
+    private SdkKeyValueTable(SdkLockTable table, String name, String partition, PrimaryKeyMapper keys) {
         this.table = table;
         this.name = name;
         this.partition = partition;
-        this.keys = PrimaryKeyMapper.records(partition);
+        this.keys = keys;
     }
 
     @Override

@@ -124,6 +124,11 @@ public final class SdkLockTable implements DynamoLockTable {
             return new SdkKeyValueTable(this, name, partition.s())
                     .list(prefix, after, ListOptions.MAX_LIMIT, ReadConsistency.CONSISTENT, timeoutNanos);
         }
+        return hedging.call(timeoutNanos, leftNanos -> scan(prefix, after, leftNanos));
+    }
+
+    @Override
+    public CompletableFuture<DynamoOutcome> scan(String prefix, String after, long timeoutNanos) {
         ScanRequest.Builder request = ScanRequest.builder().tableName(name).consistentRead(true);
         if (!prefix.isEmpty()) {
             request.filterExpression("begins_with(#k, :k)")
@@ -134,7 +139,7 @@ public final class SdkLockTable implements DynamoLockTable {
             request.exclusiveStartKey(keys.of(after));
         }
         ScanRequest scan = request.build();
-        return call(
+        return callOnce(
                 timeoutNanos,
                 timeouts -> client.scan(
                         scan.toBuilder().overrideConfiguration(timeouts).build()),
@@ -244,15 +249,20 @@ public final class SdkLockTable implements DynamoLockTable {
             long timeoutNanos,
             Function<AwsRequestOverrideConfiguration, CompletableFuture<R>> request,
             Function<R, DynamoOutcome> reader) {
-        return hedging.call(timeoutNanos, leftNanos -> {
-            boolean closedBefore = closed;
-            CompletableFuture<R> pending = send(request, leftNanos);
-            CompletableFuture<DynamoOutcome> outcome = pending.thenApply(reader)
-                    .exceptionally(failure -> failed(UserCallbacks.cause(failure), closedBefore));
-            // Frees the connection of a copy that is no longer needed.
-            outcome.whenComplete((any, cancelled) -> pending.cancel(false));
-            return outcome;
-        });
+        return hedging.call(timeoutNanos, leftNanos -> callOnce(leftNanos, request, reader));
+    }
+
+    private <R> CompletableFuture<DynamoOutcome> callOnce(
+            long timeoutNanos,
+            Function<AwsRequestOverrideConfiguration, CompletableFuture<R>> request,
+            Function<R, DynamoOutcome> reader) {
+        boolean closedBefore = closed;
+        CompletableFuture<R> pending = send(request, timeoutNanos);
+        CompletableFuture<DynamoOutcome> outcome =
+                pending.thenApply(reader).exceptionally(failure -> failed(UserCallbacks.cause(failure), closedBefore));
+        // Frees the connection of a copy that is no longer needed.
+        outcome.whenComplete((any, cancelled) -> pending.cancel(false));
+        return outcome;
     }
 
     private <R> CompletableFuture<R> send(

@@ -6,6 +6,7 @@ import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -17,6 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The items of a table in memory. It evaluates conditions and changes as DynamoDB does. Thread-safe. */
 public final class InMemoryItemStore {
+    /** Begins the keys of the records in the layout native. */
+    public static final String RECORDS = "lynk-fence/lynk-fence/";
+
+    private static final int SCAN_PAGE = 10;
     private static final long REQUESTS_LIVE_SECONDS = 15;
     private static final int MAX_EXPRESSION_BYTES = 4_096;
     private static final int MAX_OPERATORS = 300;
@@ -123,6 +128,23 @@ public final class InMemoryItemStore {
                 .toList();
     }
 
+    /** Reads a page as a scan does: the items are not sorted, and the filter comes last, so that a page can be empty. */
+    public synchronized DynamoOutcome scan(String prefix, String after) {
+        Comparator<String> order = Comparator.comparingInt((String key) -> Integer.reverse(key.hashCode()))
+                .thenComparing(Comparator.naturalOrder());
+        List<String> read = items.keySet().stream()
+                .filter(key -> after.isEmpty() || order.compare(key, after) > 0)
+                .sorted(order)
+                .limit(SCAN_PAGE)
+                .toList();
+        return new DynamoOutcome.ItemPage(
+                read.stream()
+                        .filter(key -> key.startsWith(prefix))
+                        .map(key -> peek(key).orElseThrow())
+                        .toList(),
+                read.size() < SCAN_PAGE ? Optional.empty() : Optional.of(read.get(SCAN_PAGE - 1)));
+    }
+
     /** Makes a write if its condition is met and its expressions are not too long for DynamoDB. */
     public synchronized DynamoOutcome write(ConditionalItemWrite write, boolean repeated) {
         writes++;
@@ -156,7 +178,9 @@ public final class InMemoryItemStore {
      * clients have held and released the name. It cannot be distinguished from a new acquire.
      */
     private void noteDone(ConditionalItemWrite write) {
-        if (write.key().startsWith(LockItemLayout.RESERVED) || write.kind() == ConditionalItemWrite.WriteKind.PUT) {
+        boolean isCounter =
+                write.key().startsWith(LockItemLayout.RESERVED) && !write.key().startsWith(RECORDS);
+        if (isCounter || write.kind() == ConditionalItemWrite.WriteKind.PUT) {
             grants.merge(write.key(), 1, Integer::sum);
             // Drawing a token twice only leaves a gap. In a layout without an item for a free lock, a late copy cannot
             // be recognised.
@@ -273,6 +297,8 @@ public final class InMemoryItemStore {
         } else if (condition instanceof WriteCondition.AttributesEqual
                 || condition instanceof WriteCondition.AttributesDiffer) {
             return compares(condition, item);
+        } else if (condition instanceof WriteCondition.LacksPrefix lacks) {
+            return !(value(item, lacks.path()) instanceof String text && text.startsWith(lacks.prefix()));
         } else if (condition instanceof WriteCondition.GreaterThan above) {
             return value(item, above.path()) instanceof BigDecimal number
                     && number.compareTo(BigDecimal.valueOf(above.number())) > 0;

@@ -9,7 +9,7 @@ import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.LockItemLayout;
-import io.claviger.dynamodb.records.DynamoKeyValueBackend;
+import io.claviger.dynamodb.records.DynalockKeyValueBackend;
 import io.claviger.dynamodb.records.InMemoryKeyValueTable;
 import io.claviger.kv.Value;
 import java.lang.reflect.InvocationTargetException;
@@ -122,7 +122,7 @@ class ClientFaultsTest {
                     space.time,
                     new SameThreadEventLoop(),
                     new SeededRandom(2),
-                    Optional.of(DynamoKeyValueBackend.over(records))));
+                    Optional.of(DynalockKeyValueBackend.over(records))));
         }
 
         private <T> T faulty(Class<T> type, T sound) {

@@ -16,19 +16,27 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The writes of a holder neither fail nor cost it the lock, although transactions conflict. */
 @SuppressWarnings("MemberName")
+@ParameterizedClass
+@EnumSource(names = {"NATIVE", "DYNALOCK"})
 class GuardedWriteQueueTest {
     private static final int THREADS = 64;
 
-    private final UnreliableTableFixture world = new UnreliableTableFixture(DynamoLayout.DYNALOCK);
+    private final UnreliableTableFixture world;
     private final List<Throwable> failures = new ArrayList<>();
     private int written;
     private boolean stopped;
+
+    GuardedWriteQueueTest(DynamoLayout layout) {
+        world = new UnreliableTableFixture(layout);
+    }
 
     @AfterEach
     void close() {
@@ -131,7 +139,9 @@ class GuardedWriteQueueTest {
 
         assertThat(world.now()).isLessThan(end);
         world.passSeconds(5);
-        int done = world.items.keys("row/").size();
+        int done = (int) IntStream.range(0, THREADS)
+                .filter(i -> world.await(party.client().keyValues().existsAsync("row/" + i)))
+                .count();
         assertThat(done).isBetween(5, THREADS - 1);
         assertThat(writes)
                 .filteredOn(CompletableFuture::isCompletedExceptionally)

@@ -8,11 +8,9 @@ import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.InMemoryItemStore;
-import io.claviger.dynamodb.items.KeyValueTable;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
-import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.records.InMemoryKeyValueTable;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
@@ -20,7 +18,6 @@ import io.claviger.test.VirtualTime;
 import io.claviger.testkit.ContractBackend;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
@@ -37,6 +34,7 @@ public final class InMemoryContractBackend implements ContractBackend {
     private final Function<TimeSource, LockItemLayout> layouts;
     private final RandomSource random = new SeededRandom(1);
     private final List<SameThreadEventLoop> loops = new CopyOnWriteArrayList<>();
+    private final List<DynamoBackend> clients = new CopyOnWriteArrayList<>();
     private @Nullable RenewalFaultInjector troubles;
     private double requestsPerSecond = DynamoConfig.DEFAULT_REQUESTS_PER_SECOND;
 
@@ -96,9 +94,6 @@ public final class InMemoryContractBackend implements ContractBackend {
                 Runnable::run,
                 DynamoConfig.DEFAULT_PREFIX_WATCH_INTERVAL,
                 warnings::add);
-        Optional<KeyValueTable> records = layout instanceof DynalockItemLayout
-                ? Optional.of(new InMemoryKeyValueTable(items, table))
-                : Optional.empty();
         DynamoBackend backend = new DynamoBackend(
                 settings,
                 table,
@@ -106,7 +101,8 @@ public final class InMemoryContractBackend implements ContractBackend {
                 clock,
                 loop,
                 random,
-                records.map(DynamoKeyValueBackend::over));
+                TableFeatures.records(layout, new InMemoryKeyValueTable(items, table)));
+        clients.add(backend);
         // A real client also gets DynamoDB's time when it describes the table.
         backend.serviceClock().addSample(items.dateMillis(), SendTime.now(clock));
         return backend;
@@ -114,7 +110,17 @@ public final class InMemoryContractBackend implements ContractBackend {
 
     @Override
     public int maxKeyBytes() {
-        return DynalockItemLayout.MAX_NAME_BYTES;
+        return TableFeatures.maxKeyBytes(layout);
+    }
+
+    @Override
+    public boolean hasPools() {
+        return layout instanceof NativeItemLayout;
+    }
+
+    @Override
+    public void revoke(String name) {
+        TableFeatures.revoke(clients, name);
     }
 
     @Override

@@ -2,11 +2,13 @@ package io.claviger.dynamodb.locks;
 
 import io.claviger.Lease;
 import io.claviger.LockOptions;
+import io.claviger.LossReason;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.InMemoryItemStore;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.StoredGrant;
+import io.claviger.engine.Command;
 import io.claviger.fixtures.RefusalChecker;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.SendTime;
@@ -15,8 +17,10 @@ import io.claviger.test.VirtualTime;
 import io.claviger.testkit.HistoryChecker;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -54,6 +58,7 @@ public final class LockSimulation {
     private final List<Name> names;
     final List<Client> clients = new ArrayList<>();
     private final List<UnreliableLockTable> tables = new ArrayList<>();
+    private final Set<Long> revokedTokens = new HashSet<>();
     private int opened;
     private int requests;
     int grants;
@@ -73,12 +78,20 @@ public final class LockSimulation {
         boolean told;
         boolean over;
 
+        /** The end of the last known validity. A revoked holder may work until then. */
+        long validUntilNanos;
+
+        boolean revoked;
+
         Held(Client client, Name name, int permits, Lease lease) {
             this.client = client;
             this.name = name;
             this.permits = permits;
             this.lease = lease;
-            lease.onLost(reason -> told = true);
+            lease.onLost(reason -> {
+                told = true;
+                revoked = reason == LossReason.REVOKED;
+            });
         }
     }
 
@@ -187,17 +200,20 @@ public final class LockSimulation {
         }
         outcome.thenAccept(lease -> lease.ifPresent(granted -> {
             checkMinimumTimes(name, permits);
-            if (options.atLeast().isPresent()) {
+            if (options.atLeast().isPresent()
+                    && !revokedTokens.contains(granted.token().value())) {
                 lasting.add(new Lasting(name, permits, time.nanoTime() + MINIMUM_SEEN.toNanos()));
             }
             granted(client, name, permits, granted, asked);
         }));
     }
 
-    /** Returns whether the grants of other requests leave too few permits. */
+    /** Returns whether revoked grants and those of other requests leave too few permits. */
     private boolean isTaken(AcquireRequest request) {
         long taken = layout.apply(time).view(items.peek(request.name())).grants().stream()
-                .filter(grant -> !grant.actor().equals(request.options().actor().orElseThrow()) && counts(grant))
+                .filter(grant -> grant.isRevoked()
+                        || !grant.actor().equals(request.options().actor().orElseThrow()))
+                .filter(this::counts)
                 .mapToLong(StoredGrant::permits)
                 .sum();
         return taken + request.permits() > request.capacity();
@@ -268,6 +284,25 @@ public final class LockSimulation {
         });
     }
 
+    /** Revokes all grants of a name, which also ends their minimum times. */
+    void revoke(Client administrator, Name name) {
+        lasting.removeIf(grant -> grant.name.equals(name));
+        NativeLockAdmin admin = new NativeLockAdmin(administrator.backend);
+        for (StoredGrant grant :
+                layout.apply(time).view(items.peek(name.text())).grants()) {
+            revokedTokens.add(grant.token());
+            admin.revoke(name.text(), grant.token(), Command.Urgency.WHEN_SAFE);
+        }
+    }
+
+    private boolean mayWork(Held mine) {
+        if (mine.lease.isValid()) {
+            mine.validUntilNanos = time.nanoTime() + mine.lease.validity().toNanos();
+            return true;
+        }
+        return mine.revoked && !mine.over && time.nanoTime() < mine.validUntilNanos;
+    }
+
     private Optional<Held> first(Client client) {
         return held.stream().filter(mine -> mine.client == client && !mine.over).findFirst();
     }
@@ -298,14 +333,14 @@ public final class LockSimulation {
     private void check() {
         for (Name name : names) {
             long valid = held.stream()
-                    .filter(mine -> mine.name.equals(name) && mine.lease.isValid())
+                    .filter(mine -> mine.name.equals(name) && mayWork(mine))
                     .mapToLong(mine -> mine.permits)
                     .sum();
             if (valid > name.capacity()) {
                 violations.add("S1: " + valid + " permits of " + name + " are held");
             }
         }
-        held.removeIf(mine -> mine.over || (mine.told && !mine.lease.isValid()));
+        held.removeIf(mine -> mine.over || (mine.told && !mayWork(mine)));
     }
 
     void releaseAll() {

@@ -50,7 +50,7 @@ class LynkLocksTest extends VirtualTimeFixture {
         assertThatThrownBy(a::keyValues)
                 .isInstanceOf(UnsupportedOperationException.class)
                 .hasMessage(
-                        "the layout of this table has no records; the layout dynalock has them. Create another table (claviger table create NAME --layout dynalock), and use the address dynamodb:NAME?layout=dynalock");
+                        "the layout of this table has no records; the layout native has them. Create another table (claviger table create NAME --layout native), and use the address dynamodb:NAME?layout=native");
     }
 
     @Test

@@ -6,7 +6,7 @@ import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.dynamodb.records.DynamoKeyValueBackend;
+import io.claviger.dynamodb.records.DynalockKeyValueBackend;
 import io.claviger.dynamodb.records.InMemoryKeyValueTable;
 import io.claviger.kv.Value;
 import java.lang.reflect.InvocationHandler;
@@ -65,6 +65,6 @@ class PrefixWatchIntervalTest {
                 space.time,
                 new SameThreadEventLoop(),
                 new SeededRandom(2),
-                Optional.of(DynamoKeyValueBackend.over(new InMemoryKeyValueTable(space.items, table)))));
+                Optional.of(DynalockKeyValueBackend.over(new InMemoryKeyValueTable(space.items, table)))));
     }
 }

@@ -110,6 +110,22 @@ class RandomSchedulesTest {
     }
 
     @Test
+    void S1_S7_noLockIsGrantedWhileARevokedHolderMayWork() {
+        for (List<Name> names : List.of(MUTEXES, SEMAPHORES)) {
+            Property.of(RandomSchedulesTest.class, STEPS.lists(10, 40)).check(SCHEDULES / 10, steps -> {
+                LockSimulation world = new LockSimulation(NativeItemLayout::new, names, 0);
+                for (Step step : steps) {
+                    if (step.salt() % 4 == 0) {
+                        world.revoke(world.clients.get(step.client()), world.name(step.name()));
+                    }
+                    run(step, world);
+                }
+                world.judge();
+            });
+        }
+    }
+
+    @Test
     void S22_jobsAreNotSkippedWhileTheirLockIsFree() {
         checkJobs(NativeItemLayout::new, MUTEXES);
         checkJobs(NativeItemLayout::new, SEMAPHORES);

@@ -33,6 +33,7 @@ public final class ScriptedTable implements DynamoLockTable {
     private final Queue<Accident> accidents = new ArrayDeque<>();
     private final Queue<Runnable> heldUp = new ArrayDeque<>();
     private final InMemoryItemStore items;
+    private int scans;
     private boolean silent;
     private Runnable afterRead = () -> {};
 
@@ -114,6 +115,17 @@ public final class ScriptedTable implements DynamoLockTable {
         DynamoOutcome found = new DynamoOutcome.Success(items.read(key), items.dateMillis());
         afterRead.run();
         return answered(found);
+    }
+
+    @Override
+    public synchronized CompletableFuture<DynamoOutcome> scan(String prefix, String after, long timeoutNanos) {
+        scans += after.isEmpty() ? 1 : 0;
+        return answered(items.scan(prefix, after));
+    }
+
+    /** Returns how many scans of the table have begun. */
+    public synchronized int scans() {
+        return scans;
     }
 
     private static CompletableFuture<DynamoOutcome> answered(DynamoOutcome outcome) {

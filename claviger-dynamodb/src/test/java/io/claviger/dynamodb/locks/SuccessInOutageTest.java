@@ -12,18 +12,36 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a job that succeeds while its table does not respond for longer than the lease. */
 @SuppressWarnings("MemberName")
+@ParameterizedClass
+@EnumSource(names = {"NATIVE", "DYNALOCK"})
 class SuccessInOutageTest {
-    private final UnreliableTableFixture world = new UnreliableTableFixture(DynamoLayout.DYNALOCK);
-    private final Party host = world.party(Duration.ofSeconds(9));
-    private final Party other = world.party(Duration.ofSeconds(9));
-    private final Once job = host.client().once("job", "k");
-    private final Lease lease = world.take(host, "job");
+    private final UnreliableTableFixture world;
+    private final Party host;
+    private final Party other;
+    private final Once job;
+    private final Lease lease;
+
+    SuccessInOutageTest(DynamoLayout layout) {
+        world = new UnreliableTableFixture(layout);
+        host = world.party(Duration.ofSeconds(9));
+        other = standBy(Duration.ofSeconds(9));
+        job = host.client().once("job", "k");
+        lease = world.take(host, "job");
+    }
+
+    private Party standBy(Duration length) {
+        Party party = world.party(length);
+        var unused = party.client().once("job", "k");
+        return party;
+    }
 
     @AfterEach
     void close() {
@@ -93,7 +111,7 @@ class SuccessInOutageTest {
 
     @Test
     void O28_aStandByWhoseRequestOutlastsTheOutageLetsTheHolderWriteFirst() {
-        Party patient = world.party(Duration.ofSeconds(60));
+        Party patient = standBy(Duration.ofSeconds(60));
         CompletableFuture<Lease> standBy = patient.client().lock("job").acquireAsync();
         world.passSeconds(1);
         CompletableFuture<Void> recorded = succeedInOutage();

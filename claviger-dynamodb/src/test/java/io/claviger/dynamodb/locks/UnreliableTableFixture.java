@@ -6,15 +6,12 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoConfig;
 import io.claviger.dynamodb.DynamoLayout;
-import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.InMemoryItemStore;
-import io.claviger.dynamodb.records.DynamoKeyValueBackend;
 import io.claviger.dynamodb.records.UnreliableKeyValueTable;
 import io.claviger.spi.SendTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Clients of a {@link UnreliableLockTable} each, in virtual time. Their requests take time, so tests use asynchronous calls. */
@@ -61,9 +58,7 @@ final class UnreliableTableFixture implements AutoCloseable {
                 space.time,
                 loop,
                 new SeededRandom(loops.size()),
-                space.layout instanceof DynalockItemLayout
-                        ? Optional.of(DynamoKeyValueBackend.over(new UnreliableKeyValueTable(table, items)))
-                        : Optional.empty());
+                TableFeatures.records(space.layout, new UnreliableKeyValueTable(table, items)));
         backend.serviceClock().addSample(items.dateMillis(), SendTime.now(space.time));
         return new Party(LockClient.over(backend), table);
     }

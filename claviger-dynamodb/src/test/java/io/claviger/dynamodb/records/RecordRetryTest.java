@@ -43,7 +43,7 @@ class RecordRetryTest {
                 time,
                 loop,
                 new SeededRandom(1),
-                Optional.of(DynamoKeyValueBackend.over(throttled))))) {
+                Optional.of(DynalockKeyValueBackend.over(throttled))))) {
             CompletableFuture<?> write = client.keyValues().putAsync("k", Value.text("v"));
             onLoop.clear();
 

@@ -4,13 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.dynamodb.DynamoConfig;
+import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.items.DynalockItemLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
+import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.InMemoryItemStore;
+import io.claviger.dynamodb.items.LockItemLayout;
+import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoSettings;
 import io.claviger.dynamodb.locks.SameThreadEventLoop;
 import io.claviger.dynamodb.locks.SeededRandom;
+import io.claviger.dynamodb.locks.TableFeatures;
 import io.claviger.dynamodb.locks.UnreliableLockTable;
 import io.claviger.dynamodb.locks.UnreliableLockTable.Fate;
 import io.claviger.test.VirtualTime;
@@ -20,9 +25,10 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Several clients write records over an unreliable network, with and without a lock. No write may be lost or take
@@ -30,12 +36,20 @@ import org.junit.jupiter.api.Test;
  */
 @SuppressWarnings("MemberName")
 @Tag("random")
+@ParameterizedClass
+@EnumSource(names = {"NATIVE", "DYNALOCK"})
 class RecordSchedulesTest {
     private static final int RUNS = Effort.times(20);
     private static final int CLIENTS_OF_A_KIND = 3;
     private static final int ROUGH_PERCENT = 40;
 
     private final Map<Fate, Integer> accidents = new EnumMap<>(Fate.class);
+
+    private final boolean isNative;
+
+    RecordSchedulesTest(DynamoLayout layout) {
+        isNative = layout == DynamoLayout.NATIVE;
+    }
 
     @Test
     void K2_K3_K4_S8_whatWasConfirmedIsDoneOnce_andTheRestPerhaps() {
@@ -55,7 +69,8 @@ class RecordSchedulesTest {
     private List<RecordWriter> run(long seed) {
         VirtualTime time = new VirtualTime();
         time.suspend(Duration.ofDays(20_454));
-        InMemoryItemStore items = new InMemoryItemStore(DynalockRecord.ID).datedBy(time);
+        InMemoryItemStore items =
+                new InMemoryItemStore(isNative ? DynamoLockTable.KEY : DynalockRecord.ID).datedBy(time);
         List<RecordWriter> writers = new ArrayList<>();
         List<UnreliableLockTable> tables = new ArrayList<>();
         for (int i = 0; i < CLIENTS_OF_A_KIND; i++) {
@@ -89,16 +104,17 @@ class RecordSchedulesTest {
         return writers;
     }
 
-    private static LockClient client(UnreliableLockTable table, InMemoryItemStore items, VirtualTime time, long seed) {
+    private LockClient client(UnreliableLockTable table, InMemoryItemStore items, VirtualTime time, long seed) {
         DynamoSettings settings = new DynamoSettings("client", DynamoConfig.DEFAULT_LEASE.toNanos(), 5, Runnable::run);
+        LockItemLayout layout = isNative ? new NativeItemLayout(time) : new DynalockItemLayout(time, true);
         return LockClient.over(new DynamoBackend(
                 settings,
                 table,
-                new DynalockItemLayout(time, true),
+                layout,
                 time,
                 new SameThreadEventLoop(),
                 new SeededRandom(seed),
-                Optional.of(DynamoKeyValueBackend.over(new UnreliableKeyValueTable(table, items)))));
+                TableFeatures.records(layout, new UnreliableKeyValueTable(table, items))));
     }
 
     private static int confirmed(List<RecordWriter> writers, Class<? extends RecordWriter> kind) {
@@ -108,14 +124,14 @@ class RecordSchedulesTest {
                 .sum();
     }
 
-    private static void check(long seed, InMemoryItemStore items, List<RecordWriter> writers) {
+    private void check(long seed, InMemoryItemStore items, List<RecordWriter> writers) {
         for (Class<? extends RecordWriter> counting :
                 List.of(RecordWriter.Counting.class, RecordWriter.Guarded.class)) {
             List<RecordWriter> these =
                     writers.stream().filter(counting::isInstance).toList();
             int done = confirmed(writers, counting);
             int perhaps = these.stream().mapToInt(each -> each.uncertain).sum();
-            String count = items.peek(these.get(0).key)
+            String count = items.peek((isNative ? InMemoryItemStore.RECORDS : "") + these.get(0).key)
                     .map(item -> item.text(DynalockRecord.PAYLOAD, ""))
                     .orElse("0");
             assertThat(Integer.parseInt(count)).as("seed %s", seed).isBetween(done, done + perhaps);
