@@ -15,6 +15,8 @@ import io.claviger.kv.Value;
 import io.claviger.testkit.AwsSettings;
 import io.claviger.testkit.DynamoEmulator;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -349,6 +351,22 @@ class TableExamplesE2eTest {
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("42");
             assertThat(client.lock("nightly").tryAcquire()).isPresent();
+        }
+    }
+
+    @Test
+    void scheduledFunctionSucceedsOnce() {
+        Map<String, Object> event =
+                Map.of("time", Instant.now().truncatedTo(ChronoUnit.MINUTES).toString());
+        LocalContext context = new LocalContext("report", Duration.ofMinutes(1));
+        try (LockClient client = onTable(RunOnTables.NATIVE, "")) {
+            ScheduledFunction failing = new ScheduledFunction(client, () -> {
+                throw new IllegalArgumentException("no data");
+            });
+            assertThatThrownBy(() -> failing.handleRequest(event, context)).hasMessage("no data");
+            assertThat(new ScheduledFunction(client, () -> {}).handleRequest(event, context))
+                    .isEqualTo("done");
+            assertThat(failing.handleRequest(event, context)).isEqualTo("already done");
         }
     }
 }
