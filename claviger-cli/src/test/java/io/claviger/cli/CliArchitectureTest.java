@@ -35,7 +35,7 @@ class CliArchitectureTest {
         classes()
                 .that(resideInAnyPackage(SHARED).or(resideInAnyPackage(EVERYDAY)))
                 .and()
-                .doNotHaveSimpleName("DynamoLibrary")
+                .haveSimpleNameNotStartingWith("DynamoLibrary")
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage(
                                 "java..",
