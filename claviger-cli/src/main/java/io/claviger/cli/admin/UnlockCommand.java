@@ -38,7 +38,7 @@ import java.util.Optional;
         usage = "claviger unlock [options] NAME (--all | --token T | --key K)",
         description = {
             "The next client gets the lock when the holder has confirmed that it stopped, or when the lease of the holder"
-                    + " has ended. The name of a pool also covers its items. On MySQL and MariaDB, the holder"
+                    + " has ended. The name of a pool also covers its items. On MySQL, MariaDB and DynamoDB, the holder"
                     + " notices the revocation only at its next heartbeat.",
             "",
             "A lock of claviger acquire has no process to notify or stop. Without --now, it stays until claviger"

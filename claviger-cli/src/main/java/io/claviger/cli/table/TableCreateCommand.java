@@ -31,8 +31,8 @@ import java.util.Optional;
         usage = "claviger table create [options] TABLE",
         description = "The table is billed by the request. If it exists, it gets the settings that are missing.",
         footer = {
-            "A restored table repeats fencing tokens. For locks, create a new, empty table",
-            "instead of a restore. For records, see dynamodb.md in the manual.",
+            "A restored table repeats fencing tokens. Before you restore one, read the",
+            "steps in reference/dynamodb-details.md in the manual.",
             TableBaseCommand.EXIT_STATUS
         })
 final class TableCreateCommand extends TableBaseCommand {
