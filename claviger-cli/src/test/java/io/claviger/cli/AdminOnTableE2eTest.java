@@ -67,6 +67,9 @@ class AdminOnTableE2eTest {
             assertThat(claviger(0, "why deploy")).contains("web1 (revoked)");
             assertThat(claviger(0, "unlock deploy --all --now")).contains("It is free now");
             assertThat(claviger(0, "why deploy")).isEqualTo("deploy is free\n");
+
+            assertThat(client.lock("parked").acquire().handOff()).isNotEmpty();
+            assertThat(claviger(0, "unlock parked --all")).contains("add --now");
         }
     }
 

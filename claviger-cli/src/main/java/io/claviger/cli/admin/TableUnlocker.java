@@ -47,6 +47,15 @@ final class TableUnlocker {
         return !report.locks().isEmpty();
     }
 
+    /** Returns whether a selected grant was handed off, so that no holder can confirm its revocation. */
+    boolean hasHandOff() {
+        return report.locks().stream()
+                .anyMatch(lock -> lock.holders().stream()
+                        .anyMatch(holder -> holder.parked()
+                                && grants.contains(new SelectedGrant(
+                                        lock.name(), holder.token().orElseThrow()))));
+    }
+
     /** Returns the number of holders. The holder of a pool's item also has a permit, but counts once. */
     int revoke(Urgency urgency) {
         int lockHolders = 0;

@@ -120,7 +120,9 @@ public final class UnlockCommand extends AdminCommand {
             }
             out().println(outcome(count) + "when the holder confirms, or when its lease ends");
             out().println(
-                            "The holder notices at its next renewal. If it is older than 0.6.0, it then kills its command at once");
+                            unlocker.hasHandOff()
+                                    ? "A handed-off lock has no holder that could confirm. To free it at once, add --now"
+                                    : "The holder notices at its next renewal. If it is older than 0.6.0, it then kills its command at once");
             return wait.isZero() ? 0 : NOTHING;
         }
     }

@@ -128,4 +128,19 @@ class NativeRecordsTest extends VirtualTimeFixture {
         passSeconds(3);
         assertThat(next).isCompleted();
     }
+
+    @Test
+    void K7_aThrottledScanGoesOnAtItsPage_butNotForEver() {
+        IntStream.range(0, 25).forEach(i -> store.put("r/" + i, X));
+        tableOfA.throttlePages(3);
+        var listing = store.listAsync("r/");
+        passSeconds(10);
+        assertThat(done(listing).entries()).hasSize(25);
+        assertThat(tableOfA.scans()).isOne();
+
+        tableOfA.throttlePages(Integer.MAX_VALUE);
+        var hopeless = store.listAsync("r/");
+        passSeconds(60);
+        assertThat(failure(hopeless)).hasMessageContaining("throttled");
+    }
 }

@@ -34,6 +34,7 @@ public final class ScriptedTable implements DynamoLockTable {
     private final Queue<Runnable> heldUp = new ArrayDeque<>();
     private final InMemoryItemStore items;
     private int scans;
+    private int throttledPages;
     private boolean silent;
     private Runnable afterRead = () -> {};
 
@@ -119,8 +120,16 @@ public final class ScriptedTable implements DynamoLockTable {
 
     @Override
     public synchronized CompletableFuture<DynamoOutcome> scan(String prefix, String after, long timeoutNanos) {
+        if (!after.isEmpty() && throttledPages-- > 0) {
+            return answered(new DynamoOutcome.Failed(DynamoOutcome.WriteEffect.NOT_DONE, "throttled"));
+        }
         scans += after.isEmpty() ? 1 : 0;
         return answered(items.scan(prefix, after));
+    }
+
+    /** Lets this many requests for the later pages of scans fail. */
+    public synchronized void throttlePages(int count) {
+        throttledPages = count;
     }
 
     /** Returns how many scans of the table have begun. */
