@@ -313,6 +313,14 @@ public final class ProtocolTexts {
         return "HTTP client at " + address;
     }
 
+    /** Returns whether a label, with or without an identity, is the default one of the HTTP API. */
+    public static boolean isHttpLabel(String label) {
+        return IdentifiedLabel.parse(label)
+                .map(IdentifiedLabel::own)
+                .orElse(label)
+                .startsWith(httpLabel(""));
+    }
+
     /** Returns whether a label, with or without an identity, is that of a client of LDLM. */
     public static boolean isLdlmClient(String label) {
         String own = IdentifiedLabel.parse(label).map(IdentifiedLabel::own).orElse(label);

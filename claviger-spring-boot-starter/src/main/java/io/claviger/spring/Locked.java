@@ -15,7 +15,7 @@ import java.lang.annotation.Target;
  *
  * <pre>{@code
  * @Scheduled(cron = "0 0 3 * * *")
- * @Locked(value = "clean-up", oncePer = "schedule", atMost = "1h")
+ * @Locked(value = "clean-up", oncePer = "schedule", atMost = "1h", recordErrorMessages = true)
  * public void run() {
  *     database.sql("DELETE FROM page").update();
  * }

@@ -100,7 +100,7 @@ public final class SessionQueries {
 
     /** Returns whether a session only keeps the reply to a write (H6). Other HTTP sessions exist for a lock. */
     private static boolean remembersWrite(SessionView session) {
-        return session.claims() == 0 && session.label().contains(ProtocolTexts.httpLabel(""));
+        return session.claims() == 0 && ProtocolTexts.isHttpLabel(session.label());
     }
 
     private record SessionListing(List<SessionView> sessions, Set<Long> waiting) {}

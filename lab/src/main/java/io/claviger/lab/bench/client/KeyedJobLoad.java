@@ -100,8 +100,7 @@ public final class KeyedJobLoad implements AutoCloseable {
             case "job" ->
                 key -> client.once("invoice/" + key, key)
                         .keptFor(Duration.ofHours(1))
-                        .call(attempt -> key)
-                        .orElseThrow();
+                        .call(attempt -> key);
             case "table" ->
                 key -> {
                     table.update(BookingService.BEGIN_KEY, key);
