@@ -359,6 +359,13 @@ class DeadlockTest {
     }
 
     @Test
+    void aProgramThatLocksAMutexTwiceIsSuspectedAtOnce() {
+        bench.acquire(1, "x", 10);
+        bench.acquire(1, "x", 11);
+        assertThat(bench.machine().suspectedCycle("x")).isEqualTo(waits("client 1", "x"));
+    }
+
+    @Test
     void aSlowQueueMayPauseForLonger() {
         for (int key = 10; key < 15; key++) {
             bench.acquire(1, "s", key, 1, 2, Duration.ZERO, Waiting.QUEUE);
