@@ -1,5 +1,6 @@
 package io.claviger;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.EngineLimits;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.holds.LockTargets;
@@ -145,7 +146,8 @@ public final class Pool {
     public Map<String, Holder> holders() {
         Map<String, Holder> holders = new LinkedHashMap<>();
         for (String item : items) {
-            client.holders(JobAndPoolNames.itemLock(name, item)).forEach(holder -> holders.put(item, holder));
+            UserCallbacks.join(client.backend().liveHolders(JobAndPoolNames.itemLock(name, item)))
+                    .forEach(holder -> holders.put(item, holder));
         }
         return Collections.unmodifiableMap(holders);
     }

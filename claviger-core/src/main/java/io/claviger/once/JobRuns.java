@@ -4,6 +4,7 @@ import io.claviger.Holder;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
+import io.claviger.engine.EngineLimits;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
@@ -271,14 +272,15 @@ public final class JobRuns {
     }
 
     private boolean isRunning(JobRun run) {
-        if (run.state() != JobRun.State.RUNNING) {
+        // Any client can write a record whose name no lock can have.
+        if (run.state() != JobRun.State.RUNNING
+                || run.name().isEmpty()
+                || !EngineLimits.isWellFormed(run.name(), EngineLimits.MAX_NAME_LENGTH)) {
             return false;
         }
         List<Holder> holders;
         try {
-            holders = client.holders(run.name());
-        } catch (IllegalArgumentException noLockHasThisName) {
-            return false;
+            holders = UserCallbacks.join(client.backend().liveHolders(run.name()));
         } catch (RejectedException unknown) {
             // The lock of one job must not end the check of all.
             return true;

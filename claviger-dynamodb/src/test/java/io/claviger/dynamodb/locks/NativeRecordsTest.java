@@ -113,8 +113,19 @@ class NativeRecordsTest extends VirtualTimeFixture {
         tableOfA.silent(true);
         passSeconds(60);
 
-        assertThat(b.holders("job")).as("for a client that only locks").hasSize(1);
         assertThat(JobRuns.of(b).get("job", "k").orElseThrow().state()).isEqualTo(JobRun.State.ABANDONED);
+        assertThat(b.holders("job")).as("the grants as they are stored").hasSize(1);
+    }
+
+    @Test
+    void I4_thePoolOfACrashedHolderIsIdle() throws InterruptedException {
+        a.pool("pool", List.of("x")).acquire();
+        assertThat(b.pool("pool", List.of("x")).holders()).containsOnlyKeys("x");
+        tableOfA.silent(true);
+        passSeconds(60);
+
+        assertThat(b.pool("pool", List.of("x")).holders()).isEmpty();
+        assertThat(done(b.pool("pool", List.of("y")).acquireAsync()).item()).isEqualTo("y");
     }
 
     @Test
