@@ -4,12 +4,13 @@ import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.claviger.Capability;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.fixtures.TestMySql;
 import io.claviger.fixtures.server.TestCluster;
 import io.claviger.fixtures.server.TestServer;
+import io.claviger.mysql.MySqlSchema;
 import io.claviger.postgresql.PostgresSchema;
 import io.claviger.testkit.DynamoEmulator;
 import io.claviger.testkit.PostgresServer;
@@ -23,6 +24,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import jdk.jfr.Recording;
@@ -39,8 +41,13 @@ class PerformancePageTest {
     /** Heartbeats, polls and sweeps fall into some repetitions, so the median counts. */
     private static final int REPETITIONS = 9;
 
+    /** After this many requests, a waiter on MariaDB polls so rarely that no further poll falls into a release. */
+    private static final int SLOW_POLLS = 16;
+
     @TempDir
     Path folder;
+
+    private int requestsOfAWaiter = 1;
 
     private interface Step {
         /** Prepares the step, and returns the part that counts. */
@@ -87,6 +94,24 @@ class PerformancePageTest {
         }
     }
 
+    @Test
+    void mariadb() throws Exception {
+        try (TestMySql server = TestMySql.start("mariadb", Map.of("BINLOG", "on"));
+                Connection database = DriverManager.getConnection(server.jdbcUrl("mariadb", "mysql"));
+                Statement statement = database.createStatement();
+                RoundTripCounter relay = new RoundTripCounter(server.port())) {
+            String url = server.url(server.newDatabase(MySqlSchema.sql()));
+            String commits = "SELECT variable_value FROM information_schema.global_status"
+                    + " WHERE variable_name = 'binlog_commits'";
+            requestsOfAWaiter = SLOW_POLLS;
+            assertRow(
+                    "MySQL, MariaDB",
+                    url.replace(":" + server.port() + "/", ":" + relay.port() + "/") + "?session-ttl=10m",
+                    relay,
+                    () -> Long.parseLong(value(statement, commits)));
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"native", "dynalock"})
     void dynamodb(String layout) throws Exception {
@@ -124,8 +149,7 @@ class PerformancePageTest {
         }
     }
 
-    private static void assertRow(String backend, String url, RoundTripCounter relay, Callable<Long> syncs)
-            throws Exception {
+    private void assertRow(String backend, String url, RoundTripCounter relay, Callable<Long> syncs) throws Exception {
         StringBuilder row = new StringBuilder("| " + backend + " |");
         int names = 0;
         try (LockClient client = LockClient.connect(url);
@@ -138,15 +162,14 @@ class PerformancePageTest {
                 Lease held = client.lock(name).acquire();
                 long before = relay.answered.get();
                 CompletableFuture<Lease> next = other.lock(name).acquireAsync();
-                await("it waits").until(() -> relay.answered.get() > before);
+                await("it waits").until(() -> relay.answered.get() >= before + requestsOfAWaiter);
                 return () -> {
                     held.release();
                     return next.get();
                 };
             };
             Step job = name -> () -> client.once(name, "key").run(attempt -> {});
-            boolean hasJobs = client.capabilities().contains(Capability.KEY_VALUE);
-            for (Step step : hasJobs ? List.of(lock, handOver, job) : List.of(lock, handOver)) {
+            for (Step step : List.of(lock, handOver, job)) {
                 List<Long> roundTrips = new ArrayList<>();
                 List<Long> synced = new ArrayList<>();
                 for (int i = 0; i < REPETITIONS; i++) {
@@ -162,7 +185,6 @@ class PerformancePageTest {
                 }
                 row.append(" %d and %d |".formatted(median(roundTrips), median(synced)));
             }
-            row.append(hasJobs ? "" : " no jobs |");
         }
         assertThat(Files.readAllLines(Path.of("../docs/reference/performance.md")).stream()
                         .filter(line -> line.startsWith("| " + backend + " |")))
