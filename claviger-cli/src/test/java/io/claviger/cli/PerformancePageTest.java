@@ -187,6 +187,7 @@ class PerformancePageTest {
             }
         }
         assertThat(Files.readAllLines(Path.of("../docs/reference/performance.md")).stream()
+                        .takeWhile(line -> !line.startsWith("## "))
                         .filter(line -> line.startsWith("| " + backend + " |")))
                 .containsExactly(row.toString());
     }
