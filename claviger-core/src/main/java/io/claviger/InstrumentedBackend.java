@@ -84,11 +84,6 @@ final class InstrumentedBackend implements LockBackend {
     }
 
     @Override
-    public CompletableFuture<List<Holder>> liveHolders(String name) {
-        return backend.liveHolders(name);
-    }
-
-    @Override
     public CompletableFuture<Map<String, List<Holder>>> holdersByPrefix(String prefix, int enough) {
         return backend.holdersByPrefix(prefix, enough);
     }

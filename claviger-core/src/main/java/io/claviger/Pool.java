@@ -1,6 +1,5 @@
 package io.claviger;
 
-import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.EngineLimits;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.internal.holds.LockTargets;
@@ -146,8 +145,7 @@ public final class Pool {
     public Map<String, Holder> holders() {
         Map<String, Holder> holders = new LinkedHashMap<>();
         for (String item : items) {
-            UserCallbacks.join(client.backend().liveHolders(JobAndPoolNames.itemLock(name, item)))
-                    .forEach(holder -> holders.put(item, holder));
+            client.holders(JobAndPoolNames.itemLock(name, item)).forEach(holder -> holders.put(item, holder));
         }
         return Collections.unmodifiableMap(holders);
     }

@@ -5,7 +5,6 @@ import io.claviger.internal.UrlEncodedFields;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
-import io.claviger.spi.LockBackend;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -67,19 +66,17 @@ final class PoolItemListValidator {
             if (stored.isEmpty() || agrees(stored.get())) {
                 return CompletableFuture.completedFuture(stored);
             }
-            LockBackend backend = client.backend();
-            return BackendLockClient.onExecutor(backend.executor(), backend.liveHolders(pool))
-                    .thenApply(holders -> {
-                        if (holders.stream().anyMatch(holder -> holder.token().value() <= stored.get().token)) {
-                            throw new RejectedException("the pool '" + pool + "' is in use with the items "
-                                    + formatItems(stored.get().items) + ", but this caller names " + formatItems(items)
-                                    + ". Name the same items, or change them while the pool is idle"
-                                    + (stored.get().items.containsAll(items)
-                                            ? ". To take an item out, see jobs.md in the manual"
-                                            : ""));
-                        }
-                        return stored;
-                    });
+            return client.holdersAsync(pool).thenApply(holders -> {
+                if (holders.stream().anyMatch(holder -> holder.token().value() <= stored.get().token)) {
+                    throw new RejectedException("the pool '" + pool + "' is in use with the items "
+                            + formatItems(stored.get().items) + ", but this caller names " + formatItems(items)
+                            + ". Name the same items, or change them while the pool is idle"
+                            + (stored.get().items.containsAll(items)
+                                    ? ". To take an item out, see jobs.md in the manual"
+                                    : ""));
+                }
+                return stored;
+            });
         });
     }
 

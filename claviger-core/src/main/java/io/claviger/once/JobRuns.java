@@ -4,7 +4,6 @@ import io.claviger.Holder;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.engine.EngineLimits;
 import io.claviger.internal.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
@@ -272,15 +271,14 @@ public final class JobRuns {
     }
 
     private boolean isRunning(JobRun run) {
-        // Any client can write a record whose name no lock can have.
-        if (run.state() != JobRun.State.RUNNING
-                || run.name().isEmpty()
-                || !EngineLimits.isWellFormed(run.name(), EngineLimits.MAX_NAME_LENGTH)) {
+        if (run.state() != JobRun.State.RUNNING) {
             return false;
         }
         List<Holder> holders;
         try {
-            holders = UserCallbacks.join(client.backend().liveHolders(run.name()));
+            holders = client.holders(run.name());
+        } catch (IllegalArgumentException noLockHasThisName) {
+            return false;
         } catch (RejectedException unknown) {
             // The lock of one job must not end the check of all.
             return true;

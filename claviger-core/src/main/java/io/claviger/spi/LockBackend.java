@@ -79,14 +79,6 @@ public interface LockBackend extends AutoCloseable {
     CompletableFuture<List<Holder>> holders(String name);
 
     /**
-     * Like {@link #holders}, but without grants that have expired. Jobs and pools use it. Override it if the grant of a
-     * crashed holder stays in {@link #holders} until another client takes the lock.
-     */
-    default CompletableFuture<List<Holder>> liveHolders(String name) {
-        return holders(name);
-    }
-
-    /**
      * Queries the holders of all names with a prefix, like {@link #holders}. Only the default of {@link #watchLocks}
      * needs it.
      *

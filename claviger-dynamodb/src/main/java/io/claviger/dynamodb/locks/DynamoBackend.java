@@ -12,7 +12,6 @@ import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.GrantVersionCodec;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
-import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.ChangeFeed;
@@ -39,7 +38,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.ToLongFunction;
 
 /**
  * The locks of one client in one table. A {@link LockQueue} for each name has the client's requests and leases. All
@@ -253,20 +251,10 @@ public final class DynamoBackend implements LockBackend {
 
     @Override
     public CompletableFuture<List<Holder>> holders(String name) {
-        return holders(name, StoredGrant::leaseNanos);
-    }
-
-    /** In the layout native, the time to live never deletes the grant of a crashed holder. */
-    @Override
-    public CompletableFuture<List<Holder>> liveHolders(String name) {
-        return layout instanceof NativeItemLayout ? holders(name, serviceClock()::leftNanos) : holders(name);
-    }
-
-    private CompletableFuture<List<Holder>> holders(String name, ToLongFunction<StoredGrant> leaseLeftNanos) {
         Optional<String> error = nameError(name);
         return closed.get() || error.isPresent()
                 ? CompletableFuture.failedFuture(new RejectedException(error.orElse("the client is closed")))
-                : new HoldersQuery(this, name, leaseLeftNanos).query();
+                : new HoldersQuery(this, name).query();
     }
 
     @Override
@@ -431,6 +419,14 @@ public final class DynamoBackend implements LockBackend {
      */
     boolean waitsForLastWrites() {
         return recordsRequested || !(layout instanceof NativeItemLayout);
+    }
+
+    /**
+     * Whether lists of holders leave out expired grants. Jobs and pools need that in the layout native, where the time to
+     * live never deletes the grant of a crashed holder. A program that only locks sees the grants as they are stored.
+     */
+    boolean hidesExpiredGrants() {
+        return recordsRequested && layout instanceof NativeItemLayout;
     }
 
     /** Whether this client has got a grant, and has neither released it nor handed it off. */

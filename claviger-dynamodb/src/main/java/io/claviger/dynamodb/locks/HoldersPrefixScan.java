@@ -7,7 +7,6 @@ import io.claviger.dynamodb.items.DynamoLockTable;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LockItemView;
-import io.claviger.dynamodb.items.StoredGrant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +45,7 @@ final class HoldersPrefixScan {
             String name = item.text(DynamoLockTable.KEY, item.text(DynalockRecord.NAME, ""));
             if (!name.startsWith(LockItemLayout.RESERVED)) {
                 LockItemView view = backend.layout().view(Optional.of(item));
-                read = read.thenCompose(done -> new HoldersQuery(backend, name, StoredGrant::leaseNanos).from(view))
+                read = read.thenCompose(done -> new HoldersQuery(backend, name).from(view))
                         .thenAccept(holders -> {
                             if (!holders.isEmpty()) {
                                 found.put(name, holders);

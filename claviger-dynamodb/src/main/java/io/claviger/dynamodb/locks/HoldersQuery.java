@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.ToLongFunction;
 
 /**
  * Reads the holders of a name from the table. Runs on the client's {@link BackendEventLoop}.
@@ -31,11 +30,8 @@ final class HoldersQuery {
     private final DynamoBackend backend;
     private final CallScope scope;
     private final String name;
-    private final ToLongFunction<StoredGrant> leaseLeftNanos;
 
-    /** @param leaseLeftNanos decides whether a grant still has a lease */
-    HoldersQuery(DynamoBackend backend, String name, ToLongFunction<StoredGrant> leaseLeftNanos) {
-        this.leaseLeftNanos = leaseLeftNanos;
+    HoldersQuery(DynamoBackend backend, String name) {
         this.backend = backend;
         this.scope = new CallScope(backend, why -> new RejectedException(subject(name) + ": " + why));
         this.name = name;
@@ -116,7 +112,7 @@ final class HoldersQuery {
 
     private List<Holder> holders(LockItemView view, long newestToken) {
         return view.grants().stream()
-                .filter(grant -> leaseLeftNanos.applyAsLong(grant) > 0
+                .filter(grant -> isLeased(grant)
                         || grant.takenUntilMillis() > backend.time().wallMillis())
                 .sorted(Comparator.comparingLong(StoredGrant::token))
                 .limit(EngineLimits.MAX_HOLDERS_REPORTED)
@@ -126,5 +122,9 @@ final class HoldersQuery {
                         Optional.of(grant.actor()).filter(actor -> !actor.isEmpty()),
                         grant.label()))
                 .toList();
+    }
+
+    private boolean isLeased(StoredGrant grant) {
+        return (backend.hidesExpiredGrants() ? backend.serviceClock().leftNanos(grant) : grant.leaseNanos()) > 0;
     }
 }

@@ -113,8 +113,8 @@ class NativeRecordsTest extends VirtualTimeFixture {
         tableOfA.silent(true);
         passSeconds(60);
 
+        assertThat(b.holders("job")).as("for a client that only locks").hasSize(1);
         assertThat(JobRuns.of(b).get("job", "k").orElseThrow().state()).isEqualTo(JobRun.State.ABANDONED);
-        assertThat(b.holders("job")).as("the grants as they are stored").hasSize(1);
     }
 
     @Test
