@@ -92,6 +92,7 @@ public final class DynamoBackend implements LockBackend {
     /** How long the table took for its last response. */
     private volatile long responseNanos;
 
+    /** Whether the program has asked for records, a job or a pool. Until then, it counts as one that only locks. */
     private volatile boolean recordsRequested;
 
     /** The queues in use, by name. This map and {@code idle} are used on the loop only. */
@@ -151,6 +152,7 @@ public final class DynamoBackend implements LockBackend {
 
     @Override
     public boolean hasPools() {
+        recordsRequested = true;
         return layout instanceof NativeItemLayout;
     }
 
