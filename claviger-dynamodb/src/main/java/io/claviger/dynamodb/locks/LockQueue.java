@@ -248,6 +248,7 @@ final class LockQueue {
         held.remove(lease);
         sender.recordLease(lease.leaseNanos());
         PendingRelease pending = new PendingRelease(
+                PendingRelease.Source.HELD,
                 lease.reference(),
                 now() + exclusiveNanos,
                 now() + backend.retryTimeoutNanos(lease.leaseNanos()),
@@ -376,7 +377,7 @@ final class LockQueue {
 
     /** Whether this client must release the lock now, so that other clients can get it. */
     private boolean mustYield(DynamoLockRequest head, long now) {
-        return head.isMutex() && !releases.isEmpty() && polls.isTimeSliceExpired(now);
+        return head.isMutex() && releases.hasHeldGrant() && polls.isTimeSliceExpired(now);
     }
 
     private void releaseOrIdle(boolean hasWaiters, long now) {
@@ -535,6 +536,7 @@ final class LockQueue {
         if (failed.effect() == DynamoOutcome.WriteEffect.PERHAPS_DONE) {
             // The grant may exist now or later, but no caller uses it. The next write replaces it.
             addRelease(new PendingRelease(
+                    PendingRelease.Source.UNCONFIRMED_WRITE,
                     new GrantReference(claim.slot(), List.of(claim.version())),
                     now(),
                     now() + backend.retryTimeoutNanos(claim.leaseNanos()),

@@ -21,6 +21,16 @@ public final class PendingRelease {
         UNKNOWN
     }
 
+    /** Where the grant comes from. */
+    enum Source {
+        /** This client has held it. */
+        HELD,
+        /** A write without a response has perhaps made it. */
+        UNCONFIRMED_WRITE
+    }
+
+    final Source source;
+
     /** Changes if the grant turns out to be revoked. */
     GrantReference grantRef;
 
@@ -45,7 +55,13 @@ public final class PendingRelease {
     /** How many writes were sent to remove the grant. */
     int writes;
 
-    PendingRelease(GrantReference grantRef, long exclusiveUntilNanos, long deadlineNanos, long createdAtOperation) {
+    PendingRelease(
+            Source source,
+            GrantReference grantRef,
+            long exclusiveUntilNanos,
+            long deadlineNanos,
+            long createdAtOperation) {
+        this.source = source;
         this.grantRef = grantRef;
         this.exclusiveUntilNanos = exclusiveUntilNanos;
         this.deadlineNanos = deadlineNanos;

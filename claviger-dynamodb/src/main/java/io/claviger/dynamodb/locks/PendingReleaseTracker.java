@@ -38,6 +38,10 @@ public final class PendingReleaseTracker {
         return all.isEmpty();
     }
 
+    boolean hasHeldGrant() {
+        return all.stream().anyMatch(pending -> pending.source == PendingRelease.Source.HELD);
+    }
+
     boolean has(StoredGrant grant) {
         return all.stream().anyMatch(pending -> pending.grantRef.matches(grant));
     }

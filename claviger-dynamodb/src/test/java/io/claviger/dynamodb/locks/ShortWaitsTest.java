@@ -61,6 +61,16 @@ class ShortWaitsTest extends VirtualTimeFixture {
     }
 
     @Test
+    void S22_aLostWriteIsNoReasonToYield() {
+        take(a, "x").release();
+        passSeconds(10);
+        tableOfA.expect(ScriptedTable.Accident.LOST);
+        CompletableFuture<Optional<Lease>> request = a.lock("x").acquireAsync(Duration.ofMillis(300));
+        passSeconds(1);
+        assertThat(done(request)).isPresent();
+    }
+
+    @Test
     void aBusyClientYieldsAlthoughItsWaitersHaveUsedHalfOfTheirTimeouts() {
         Lease lease = take(a, "x");
         CompletableFuture<Lease> other = b.lock("x").acquireAsync();
