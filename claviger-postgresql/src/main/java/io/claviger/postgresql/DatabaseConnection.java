@@ -184,12 +184,12 @@ final class DatabaseConnection implements AutoCloseable {
      * Queries several records, with a function that every version of the schema has.
      *
      * @param keys the literal of an array
-     * @param maxBytes once the values have this size, the remaining rows have null in their place
+     * @param maxBytes the values that would exceed this size are null, except for that of the first key
      */
     <T> T records(String keys, int maxBytes, ResultSetReader<T> reader) throws SQLException {
         String sql = """
                 SELECT r.key, r.version, r.left_nanos,
-                       CASE WHEN pg_catalog.sum(size) OVER (ORDER BY k.place) - size < ? THEN r.value END AS value
+                       CASE WHEN k.place = 1 OR pg_catalog.sum(size) OVER (ORDER BY k.place) <= ? THEN r.value END AS value
                 FROM pg_catalog.unnest(?::pg_catalog.text::pg_catalog.bytea[]) WITH ORDINALITY k (key, place),
                      %s.records(k.key, k.key, 1) r, pg_catalog.length(r.value) size""".formatted(schema);
         return run(sql, reader, maxBytes, new Cast(keys, "pg_catalog.bytea[]"));

@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 
 /** Handles a session's queries for holders and records. */
 final class PostgresQueryHandler {
-    /** A heartbeat waits for the response to shared reads, so that ends with the record that exceeds this size. */
-    private static final int MAX_SHARED_BYTES = 256 * 1024;
+    /** A heartbeat waits for the response to shared reads, even on a slow link. A larger record is read alone. */
+    private static final int MAX_SHARED_BYTES = 16 * 1024;
 
     private PostgresQueryHandler() {}
 

@@ -23,6 +23,9 @@ final class PostgresRequestQueue {
     /** The database loads all their values, even those that do not fit into the response. */
     private static final int MAX_SHARED_READS = 64;
 
+    /** The keys travel in the query and in its response, for which a heartbeat waits. */
+    private static final int MAX_SHARED_KEYS_LENGTH = 8 * 1024;
+
     /**
      * The work for one call.
      *
@@ -150,8 +153,13 @@ final class PostgresRequestQueue {
     List<Request.ReadRecord> readsToShareWith(Request.ReadRecord first) {
         List<Request.ReadRecord> reads = new ArrayList<>(List.of(first));
         Set<String> written = new HashSet<>();
+        int keysLength = first.key().length();
         for (Request request : firstRequests()) {
             if (request instanceof Request.ReadRecord read && isOfJob(read) && !written.contains(read.key())) {
+                keysLength += read.key().length();
+                if (reads.size() == MAX_SHARED_READS || keysLength > MAX_SHARED_KEYS_LENGTH) {
+                    break;
+                }
                 reads.add(read);
             } else if (request instanceof Request.Apply apply && apply.command() instanceof Command.PutRecord put) {
                 written.add(put.key());
@@ -160,7 +168,7 @@ final class PostgresRequestQueue {
                 written.add(delete.key());
             }
         }
-        return reads.subList(0, Math.min(reads.size(), MAX_SHARED_READS));
+        return reads;
     }
 
     private List<Request> firstRequests() {

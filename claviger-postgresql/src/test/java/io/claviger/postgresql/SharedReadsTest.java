@@ -12,6 +12,7 @@ import io.claviger.kv.Value;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Request;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -21,6 +22,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the reads of jobs' records that share a query. */
@@ -50,10 +52,20 @@ class SharedReadsTest {
         assertThat(queue.size()).isEqualTo(3);
     }
 
-    @Test
-    void P14_largeValuesEndAResponse_andAllReadsGetTheirs() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"30, 64", "1000, 8"})
+    void P14_aQueryHasALimitOfKeys(int keyLength, int shared) {
+        Request.ReadRecord read = read(JOB + "k".repeat(keyLength - JOB.length()));
+        PostgresRequestQueue queue = new PostgresRequestQueue();
+        queue.add(new ClientFrame(1, 0, Collections.<Request>nCopies(100, read)));
+        assertThat(queue.readsToShareWith(read)).hasSize(shared);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5000, 3", "60000, 1"})
+    void P14_largeValuesEndAResponse_andAllReadsGetTheirs(int bytes, int answered) throws Exception {
         String schema = server.install();
-        Value large = Value.bytes(new byte[100_000]);
+        Value large = Value.bytes(new byte[bytes]);
         List<String> keys =
                 IntStream.range(0, 20).mapToObj(number -> JOB + number).toList();
         try (LockClient client = server.config(schema).build().connect();
@@ -61,7 +73,10 @@ class SharedReadsTest {
             keys.forEach(key -> client.keyValues().put(key, large));
             assertThat(PostgresQueryHandler.readTogether(
                             database, keys.stream().map(SharedReadsTest::read).toList()))
-                    .containsOnlyKeys(read(JOB + 0), read(JOB + 1), read(JOB + 2));
+                    .containsOnlyKeys(keys.stream()
+                            .limit(answered)
+                            .map(SharedReadsTest::read)
+                            .toList());
             assertThat(keys.stream().map(client.keyValues()::getAsync).toList())
                     .allMatch(read -> read.join().orElseThrow().value().equals(large));
         }
