@@ -231,13 +231,13 @@ final class DeadlockSearch {
 
         /**
          * The threads of a program share its session, so it usually holds a busy lock and waits for it at the same time.
-         * Such a holder is suspected only when the queue has stopped. The only waiter of a mutex is no sign of a busy
-         * lock, but of a program that has locked twice.
+         * Such a holder is suspected only when the queue has stopped. With a mutex and a single waiting thread, the
+         * program has more likely locked twice.
          */
         @Override
         public boolean isIndependent(Claim holder, List<Claim> waiting) {
             return !holder.hasActor()
-                    && (holder.lock.capacity() > 1 || holder.lock.waiters() > 1)
+                    && (holder.lock.capacity() > 1 || waiting.size() > 1)
                     && waiting.stream().anyMatch(wait -> wait.lock == holder.lock)
                     && isMoving(holder.lock);
         }

@@ -363,6 +363,8 @@ class DeadlockTest {
         bench.acquire(1, "x", 10);
         bench.acquire(1, "x", 11);
         assertThat(bench.machine().suspectedCycle("x")).isEqualTo(waits("client 1", "x"));
+        bench.acquire(2, "x", 20);
+        assertThat(bench.machine().suspectedCycle("x")).isEqualTo(waits("client 1", "x"));
     }
 
     @Test
