@@ -23,15 +23,21 @@ const length = run => run.state === 'running' ? Math.max(0, now() - run.started_
 const took = run => run.state === 'running' ? whole(length(run)) : run.duration_seconds == null ? '' : span(length(run));
 const outcome = run => run.state + (run.exit_status > 0 ? ` (${run.exit_status})` : '');
 
+/** If the last run of a failed job is not such a run, a later start has failed. */
+const isUnsuccessful = run => run.attempts > 0 && run.state !== 'succeeded';
+
 function condition({state: word, last_run: run, overdue_since_millis: since}) {
   if (word === 'overdue') return run.state === 'running' ? 'overdue, still running' : `overdue for ${whole(now() - since)}`;
   if (word === 'failed' && run.state === 'running') return 'failed, running again';
-  if (word === 'failed') return run.attempts && run.state !== 'succeeded' ? `failed, ${many(run.attempts, 'attempt')}` : 'failed to start';
+  if (word === 'failed') return isUnsuccessful(run) ? `failed, ${many(run.attempts, 'attempt')}` : 'failed to start';
   return word === 'running' && run.attempts > 1 ? `running, attempt ${count(run.attempts)}` : word;
 }
 
 /** The reason in a list of jobs. The job's own page has room for all of it. */
-const LastReason = ({job: {last_run: {reason}}}) => reason && html`<div class="dim one" title=${reason}>${shown(reason)}</div>`;
+function LastReason({job: {last_run: run, failure}}) {
+  const reason = isUnsuccessful(run) ? run.reason : failure;
+  return reason && html`<div class="dim one" title=${reason}>${shown(reason)}</div>`;
+}
 
 const lastSuccess = job => job.last_success_millis == null ? 'never' : when(job.last_success_millis);
 

@@ -191,6 +191,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
 
         visit("jobs");
         assertShows(page.locator("tbody tr"), "failed to start");
+        assertShows(page.locator("tbody tr"), "<b>not found</b>");
         page.locator("tbody a").click();
         assertShows(main(), "The command could not start on <img src=x>: <b>not found</b> (127).");
         assertThat(page.locator("img, b")).hasCount(0);
