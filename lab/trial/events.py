@@ -135,6 +135,8 @@ def password(trial: Trial, chance: random.Random) -> None:
     else:
         with trial.outage():
             trial.store.change_password()
+        if trial.host.http:
+            trial.with_old_password = list(trial.instances)
     forgotten = trial.launch(wrong_password=True)
     if forgotten.await_ready():
         if request := next((request for request in trial.host.requests.values() if request.locks), None):
@@ -147,6 +149,9 @@ def password(trial: Trial, chance: random.Random) -> None:
 def quiet(trial: Trial, _: random.Random) -> None:
     """Lasts for one period of the long job, after the effects of the earlier events have ended."""
     host, record = trial.host, trial.record
+    for instance in trial.with_old_password:
+        if instance.runs:
+            trial.replace(instance)
     disturbed = max([span.end for span in record.spans if span.end < time.time()], default=0)
     if host.check_seconds and disturbed:
         # The instances report the last effects after the next run.

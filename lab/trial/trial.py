@@ -33,6 +33,8 @@ class Trial:
         self.record = Record(host.name)
         self.clock = Clock(self.record.delays)
         self.instances: list[Instance] = []
+        self.with_old_password: list[Instance] = []
+        """The instances that may still send a replaced password, since an idle client of HTTP learns of that at its next call."""
         self.proxies = Proxies(tools)
         cleanup.callback(self.proxies.close)
         self._database = Database(folder / "database")
