@@ -34,7 +34,7 @@ class Trial:
         self.clock = Clock(self.record.delays)
         self.instances: list[Instance] = []
         self.with_old_password: list[Instance] = []
-        """The instances that may still send a replaced password, since an idle client of HTTP learns of that at its next call."""
+        """The instances that may still send an old password, since an idle HTTP client notices the change only at its next call."""
         self.proxies = Proxies(tools)
         cleanup.callback(self.proxies.close)
         self._database = Database(folder / "database")
