@@ -18,8 +18,6 @@ final class PostgresRequestQueue {
     /** A call holds the advisory locks of all its commands until it commits, so it must be short. */
     private static final int MAX_COMMANDS = 256;
 
-    private static final int MAX_CALL_BYTES = 1024 * 1024;
-
     /** The database loads all their values, even those that do not fit into the response. */
     private static final int MAX_SHARED_READS = 64;
 
@@ -123,9 +121,10 @@ final class PostgresRequestQueue {
      *
      * @param expected how many callers the last call has responded to. Their next requests should share one commit
      * @param gatherNanos how long to wait for them
+     * @param maxBytes the commands end with the one that reaches this size
      */
     @Nullable
-    WorkBatch take(long timeoutNanos, int expected, long gatherNanos) {
+    WorkBatch take(long timeoutNanos, int expected, long gatherNanos, int maxBytes) {
         lock.lock();
         try {
             await(Math.min(expected, MAX_COMMANDS), gatherNanos);
@@ -133,7 +132,7 @@ final class PostgresRequestQueue {
             if (closed && requests.isEmpty()) {
                 return null;
             }
-            List<Request.Apply> commands = takeCommands();
+            List<Request.Apply> commands = takeCommands(maxBytes);
             Request next = isCommand(requests.peek()) ? null : requests.poll();
             WorkBatch work = new WorkBatch(commands, next, heartbeat, frame, acknowledged, mayBeGranted, mayBeLost);
             heartbeat = 0;
@@ -209,10 +208,10 @@ final class PostgresRequestQueue {
         }
     }
 
-    private List<Request.Apply> takeCommands() {
+    private List<Request.Apply> takeCommands(int maxBytes) {
         List<Request.Apply> commands = new ArrayList<>();
         int bytes = 0;
-        while (commands.size() < MAX_COMMANDS && bytes < MAX_CALL_BYTES && isCommand(requests.peek())) {
+        while (commands.size() < MAX_COMMANDS && bytes < maxBytes && isCommand(requests.peek())) {
             Request.Apply apply = (Request.Apply) requests.remove();
             commands.add(apply);
             bytes += SqlCommandCodec.size(apply.command());

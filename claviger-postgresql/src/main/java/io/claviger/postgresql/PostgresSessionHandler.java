@@ -66,6 +66,7 @@ final class PostgresSessionHandler implements AutoCloseable {
     private final PostgresRequestQueue queue;
     private final ResponseSink sink;
     private final UncontendedFastPath fastPath;
+    private final CallSizeLimit sizeLimit = new CallSizeLimit();
     private final Set<OwnerKey> waiting = new HashSet<>();
 
     /** The grants that the client knows of, with their tokens; 0 = unknown. */
@@ -104,6 +105,7 @@ final class PostgresSessionHandler implements AutoCloseable {
             session = attach.session();
             secret = attach.secret();
             attachment = attach.attachment();
+            sizeLimit.resume(sessionState.ttlNanos());
             database.resume(session, secret.text(), sessionState.lastCommitted(session));
             exchange(
                     "heartbeat",
@@ -118,7 +120,7 @@ final class PostgresSessionHandler implements AutoCloseable {
         }
         while (!sessionEnded) {
             PostgresRequestQueue.WorkBatch work =
-                    queue.take(idleNanos(), expected, Math.min(callNanos / 2, MAX_GATHER_NANOS));
+                    queue.take(idleNanos(), expected, Math.min(callNanos / 2, MAX_GATHER_NANOS), sizeLimit.bytes());
             if (work == null) {
                 return;
             }
@@ -236,6 +238,7 @@ final class PostgresSessionHandler implements AutoCloseable {
         long begun = System.nanoTime();
         List<ReplyRow> replies = call(purpose, commands, verifies);
         callNanos = System.nanoTime() - begun;
+        sizeLimit.record(commands, callNanos);
         List<Response> notices = new ArrayList<>();
         List<Response> responses = new ArrayList<>();
         Set<OwnerKey> repliedKeys = new HashSet<>();

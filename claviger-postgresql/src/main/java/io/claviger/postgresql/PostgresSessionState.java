@@ -28,6 +28,10 @@ final class PostgresSessionState {
         failing = false;
     }
 
+    synchronized long ttlNanos() {
+        return ttlNanos;
+    }
+
     /** Records that requests have succeeded. The number is that of the last command; 0 for a query. */
     synchronized void recordSuccess(long id, long sequence) {
         if (id == session) {
