@@ -1,44 +1,50 @@
 package io.claviger.postgresql;
 
-import io.claviger.wire.Request;
-import java.util.List;
-
 /**
- * Limits the size of the commands in one call (P15). Not thread-safe.
+ * Limits the size of the commands in one call (P15). It outlasts the connections of a client. Thread-safe.
  *
  * <p>On a slow link, a large call delays a heartbeat until the client reconnects, and the same call would fail again on
- * each new connection. So a session resumes with small calls, which grow as long as they are quick.
+ * each new connection. Only that pattern lowers the limit: after a cut or a stall, smaller calls would just cost commits.
  */
 final class CallSizeLimit {
     static final int MAX_BYTES = 1024 * 1024;
-    private static final int RESUMED_BYTES = 16 * 1024;
 
-    /** A call is quick if this many fit into the session's time to live. Twice its size then still lets heartbeats through. */
-    private static final int QUICK_CALLS_PER_TTL = 12;
+    /** A call below this size is not slow because of its size. */
+    private static final int LARGE_BYTES = 64 * 1024;
 
-    private int bytes = MAX_BYTES;
-    private long quickNanos;
+    private static final int SHRINK_DIVISOR = 4;
+    private static final long LOWERED_NANOS = 60_000_000_000L;
+
+    /** The client waits for at least this part of the session's time to live before it gives up on a connection. */
+    private static final int TIMEOUT_DIVISOR = 4;
+
+    /** The size of the first call since the last reconnect, until it gets its response; 0 = none. */
+    private int pendingBytes;
+
+    private long sentNanos;
+    private int loweredBytes = MAX_BYTES;
+    private long loweredAtNanos;
 
     /** Returns the limit. A call ends with the command that reaches it. */
-    int bytes() {
-        return bytes;
+    synchronized int bytes(long nowNanos) {
+        return nowNanos - loweredAtNanos < LOWERED_NANOS ? loweredBytes : MAX_BYTES;
     }
 
-    void resume(long ttlNanos) {
-        bytes = RESUMED_BYTES;
-        quickNanos = ttlNanos / QUICK_CALLS_PER_TTL;
-    }
-
-    /** Records a completed call. Only a call that has reached the limit shows whether the link can carry more. */
-    void record(List<Request.Apply> commands, long nanos) {
-        if (bytes < MAX_BYTES && nanos < quickNanos && sizeOf(commands) >= bytes) {
-            bytes *= 2;
+    synchronized void reconnected(long nowNanos, long ttlNanos) {
+        if (pendingBytes >= LARGE_BYTES && nowNanos - sentNanos >= ttlNanos / TIMEOUT_DIVISOR) {
+            loweredBytes = pendingBytes / SHRINK_DIVISOR;
+            loweredAtNanos = nowNanos;
         }
+        pendingBytes = 0;
     }
 
-    private static int sizeOf(List<Request.Apply> commands) {
-        return commands.stream()
-                .mapToInt(apply -> SqlCommandCodec.size(apply.command()))
-                .sum();
+    /** Records the first call with commands after a reconnect. */
+    synchronized void firstCallSent(int bytes, long nowNanos) {
+        pendingBytes = bytes;
+        sentNanos = nowNanos;
+    }
+
+    synchronized void firstCallAnswered() {
+        pendingBytes = 0;
     }
 }

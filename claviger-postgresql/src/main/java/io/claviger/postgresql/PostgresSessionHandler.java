@@ -66,7 +66,7 @@ final class PostgresSessionHandler implements AutoCloseable {
     private final PostgresRequestQueue queue;
     private final ResponseSink sink;
     private final UncontendedFastPath fastPath;
-    private final CallSizeLimit sizeLimit = new CallSizeLimit();
+    private final CallSizeLimit sizeLimit;
     private final Set<OwnerKey> waiting = new HashSet<>();
 
     /** The grants that the client knows of, with their tokens; 0 = unknown. */
@@ -84,6 +84,9 @@ final class PostgresSessionHandler implements AutoCloseable {
     private long callNanos;
     private boolean sessionEnded;
 
+    /** Whether the connection continues a session, and has not yet sent a command. */
+    private boolean justResumed;
+
     PostgresSessionHandler(
             DatabaseConnection database,
             DatabaseConnection.Settings settings,
@@ -96,6 +99,7 @@ final class PostgresSessionHandler implements AutoCloseable {
         this.queue = queue;
         this.sink = sink;
         this.fastPath = new UncontendedFastPath(database);
+        this.sizeLimit = sessionState.sizeLimit();
     }
 
     /** Opens or continues the session, and handles its requests until it or the stream ends. */
@@ -105,7 +109,8 @@ final class PostgresSessionHandler implements AutoCloseable {
             session = attach.session();
             secret = attach.secret();
             attachment = attach.attachment();
-            sizeLimit.resume(sessionState.ttlNanos());
+            justResumed = true;
+            sizeLimit.reconnected(System.nanoTime(), sessionState.ttlNanos());
             database.resume(session, secret.text(), sessionState.lastCommitted(session));
             exchange(
                     "heartbeat",
@@ -119,8 +124,9 @@ final class PostgresSessionHandler implements AutoCloseable {
             notifications = PostgresNotificationListener.start(settings, session, queue);
         }
         while (!sessionEnded) {
+            int maxBytes = sizeLimit.bytes(System.nanoTime());
             PostgresRequestQueue.WorkBatch work =
-                    queue.take(idleNanos(), expected, Math.min(callNanos / 2, MAX_GATHER_NANOS), sizeLimit.bytes());
+                    queue.take(idleNanos(), expected, Math.min(callNanos / 2, MAX_GATHER_NANOS), maxBytes);
             if (work == null) {
                 return;
             }
@@ -236,9 +242,17 @@ final class PostgresSessionHandler implements AutoCloseable {
     private void exchange(String purpose, List<Request.Apply> commands, boolean verifies, List<Response> confirmations)
             throws SQLException {
         long begun = System.nanoTime();
+        boolean first = justResumed && !commands.isEmpty();
+        if (first) {
+            justResumed = false;
+            sizeLimit.firstCallSent(sizeOf(commands), begun);
+        }
         List<ReplyRow> replies = call(purpose, commands, verifies);
         callNanos = System.nanoTime() - begun;
-        sizeLimit.record(commands, callNanos);
+        // A response that comes after the end of the stream does not reach the client.
+        if (first && !queue.isClosed()) {
+            sizeLimit.firstCallAnswered();
+        }
         List<Response> notices = new ArrayList<>();
         List<Response> responses = new ArrayList<>();
         Set<OwnerKey> repliedKeys = new HashSet<>();
@@ -272,6 +286,12 @@ final class PostgresSessionHandler implements AutoCloseable {
         if (waiterEnded) {
             sink.waiterEnded();
         }
+    }
+
+    private static int sizeOf(List<Request.Apply> commands) {
+        return commands.stream()
+                .mapToInt(apply -> SqlCommandCodec.size(apply.command()))
+                .sum();
     }
 
     private List<ReplyRow> call(String purpose, List<Request.Apply> commands, boolean verifies) throws SQLException {

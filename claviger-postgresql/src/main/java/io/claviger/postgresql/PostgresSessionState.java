@@ -9,6 +9,7 @@ import io.claviger.client.Connector.Ending;
  * restore. Requests that fail on every connection end only their session.
  */
 final class PostgresSessionState {
+    private final CallSizeLimit sizeLimit = new CallSizeLimit();
     private boolean running;
     private long session;
     private long ttlNanos;
@@ -26,6 +27,10 @@ final class PostgresSessionState {
         ttlNanos = nanos;
         lastCommitted = 0;
         failing = false;
+    }
+
+    CallSizeLimit sizeLimit() {
+        return sizeLimit;
     }
 
     synchronized long ttlNanos() {
