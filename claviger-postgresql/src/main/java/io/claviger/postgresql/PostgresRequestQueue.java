@@ -18,6 +18,8 @@ final class PostgresRequestQueue {
     /** A call holds the advisory locks of all its commands until it commits, so it must be short. */
     private static final int MAX_COMMANDS = 256;
 
+    private static final int MAX_CALL_BYTES = 1024 * 1024;
+
     /** The database loads all their values, even those that do not fit into the response. */
     private static final int MAX_SHARED_READS = 64;
 
@@ -55,6 +57,11 @@ final class PostgresRequestQueue {
     private boolean mayBeGranted;
     private boolean mayBeLost;
     private boolean closed;
+
+    /** A call that begins with a command up to this number has the lower limit. */
+    private long limitedSequence;
+
+    private int limitedBytes = MAX_CALL_BYTES;
 
     /** The number of requests for which the stream's thread waits. */
     private int awaitedRequests = 1;
@@ -95,6 +102,18 @@ final class PostgresRequestQueue {
         }
     }
 
+    /** Lowers the size of the calls for the commands that wait now (P15). */
+    void limitCallsOfWaitingCommands(int maxBytes) {
+        change(() -> {
+            limitedBytes = maxBytes;
+            for (Request request : requests) {
+                if (request instanceof Request.Apply apply) {
+                    limitedSequence = apply.sequence();
+                }
+            }
+        });
+    }
+
     private void change(Runnable change) {
         lock.lock();
         try {
@@ -130,10 +149,9 @@ final class PostgresRequestQueue {
      *
      * @param expected how many callers the last call has responded to. Their next requests should share one commit
      * @param gatherNanos how long to wait for them
-     * @param maxBytes the commands end with the one that reaches this size
      */
     @Nullable
-    WorkBatch take(long timeoutNanos, int expected, long gatherNanos, int maxBytes) {
+    WorkBatch take(long timeoutNanos, int expected, long gatherNanos) {
         lock.lock();
         try {
             await(Math.min(expected, MAX_COMMANDS), gatherNanos);
@@ -141,7 +159,7 @@ final class PostgresRequestQueue {
             if (closed && requests.isEmpty()) {
                 return null;
             }
-            List<Request.Apply> commands = takeCommands(maxBytes);
+            List<Request.Apply> commands = takeCommands();
             Request next = isCommand(requests.peek()) ? null : requests.poll();
             WorkBatch work = new WorkBatch(commands, next, heartbeat, frame, acknowledged, mayBeGranted, mayBeLost);
             heartbeat = 0;
@@ -217,8 +235,10 @@ final class PostgresRequestQueue {
         }
     }
 
-    private List<Request.Apply> takeCommands(int maxBytes) {
+    private List<Request.Apply> takeCommands() {
         List<Request.Apply> commands = new ArrayList<>();
+        boolean limited = requests.peek() instanceof Request.Apply first && first.sequence() <= limitedSequence;
+        int maxBytes = limited ? limitedBytes : MAX_CALL_BYTES;
         int bytes = 0;
         while (commands.size() < MAX_COMMANDS && bytes < maxBytes && isCommand(requests.peek())) {
             Request.Apply apply = (Request.Apply) requests.remove();

@@ -45,6 +45,11 @@ final class PostgresSessionHandler implements AutoCloseable {
     /** The pause after an error of the database. The next connection would succeed at once, and meet the same error. */
     private static final long RETRY_NANOS = 200_000_000L;
 
+    /** A smaller call does not time out because of its size. */
+    private static final int LARGE_CALL_BYTES = 64 * 1024;
+
+    private static final int SHRINK_DIVISOR = 4;
+
     /** The client's side of the stream. */
     interface ResponseSink {
         /**
@@ -66,7 +71,6 @@ final class PostgresSessionHandler implements AutoCloseable {
     private final PostgresRequestQueue queue;
     private final ResponseSink sink;
     private final UncontendedFastPath fastPath;
-    private final CallSizeLimit sizeLimit;
     private final Set<OwnerKey> waiting = new HashSet<>();
 
     /** The grants that the client knows of, with their tokens; 0 = unknown. */
@@ -99,7 +103,6 @@ final class PostgresSessionHandler implements AutoCloseable {
         this.queue = queue;
         this.sink = sink;
         this.fastPath = new UncontendedFastPath(database);
-        this.sizeLimit = sessionState.sizeLimit();
     }
 
     /** Opens or continues the session, and handles its requests until it or the stream ends. */
@@ -109,14 +112,17 @@ final class PostgresSessionHandler implements AutoCloseable {
             session = attach.session();
             secret = attach.secret();
             attachment = attach.attachment();
-            justResumed = true;
-            sizeLimit.reconnected(System.nanoTime(), sessionState.ttlNanos());
             database.resume(session, secret.text(), sessionState.lastCommitted(session));
             exchange(
                     "heartbeat",
                     List.of(),
                     false,
                     List.of(new Response.Accepted(NativeProtocol.LEVEL_WITHOUT_WATCHES)));
+            justResumed = true;
+            int timedOutBytes = sessionState.takeTimedOutBytes();
+            if (timedOutBytes >= LARGE_CALL_BYTES) {
+                queue.limitCallsOfWaitingCommands(timedOutBytes / SHRINK_DIVISOR);
+            }
         } else {
             open((Request.Open) opening, listens);
         }
@@ -124,9 +130,8 @@ final class PostgresSessionHandler implements AutoCloseable {
             notifications = PostgresNotificationListener.start(settings, session, queue);
         }
         while (!sessionEnded) {
-            int maxBytes = sizeLimit.bytes(System.nanoTime());
             PostgresRequestQueue.WorkBatch work =
-                    queue.take(idleNanos(), expected, Math.min(callNanos / 2, MAX_GATHER_NANOS), maxBytes);
+                    queue.take(idleNanos(), expected, Math.min(callNanos / 2, MAX_GATHER_NANOS));
             if (work == null) {
                 return;
             }
@@ -242,17 +247,10 @@ final class PostgresSessionHandler implements AutoCloseable {
     private void exchange(String purpose, List<Request.Apply> commands, boolean verifies, List<Response> confirmations)
             throws SQLException {
         long begun = System.nanoTime();
-        boolean first = justResumed && !commands.isEmpty();
-        if (first) {
-            justResumed = false;
-            sizeLimit.firstCallSent(sizeOf(commands), begun);
-        }
-        List<ReplyRow> replies = call(purpose, commands, verifies);
+        List<ReplyRow> replies = justResumed && !commands.isEmpty()
+                ? callFirst(purpose, commands, verifies)
+                : call(purpose, commands, verifies);
         callNanos = System.nanoTime() - begun;
-        // A response that comes after the end of the stream does not reach the client.
-        if (first && !queue.isClosed()) {
-            sizeLimit.firstCallAnswered();
-        }
         List<Response> notices = new ArrayList<>();
         List<Response> responses = new ArrayList<>();
         Set<OwnerKey> repliedKeys = new HashSet<>();
@@ -288,10 +286,24 @@ final class PostgresSessionHandler implements AutoCloseable {
         }
     }
 
-    private static int sizeOf(List<Request.Apply> commands) {
-        return commands.stream()
+    /**
+     * Makes the first call after a reconnect, and lets the next connection know if it times out (P15). On a slow link, a
+     * large call delays a heartbeat until the client reconnects, and would do so again and again. After an error or a
+     * cut, smaller calls would only cost commits.
+     */
+    private List<ReplyRow> callFirst(String purpose, List<Request.Apply> commands, boolean verifies)
+            throws SQLException {
+        justResumed = false;
+        sessionState.recordPendingCall(commands.stream()
                 .mapToInt(apply -> SqlCommandCodec.size(apply.command()))
-                .sum();
+                .sum());
+        try {
+            return call(purpose, commands, verifies);
+        } finally {
+            if (!queue.isClosed()) {
+                sessionState.recordPendingCall(0);
+            }
+        }
     }
 
     private List<ReplyRow> call(String purpose, List<Request.Apply> commands, boolean verifies) throws SQLException {

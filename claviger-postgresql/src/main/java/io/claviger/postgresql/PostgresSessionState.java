@@ -9,13 +9,13 @@ import io.claviger.client.Connector.Ending;
  * restore. Requests that fail on every connection end only their session.
  */
 final class PostgresSessionState {
-    private final CallSizeLimit sizeLimit = new CallSizeLimit();
     private boolean running;
     private long session;
     private long ttlNanos;
     private long lastCommitted;
     private boolean failing;
     private long failingSinceNanos;
+    private int pendingCallBytes;
 
     PostgresSessionState(boolean lazy) {
         this.running = lazy;
@@ -26,15 +26,8 @@ final class PostgresSessionState {
         session = id;
         ttlNanos = nanos;
         lastCommitted = 0;
+        pendingCallBytes = 0;
         failing = false;
-    }
-
-    CallSizeLimit sizeLimit() {
-        return sizeLimit;
-    }
-
-    synchronized long ttlNanos() {
-        return ttlNanos;
     }
 
     /** Records that requests have succeeded. The number is that of the last command; 0 for a query. */
@@ -48,6 +41,18 @@ final class PostgresSessionState {
     /** Returns the number of the last command that the database has committed in a session; 0 = unknown. */
     synchronized long lastCommitted(long id) {
         return id == session ? lastCommitted : 0;
+    }
+
+    /** Records the size of the first call after a reconnect while it is under way; 0 = it has ended in time. */
+    synchronized void recordPendingCall(int bytes) {
+        pendingCallBytes = bytes;
+    }
+
+    /** Returns and forgets the size of such a call if the client has given up on it; otherwise 0. */
+    synchronized int takeTimedOutBytes() {
+        int bytes = pendingCallBytes;
+        pendingCallBytes = 0;
+        return bytes;
     }
 
     /** Records that the database has refused requests. Returns whether it has done so for a whole time to live. */

@@ -51,7 +51,7 @@ final class ReadOnlySessionHandler {
     }
 
     private PostgresRequestQueue.@Nullable WorkBatch next() {
-        return queue.take(Long.MAX_VALUE, 0, 0, CallSizeLimit.MAX_BYTES);
+        return queue.take(Long.MAX_VALUE, 0, 0);
     }
 
     private void perform(PostgresRequestQueue.WorkBatch work) throws SQLException {

@@ -46,7 +46,7 @@ class SharedReadsTest {
 
         queue.removeAnswered(Set.of(read(JOB + "a"), read(JOB + "c")));
         queue.add(new ClientFrame(2, 0, List.of(new Request.Apply(0, new Command.RenewSession(Origin.NONE)))));
-        PostgresRequestQueue.WorkBatch work = Objects.requireNonNull(queue.take(0, 0, 0, CallSizeLimit.MAX_BYTES));
+        PostgresRequestQueue.WorkBatch work = Objects.requireNonNull(queue.take(0, 0, 0));
         assertThat(work.heartbeat()).isEqualTo(2);
         assertThat(work.next()).isEqualTo(read(JOB + "b"));
         assertThat(queue.size()).isEqualTo(3);
