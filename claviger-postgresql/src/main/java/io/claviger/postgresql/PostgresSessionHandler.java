@@ -142,6 +142,7 @@ final class PostgresSessionHandler implements AutoCloseable {
                 if (requested && PostgresErrorClassifier.mayBeCausedByRequest(failed) && sessionState.recordRefusal()) {
                     sink.requestsFailed(failed);
                 } else if (PostgresErrorClassifier.isStatementError(failed)) {
+                    sessionState.recordStatementError();
                     LockSupport.parkNanos(RETRY_NANOS);
                 }
                 throw failed;

@@ -16,6 +16,7 @@ final class PostgresSessionState {
     private boolean failing;
     private long failingSinceNanos;
     private int pendingCallBytes;
+    private boolean errorSinceSuccess;
 
     PostgresSessionState(boolean lazy) {
         this.running = lazy;
@@ -27,6 +28,7 @@ final class PostgresSessionState {
         ttlNanos = nanos;
         lastCommitted = 0;
         pendingCallBytes = 0;
+        errorSinceSuccess = false;
         failing = false;
     }
 
@@ -34,6 +36,7 @@ final class PostgresSessionState {
     synchronized void recordSuccess(long id, long sequence) {
         if (id == session) {
             lastCommitted = Math.max(lastCommitted, sequence);
+            errorSinceSuccess = false;
             failing = false;
         }
     }
@@ -48,9 +51,14 @@ final class PostgresSessionState {
         pendingCallBytes = bytes;
     }
 
-    /** Returns and forgets the size of such a call if the client has given up on it; otherwise 0. */
+    /** Records an error such as a lock timeout. It shows that the call has arrived, so the link is not what delays it. */
+    synchronized void recordStatementError() {
+        errorSinceSuccess = true;
+    }
+
+    /** Returns and forgets the size of a first call that has timed out, perhaps because of the link; 0 = none. */
     synchronized int takeTimedOutBytes() {
-        int bytes = pendingCallBytes;
+        int bytes = errorSinceSuccess ? 0 : pendingCallBytes;
         pendingCallBytes = 0;
         return bytes;
     }

@@ -100,4 +100,15 @@ class LargeCallsTest {
         writeLargeRecords(schema, Duration.ofSeconds(9));
         assertThat(countLargeCalls(schema)).isGreaterThan(1);
     }
+
+    @Test
+    @Tag("full")
+    @Tag("release")
+    void P15_afterAnErrorOfTheDatabaseATimeOutIsNotBlamedOnTheLink() throws Exception {
+        String schema = TestPostgres.shared().install();
+        beforeEachLargeCall(
+                schema, "IF number <= 2 THEN PERFORM pg_sleep(12 * (number - 1)); RAISE lock_not_available; END IF");
+        writeLargeRecords(schema, Duration.ofSeconds(9));
+        assertThat(countLargeCalls(schema)).isGreaterThan(2);
+    }
 }
