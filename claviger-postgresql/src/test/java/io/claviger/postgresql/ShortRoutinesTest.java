@@ -38,6 +38,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ShortRoutinesTest {
     private static final long SECOND = 1_000_000_000;
+
+    /** In a longer walk, claims pile up until the short routines rarely apply. */
+    private static final int STEPS_PER_WALK = 300;
+
     private static final String TABLES = """
             SELECT concat_ws(E'\\n', (SELECT string_agg(s::text, E'\\n' ORDER BY id) FROM session s),
                                      (SELECT string_agg(c::text, E'\\n' ORDER BY key) FROM claim c),
@@ -138,10 +142,15 @@ class ShortRoutinesTest {
     @Test
     @ExtendWith(Seed.class)
     void P12_randomCommandsHaveTheSameAnswersAndLeaveTheSameTables() throws SQLException {
-        int steps = Effort.times(300);
-        Walk walk = new Walk(new Random(Seed.VALUE));
+        int steps = Effort.times(STEPS_PER_WALK);
+        Random random = new Random(Seed.VALUE);
+        Walk walk = new Walk(random, new HashMap<>());
         // Some seeds need more steps until each outcome was compared often enough.
         for (int step = 0; step < steps || (step < 3 * steps && walk.rarest() <= steps / 20); step++) {
+            if (step > 0 && step % STEPS_PER_WALK == 0) {
+                empty();
+                walk = new Walk(random, walk.outcomes);
+            }
             try {
                 walk.step();
             } catch (AssertionError failed) {
@@ -160,11 +169,12 @@ class ShortRoutinesTest {
                 new ArrayList<>(List.of(openSession(), openSession(), openSession()));
         private final long[] sequences = new long[callers.size()];
         private final List<Claim> claims = new ArrayList<>();
-        private final Map<String, Integer> outcomes = new HashMap<>();
+        private final Map<String, Integer> outcomes;
         private @Nullable Call last;
 
-        Walk(Random random) {
+        Walk(Random random, Map<String, Integer> outcomes) {
             this.random = random;
+            this.outcomes = outcomes;
         }
 
         int rarest() {
