@@ -58,11 +58,6 @@ final class PostgresRequestQueue {
     private boolean mayBeLost;
     private boolean closed;
 
-    /** A call that begins with a command up to this number has the lower limit. */
-    private long limitedSequence;
-
-    private int limitedBytes = MAX_CALL_BYTES;
-
     /** The number of requests for which the stream's thread waits. */
     private int awaitedRequests = 1;
 
@@ -91,27 +86,6 @@ final class PostgresRequestQueue {
     /** Ends the waiting. Requests that were added before are still taken. */
     void close() {
         change(() -> closed = true);
-    }
-
-    boolean isClosed() {
-        lock.lock();
-        try {
-            return closed;
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /** Lowers the size of the calls for the commands that wait now (P15). */
-    void limitCallsOfWaitingCommands(int maxBytes) {
-        change(() -> {
-            limitedBytes = maxBytes;
-            for (Request request : requests) {
-                if (request instanceof Request.Apply apply) {
-                    limitedSequence = apply.sequence();
-                }
-            }
-        });
     }
 
     private void change(Runnable change) {
@@ -237,10 +211,8 @@ final class PostgresRequestQueue {
 
     private List<Request.Apply> takeCommands() {
         List<Request.Apply> commands = new ArrayList<>();
-        boolean limited = requests.peek() instanceof Request.Apply first && first.sequence() <= limitedSequence;
-        int maxBytes = limited ? limitedBytes : MAX_CALL_BYTES;
         int bytes = 0;
-        while (commands.size() < MAX_COMMANDS && bytes < maxBytes && isCommand(requests.peek())) {
+        while (commands.size() < MAX_COMMANDS && bytes < MAX_CALL_BYTES && isCommand(requests.peek())) {
             Request.Apply apply = (Request.Apply) requests.remove();
             commands.add(apply);
             bytes += SqlCommandCodec.size(apply.command());

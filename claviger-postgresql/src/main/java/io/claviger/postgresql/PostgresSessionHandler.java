@@ -45,11 +45,6 @@ final class PostgresSessionHandler implements AutoCloseable {
     /** The pause after an error of the database. The next connection would succeed at once, and meet the same error. */
     private static final long RETRY_NANOS = 200_000_000L;
 
-    /** A smaller call does not time out because of its size. */
-    private static final int LARGE_CALL_BYTES = 64 * 1024;
-
-    private static final int SHRINK_DIVISOR = 4;
-
     /** The client's side of the stream. */
     interface ResponseSink {
         /**
@@ -88,9 +83,6 @@ final class PostgresSessionHandler implements AutoCloseable {
     private long callNanos;
     private boolean sessionEnded;
 
-    /** Whether the connection continues a session, and has not yet sent a command. */
-    private boolean justResumed;
-
     PostgresSessionHandler(
             DatabaseConnection database,
             DatabaseConnection.Settings settings,
@@ -118,11 +110,6 @@ final class PostgresSessionHandler implements AutoCloseable {
                     List.of(),
                     false,
                     List.of(new Response.Accepted(NativeProtocol.LEVEL_WITHOUT_WATCHES)));
-            justResumed = true;
-            int timedOutBytes = sessionState.takeTimedOutBytes();
-            if (timedOutBytes >= LARGE_CALL_BYTES) {
-                queue.limitCallsOfWaitingCommands(timedOutBytes / SHRINK_DIVISOR);
-            }
         } else {
             open((Request.Open) opening, listens);
         }
@@ -142,7 +129,6 @@ final class PostgresSessionHandler implements AutoCloseable {
                 if (requested && PostgresErrorClassifier.mayBeCausedByRequest(failed) && sessionState.recordRefusal()) {
                     sink.requestsFailed(failed);
                 } else if (PostgresErrorClassifier.isStatementError(failed)) {
-                    sessionState.recordStatementError();
                     LockSupport.parkNanos(RETRY_NANOS);
                 }
                 throw failed;
@@ -248,9 +234,7 @@ final class PostgresSessionHandler implements AutoCloseable {
     private void exchange(String purpose, List<Request.Apply> commands, boolean verifies, List<Response> confirmations)
             throws SQLException {
         long begun = System.nanoTime();
-        List<ReplyRow> replies = justResumed && !commands.isEmpty()
-                ? callFirst(purpose, commands, verifies)
-                : call(purpose, commands, verifies);
+        List<ReplyRow> replies = call(purpose, commands, verifies);
         callNanos = System.nanoTime() - begun;
         List<Response> notices = new ArrayList<>();
         List<Response> responses = new ArrayList<>();
@@ -284,26 +268,6 @@ final class PostgresSessionHandler implements AutoCloseable {
         sink.deliver(appliedFrame, responses);
         if (waiterEnded) {
             sink.waiterEnded();
-        }
-    }
-
-    /**
-     * Makes the first call after a reconnect, and lets the next connection know if it times out (P15). On a slow link, a
-     * large call delays a heartbeat until the client reconnects, and would do so again and again. After an error or a
-     * cut, smaller calls would only cost commits.
-     */
-    private List<ReplyRow> callFirst(String purpose, List<Request.Apply> commands, boolean verifies)
-            throws SQLException {
-        justResumed = false;
-        sessionState.recordPendingCall(commands.stream()
-                .mapToInt(apply -> SqlCommandCodec.size(apply.command()))
-                .sum());
-        try {
-            return call(purpose, commands, verifies);
-        } finally {
-            if (!queue.isClosed()) {
-                sessionState.recordPendingCall(0);
-            }
         }
     }
 

@@ -15,8 +15,6 @@ final class PostgresSessionState {
     private long lastCommitted;
     private boolean failing;
     private long failingSinceNanos;
-    private int pendingCallBytes;
-    private boolean errorSinceSuccess;
 
     PostgresSessionState(boolean lazy) {
         this.running = lazy;
@@ -27,8 +25,6 @@ final class PostgresSessionState {
         session = id;
         ttlNanos = nanos;
         lastCommitted = 0;
-        pendingCallBytes = 0;
-        errorSinceSuccess = false;
         failing = false;
     }
 
@@ -36,7 +32,6 @@ final class PostgresSessionState {
     synchronized void recordSuccess(long id, long sequence) {
         if (id == session) {
             lastCommitted = Math.max(lastCommitted, sequence);
-            errorSinceSuccess = false;
             failing = false;
         }
     }
@@ -44,23 +39,6 @@ final class PostgresSessionState {
     /** Returns the number of the last command that the database has committed in a session; 0 = unknown. */
     synchronized long lastCommitted(long id) {
         return id == session ? lastCommitted : 0;
-    }
-
-    /** Records the size of the first call after a reconnect while it is under way; 0 = it has ended in time. */
-    synchronized void recordPendingCall(int bytes) {
-        pendingCallBytes = bytes;
-    }
-
-    /** Records an error such as a lock timeout. It shows that the call has arrived, so the link is not what delays it. */
-    synchronized void recordStatementError() {
-        errorSinceSuccess = true;
-    }
-
-    /** Returns and forgets the size of a first call that has timed out, perhaps because of the link; 0 = none. */
-    synchronized int takeTimedOutBytes() {
-        int bytes = errorSinceSuccess ? 0 : pendingCallBytes;
-        pendingCallBytes = 0;
-        return bytes;
     }
 
     /** Records that the database has refused requests. Returns whether it has done so for a whole time to live. */
