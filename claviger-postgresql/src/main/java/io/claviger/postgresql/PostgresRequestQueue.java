@@ -88,6 +88,15 @@ final class PostgresRequestQueue {
         change(() -> closed = true);
     }
 
+    boolean isClosed() {
+        lock.lock();
+        try {
+            return closed;
+        } finally {
+            lock.unlock();
+        }
+    }
+
     private void change(Runnable change) {
         lock.lock();
         try {

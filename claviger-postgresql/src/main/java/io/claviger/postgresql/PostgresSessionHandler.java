@@ -234,7 +234,7 @@ final class PostgresSessionHandler implements AutoCloseable {
     private void exchange(String purpose, List<Request.Apply> commands, boolean verifies, List<Response> confirmations)
             throws SQLException {
         long begun = System.nanoTime();
-        List<ReplyRow> replies = call(purpose, commands, verifies);
+        List<ReplyRow> replies = callAndNoteTimeout(purpose, commands, verifies);
         callNanos = System.nanoTime() - begun;
         List<Response> notices = new ArrayList<>();
         List<Response> responses = new ArrayList<>();
@@ -268,6 +268,23 @@ final class PostgresSessionHandler implements AutoCloseable {
         sink.deliver(appliedFrame, responses);
         if (waiterEnded) {
             sink.waiterEnded();
+        }
+    }
+
+    /** The client ends the stream, and so closes the queue, when it stops waiting for a response. */
+    private List<ReplyRow> callAndNoteTimeout(String purpose, List<Request.Apply> commands, boolean verifies)
+            throws SQLException {
+        if (commands.isEmpty() || queue.isClosed()) {
+            return call(purpose, commands, verifies);
+        }
+        try {
+            return call(purpose, commands, verifies);
+        } finally {
+            if (queue.isClosed()) {
+                sessionState.slowLinkWarning().timedOut(commands);
+            } else {
+                sessionState.slowLinkWarning().endedInTime();
+            }
         }
     }
 

@@ -9,6 +9,7 @@ import io.claviger.client.Connector.Ending;
  * restore. Requests that fail on every connection end only their session.
  */
 final class PostgresSessionState {
+    private final SlowLinkWarning slowLinkWarning = new SlowLinkWarning();
     private boolean running;
     private long session;
     private long ttlNanos;
@@ -18,6 +19,10 @@ final class PostgresSessionState {
 
     PostgresSessionState(boolean lazy) {
         this.running = lazy;
+    }
+
+    SlowLinkWarning slowLinkWarning() {
+        return slowLinkWarning;
     }
 
     synchronized void opened(long id, long nanos) {
