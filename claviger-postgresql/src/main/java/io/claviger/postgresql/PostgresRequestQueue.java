@@ -43,7 +43,11 @@ final class PostgresRequestQueue {
             long frame,
             long acknowledged,
             boolean mayBeGranted,
-            boolean mayBeLost) {}
+            boolean mayBeLost) {
+        boolean hasRequests() {
+            return !commands.isEmpty() || next != null;
+        }
+    }
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();

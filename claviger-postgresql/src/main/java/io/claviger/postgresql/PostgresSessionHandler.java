@@ -10,6 +10,7 @@ import io.claviger.postgresql.SqlCommandCodec.ReplyRow;
 import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -123,10 +124,11 @@ final class PostgresSessionHandler implements AutoCloseable {
                 return;
             }
             try {
-                perform(work);
+                performAndCountTimeouts(work);
             } catch (SQLException failed) {
-                boolean requested = !work.commands().isEmpty() || work.next() != null;
-                if (requested && PostgresErrorClassifier.mayBeCausedByRequest(failed) && sessionState.recordRefusal()) {
+                if (work.hasRequests()
+                        && PostgresErrorClassifier.mayBeCausedByRequest(failed)
+                        && sessionState.recordRefusal()) {
                     sink.requestsFailed(failed);
                 } else if (PostgresErrorClassifier.isStatementError(failed)) {
                     LockSupport.parkNanos(RETRY_NANOS);
@@ -157,6 +159,28 @@ final class PostgresSessionHandler implements AutoCloseable {
     private long untilPollNanos() {
         boolean notified = notifications != null && notifications.isReceiving();
         return polledNanos + (notified ? SLOW_POLL_NANOS : FAST_POLL_NANOS) - System.nanoTime();
+    }
+
+    /** The client closes the queue when it stops waiting for a response, and also when the session has ended. */
+    private void performAndCountTimeouts(PostgresRequestQueue.WorkBatch work) throws SQLException {
+        if (!work.hasRequests() || queue.isClosed()) {
+            perform(work);
+            return;
+        }
+        SlowLinkWarning warning = sessionState.slowLinkWarning();
+        try {
+            perform(work);
+        } catch (SQLException failed) {
+            if (queue.isClosed() || failed.getCause() instanceof SocketTimeoutException) {
+                warning.recordTimeout();
+            }
+            throw failed;
+        }
+        if (queue.isClosed() && !sessionEnded) {
+            warning.recordTimeout();
+        } else {
+            warning.recordSuccess();
+        }
     }
 
     private void perform(PostgresRequestQueue.WorkBatch work) throws SQLException {
@@ -234,7 +258,7 @@ final class PostgresSessionHandler implements AutoCloseable {
     private void exchange(String purpose, List<Request.Apply> commands, boolean verifies, List<Response> confirmations)
             throws SQLException {
         long begun = System.nanoTime();
-        List<ReplyRow> replies = callAndNoteTimeout(purpose, commands, verifies);
+        List<ReplyRow> replies = call(purpose, commands, verifies);
         callNanos = System.nanoTime() - begun;
         List<Response> notices = new ArrayList<>();
         List<Response> responses = new ArrayList<>();
@@ -268,23 +292,6 @@ final class PostgresSessionHandler implements AutoCloseable {
         sink.deliver(appliedFrame, responses);
         if (waiterEnded) {
             sink.waiterEnded();
-        }
-    }
-
-    /** The client ends the stream, and so closes the queue, when it stops waiting for a response. */
-    private List<ReplyRow> callAndNoteTimeout(String purpose, List<Request.Apply> commands, boolean verifies)
-            throws SQLException {
-        if (commands.isEmpty() || queue.isClosed()) {
-            return call(purpose, commands, verifies);
-        }
-        try {
-            return call(purpose, commands, verifies);
-        } finally {
-            if (queue.isClosed()) {
-                sessionState.slowLinkWarning().timedOut(commands);
-            } else {
-                sessionState.slowLinkWarning().endedInTime();
-            }
         }
     }
 

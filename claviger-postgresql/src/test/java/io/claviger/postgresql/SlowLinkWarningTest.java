@@ -5,14 +5,9 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
-import io.claviger.engine.Bytes;
-import io.claviger.engine.Command;
-import io.claviger.engine.Origin;
 import io.claviger.kv.Value;
-import io.claviger.wire.Request;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Logger;
@@ -60,8 +55,9 @@ class SlowLinkWarningTest {
                 .build()
                 .connect()) {
             CompletableFuture<?> write = client.keyValues().putAsync("k", Value.bytes(new byte[60 * 1024]));
-            await().until(() ->
-                    Integer.parseInt(server.sql("SELECT last_value FROM " + schema + ".calls")) >= attempts);
+            await().atMost(Duration.ofMinutes(3))
+                    .until(() ->
+                            Integer.parseInt(server.sql("SELECT last_value FROM " + schema + ".calls")) >= attempts);
             server.sql("DELETE FROM " + schema + ".trouble");
             write.get(60, SECONDS);
         }
@@ -73,7 +69,16 @@ class SlowLinkWarningTest {
     void aLargeWriteThatKeepsTimingOutCausesOneWarning() throws Exception {
         writeLargeRecord(installWithTrouble("PERFORM pg_sleep(12); RAISE query_canceled"), 5, Duration.ofSeconds(9));
 
-        assertThat(warnings).singleElement().asString().contains("WARNING", "60 KiB", "session-ttl");
+        assertThat(warnings).singleElement().asString().contains("WARNING", "keep timing out", "session-ttl");
+    }
+
+    @Test
+    @Tag("full")
+    @Tag("release")
+    void withALongSessionTheTimeoutsOfTheSocketCauseTheWarning() throws Exception {
+        writeLargeRecord(installWithTrouble("PERFORM pg_sleep(32); RAISE query_canceled"), 4, Duration.ofMinutes(10));
+
+        assertThat(warnings).singleElement().asString().contains("keep timing out");
     }
 
     @Test
@@ -83,23 +88,17 @@ class SlowLinkWarningTest {
         assertThat(warnings).isEmpty();
     }
 
-    private static void timeOut(SlowLinkWarning warning, int times, int bytes) {
-        Command put = new Command.PutRecord(Origin.NONE, "k", Bytes.copyOf(new byte[bytes]), 0, 0, Optional.empty());
-        for (int time = 0; time < times; time++) {
-            warning.timedOut(List.of(new Request.Apply(1, put)));
-        }
-    }
-
     @Test
-    void onlyThreeLargeCallsInARowCauseAWarning() {
+    void onlyThreeTimeoutsInARowCauseAWarning() {
         SlowLinkWarning warning = new SlowLinkWarning();
-        timeOut(warning, 10, 1000);
-        timeOut(warning, 2, 60_000);
-        warning.endedInTime();
-        timeOut(warning, 2, 60_000);
+        warning.recordTimeout();
+        warning.recordTimeout();
+        warning.recordSuccess();
+        warning.recordTimeout();
+        warning.recordTimeout();
         assertThat(warnings).isEmpty();
 
-        timeOut(warning, 10, 60_000);
+        warning.recordTimeout();
         assertThat(warnings).hasSize(1);
     }
 }
