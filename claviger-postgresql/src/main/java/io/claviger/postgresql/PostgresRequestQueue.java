@@ -43,11 +43,7 @@ final class PostgresRequestQueue {
             long frame,
             long acknowledged,
             boolean mayBeGranted,
-            boolean mayBeLost) {
-        boolean hasRequests() {
-            return !commands.isEmpty() || next != null;
-        }
-    }
+            boolean mayBeLost) {}
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();

@@ -10,7 +10,6 @@ import io.claviger.postgresql.SqlCommandCodec.ReplyRow;
 import io.claviger.wire.NativeProtocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
-import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -124,11 +123,10 @@ final class PostgresSessionHandler implements AutoCloseable {
                 return;
             }
             try {
-                performAndCountTimeouts(work);
+                sessionState.slowLinkWarning().observe(work, queue, this::perform);
             } catch (SQLException failed) {
-                if (work.hasRequests()
-                        && PostgresErrorClassifier.mayBeCausedByRequest(failed)
-                        && sessionState.recordRefusal()) {
+                boolean requested = !work.commands().isEmpty() || work.next() != null;
+                if (requested && PostgresErrorClassifier.mayBeCausedByRequest(failed) && sessionState.recordRefusal()) {
                     sink.requestsFailed(failed);
                 } else if (PostgresErrorClassifier.isStatementError(failed)) {
                     LockSupport.parkNanos(RETRY_NANOS);
@@ -159,28 +157,6 @@ final class PostgresSessionHandler implements AutoCloseable {
     private long untilPollNanos() {
         boolean notified = notifications != null && notifications.isReceiving();
         return polledNanos + (notified ? SLOW_POLL_NANOS : FAST_POLL_NANOS) - System.nanoTime();
-    }
-
-    /** The client closes the queue when it stops waiting for a response, and also when the session has ended. */
-    private void performAndCountTimeouts(PostgresRequestQueue.WorkBatch work) throws SQLException {
-        if (!work.hasRequests() || queue.isClosed()) {
-            perform(work);
-            return;
-        }
-        SlowLinkWarning warning = sessionState.slowLinkWarning();
-        try {
-            perform(work);
-        } catch (SQLException failed) {
-            if (queue.isClosed() || failed.getCause() instanceof SocketTimeoutException) {
-                warning.recordTimeout();
-            }
-            throw failed;
-        }
-        if (queue.isClosed() && !sessionEnded) {
-            warning.recordTimeout();
-        } else {
-            warning.recordSuccess();
-        }
     }
 
     private void perform(PostgresRequestQueue.WorkBatch work) throws SQLException {

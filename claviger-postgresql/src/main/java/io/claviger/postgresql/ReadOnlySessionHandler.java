@@ -40,7 +40,7 @@ final class ReadOnlySessionHandler {
                         : new Response.Opened(NativeProtocol.LEVEL_WITHOUT_WATCHES, SESSION, SqlCommandCodec.NO_KEY));
         try {
             for (PostgresRequestQueue.WorkBatch work = next(); work != null; work = next()) {
-                perform(work);
+                sessionState.slowLinkWarning().observe(work, queue, this::perform);
             }
         } catch (SQLException failed) {
             if (PostgresErrorClassifier.isStatementError(failed)) {
