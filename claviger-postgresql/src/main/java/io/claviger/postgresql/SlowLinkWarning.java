@@ -59,7 +59,7 @@ final class SlowLinkWarning {
                             System.Logger.Level.WARNING,
                             "calls to PostgreSQL keep timing out, although the client can reconnect. It sends them again,"
                                     + " and its other calls wait behind them. If the network or the database is slow,"
-                                    + " write or list fewer large values at once, or raise session-ttl if it is below 90s");
+                                    + " write or list fewer large values at once, or raise session-ttl");
         }
     }
 }
