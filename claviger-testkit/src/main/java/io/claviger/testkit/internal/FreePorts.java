@@ -18,7 +18,8 @@ public final class FreePorts {
     /** The range lies below the ports that Linux, macOS and Windows assign. */
     private static final int FIRST = 20_000;
 
-    private static final int COUNT = 12_000;
+    /** The range ends before 27660, where the fixed ports of the stored clusters of earlier releases begin. */
+    private static final int COUNT = 7_500;
 
     /** The UDP port with the same number keeps other tests away, also in other processes, until this one ends. */
     private static final Queue<DatagramSocket> CLAIMS = new ConcurrentLinkedQueue<>();
